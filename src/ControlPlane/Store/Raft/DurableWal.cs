@@ -64,16 +64,23 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
         while (differs)
         {
             var batch = new List<ReceivedEntry>();
-            for (var bytes = 0; differs && bytes < BatchBytes; differs = await entries.MoveNextAsync())
+            try
             {
-                batch.Add(await ReceivedEntry.ReadAsync(entries.Current, token));
-                bytes += batch[^1].Content.Length;
-            }
+                for (var bytes = 0; differs && bytes < BatchBytes; differs = await entries.MoveNextAsync())
+                {
+                    batch.Add(await ReceivedEntry.ReadAsync(entries.Current, token));
+                    bytes += batch[^1].Content.Length;
+                }
 
-            if (_leastFree > 0 && _disk.AvailableFreeSpace < _leastFree) throw new IOException($"{_files.Directory} has less than {_leastFree >> 20} MiB left: entries of the leader are refused until there is room");
-            Failpoints.Reach(Failpoint.Receiving);
-            await WriteAsync(batch, index);
-            index += batch.Count;
+                if (_leastFree > 0 && _disk.AvailableFreeSpace < _leastFree) throw new IOException($"{_files.Directory} has less than {_leastFree >> 20} MiB left: entries of the leader are refused until there is room");
+                Failpoints.Reach(Failpoint.Receiving);
+                await WriteAsync(batch, index);
+                index += batch.Count;
+            }
+            finally
+            {
+                foreach (var entry in batch) entry.Dispose();
+            }
         }
 
         if (_unflushed) await SettleAsync(token);
@@ -103,7 +110,7 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
     /// <summary>What a leader sends.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        ReadAsync(new SnapshotRefusal<TResult>(reader, ((IPersistentState)this).Term), startIndex, endIndex, token);
+        ReadAsync(new SnapshotAnswer<TResult>(reader, ((IPersistentState)this).Term, endIndex), startIndex, endIndex, token);
 
     async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {

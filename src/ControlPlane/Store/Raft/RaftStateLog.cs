@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
@@ -190,9 +191,10 @@ public sealed partial class RaftStateLog : IStateLog
     {
         ThrowIfFailed();
         var (number, applied) = _proposals.Add(meaning);
-        var framed = new byte[Proposals.HeadBytes + entry.Length];
-        _proposals.WriteHead(framed, number);
-        entry.CopyTo(framed.AsMemory(Proposals.HeadBytes));
+        using var rented = MemoryPool<byte>.Shared.Rent(Proposals.HeadBytes + entry.Length); // the log copies it when it appends
+        var framed = rented.Memory[..(Proposals.HeadBytes + entry.Length)];
+        _proposals.WriteHead(framed.Span, number);
+        entry.CopyTo(framed[Proposals.HeadBytes..]);
         try
         {
             await _cluster.ReplicateAsync(new BinaryLogEntry { Content = framed, Term = Interlocked.Read(ref _ledTerm) }, token);

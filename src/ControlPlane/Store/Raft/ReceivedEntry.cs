@@ -1,10 +1,11 @@
+using DotNext.Buffers;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace Orchestrator.ControlPlane.Store.Raft;
 
 /// <summary>An entry of a leader's request, whole in memory.</summary>
-readonly struct ReceivedEntry : IRaftLogEntry
+readonly struct ReceivedEntry : IRaftLogEntry, IDisposable
 {
     public required long Term { get; init; }
 
@@ -13,6 +14,9 @@ readonly struct ReceivedEntry : IRaftLogEntry
     public required bool IsConfiguration { get; init; }
 
     public required ReadOnlyMemory<byte> Content { get; init; }
+
+    /// <summary>Where the content lies. From a pool: a full entry is a large object, and each of those brings a collection of the whole heap nearer.</summary>
+    MemoryOwner<byte> Rented { get; init; }
 
     public bool IsSnapshot => false;
 
@@ -25,14 +29,18 @@ readonly struct ReceivedEntry : IRaftLogEntry
         where TEntry : IRaftLogEntry
     {
         if (entry.IsSnapshot) throw new InvalidOperationException("A snapshot came among entries.");
+        var rented = await entry.ToMemoryAsync(token: token);
         return new ReceivedEntry
         {
             Term = entry.Term,
             CommandId = entry.CommandId,
             IsConfiguration = entry.IsConfiguration,
-            Content = await entry.ToByteArrayAsync(token: token),
+            Content = rented.Memory,
+            Rented = rented,
         };
     }
+
+    public void Dispose() => Rented.Dispose();
 
     public bool TryGetMemory(out ReadOnlyMemory<byte> memory)
     {
