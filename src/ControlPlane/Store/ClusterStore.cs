@@ -86,6 +86,9 @@ public sealed partial class ClusterStore : IAsyncDisposable
     public IAsyncEnumerable<RevisionChanges> WatchAsync(long fromRevision, CancellationToken token = default) =>
         _cluster.History.WatchAsync(fromRevision, token);
 
+    /// <inheritdoc cref="History.ChangeAsync"/>
+    internal Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token) => _cluster.History.ChangeAsync(after, concerns, token);
+
     /// <summary>
     /// Waits until this server leads, and claims the leadership in the log: from then on what an earlier leader's
     /// controllers write is refused.

@@ -22,7 +22,7 @@ sealed record KeptHistory(ClusterState Base, DateTimeOffset? BaseTime, IReadOnly
 /// one that falls behind the oldest kept revision is cut off.
 /// </summary>
 /// <param name="maxBytes">What the kept revisions may have together; the newest is kept whatever it has.</param>
-sealed class History(int capacity, TimeSpan maxAge, long maxBytes)
+sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
 {
     /// <summary>
     /// From one revision whose state is kept to the next; a state in between is made of the one before and the changes since. A state of each would keep
@@ -94,6 +94,7 @@ sealed class History(int capacity, TimeSpan maxAge, long maxBytes)
         lock (_access)
         {
             _announced = _newest;
+            _waiters.RemoveAll(TryWake);
             more = _more;
             _more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }

@@ -191,6 +191,45 @@ public sealed class HistoryTests
         }
     }
 
+    [Fact]
+    public async Task Who_waits_for_a_change_is_woken_by_one_that_concerns_them_once_it_is_announced()
+    {
+        List<string> asked = [];
+        Change("before");
+        var waiting = _history.ChangeAsync(after: 1, change => { asked.Add(change.Key.Name); return change.Key.Name == "mine"; }, CancellationToken.None);
+        Change("another's");
+        _history.Announce();
+        Change("mine");
+        Assert.Equal(["another's"], asked);
+        Assert.False(waiting.IsCompleted);
+        _history.Announce();
+        await waiting.WaitAsync(TimeSpan.FromSeconds(10));
+        Change("later");
+        _history.Announce();
+        Assert.Equal(["another's", "mine"], asked);
+    }
+
+    [Fact]
+    public void Nobody_waits_for_a_change_that_has_come_or_may_have_been_compacted()
+    {
+        Change("mine");
+        _history.Announce();
+        Assert.True(_history.ChangeAsync(after: 0, _ => true, CancellationToken.None).IsCompletedSuccessfully);
+        Grow(20);
+        Assert.True(_history.ChangeAsync(after: 1, _ => false, CancellationToken.None).IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task A_bug_of_who_waits_for_a_change_is_theirs_and_not_the_logs()
+    {
+        var waiting = _history.ChangeAsync(after: 0, _ => throw new FormatException(), CancellationToken.None);
+        Change("any");
+        _history.Announce();
+        await Assert.ThrowsAsync<FormatException>(() => waiting);
+    }
+
+    void Change(string name) => Add(_history, At(++_newest) with { Changes = [new Change(_newest, new ResourceKey("Record", "", name), null, null, "test")] });
+
     static readonly DateTimeOffset Noon = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
     static RevisionChanges At(long revision) => new(revision, Noon.AddSeconds(revision), "test", []);
