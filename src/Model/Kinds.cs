@@ -69,7 +69,7 @@ public static class Kinds
     public static Kind? Find(string name) => ByName.GetValueOrDefault(name);
 
     /// <summary>The kind a person means by <c>deployment</c>, <c>deployments</c> or <c>deploy</c>, in any case, or null.</summary>
-    public static Kind? Named(string word) => All.FirstOrDefault(kind =>
+    public static Kind? Named(string word) => Find(word) ?? All.FirstOrDefault(kind =>
         kind.Plural.Equals(word, StringComparison.OrdinalIgnoreCase)
         || kind.Name.Equals(word, StringComparison.OrdinalIgnoreCase)
         || kind.ShortNames.Contains(word, StringComparer.OrdinalIgnoreCase));

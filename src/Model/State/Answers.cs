@@ -14,42 +14,65 @@ public sealed record Answers
     /// <summary>How many answers are kept: more than can be in flight while a leader is replaced.</summary>
     public const int Limit = 4096;
 
-    /// <summary>Half of a block is copied for an answer, and all blocks are looked through for a request: less of one is more of the other.</summary>
+    /// <summary>Half of a block is copied for an answer, and all hashes for a block: less of one is more of the other.</summary>
     const int BlockLength = 64;
 
     public static Answers None { get; } = new();
 
-    ImmutableArray<AnswerBlock> Full { get; init; } = []; // oldest first
+    ImmutableArray<ImmutableArray<Answer>> Full { get; init; } = []; // oldest first
 
-    AnswerBlock Newest { get; init; } = AnswerBlock.Empty;
+    /// <summary>Of the requests in all full blocks, short and side by side: every command is looked for among them, and nearly none is there.</summary>
+    ImmutableArray<ushort> FullHashes { get; init; } = [];
+
+    ImmutableArray<Answer> Newest { get; init; } = [];
 
     /// <summary>How many of the oldest block are forgotten.</summary>
     int Forgotten { get; init; }
 
     public ApplyResult? Of(string requestId)
     {
-        var hash = requestId.GetHashCode(StringComparison.Ordinal);
-        var found = Newest.Find(requestId, hash, from: 0);
-        for (var i = Full.Length - 1; found is null && i >= 0; i--) found = Full[i].Find(requestId, hash, i == 0 ? Forgotten : 0);
-        return found;
+        foreach (var answer in Newest)
+        {
+            if (answer.RequestId == requestId) return answer.Result;
+        }
+
+        var hash = HashOf(requestId);
+        for (int at = Forgotten, ahead; (ahead = FullHashes.AsSpan()[at..].IndexOf(hash)) >= 0; at++)
+        {
+            at += ahead;
+            var answer = Full[at / BlockLength][at % BlockLength];
+            if (answer.RequestId == requestId) return answer.Result;
+        }
+
+        return null;
     }
 
     /// <param name="requestId">One that has no answer here.</param>
     internal Answers With(string requestId, ApplyResult result)
     {
-        var isFull = Newest.Length == BlockLength;
-        var full = isFull ? Full.Add(Newest) : Full;
-        var newest = (isFull ? AnswerBlock.Empty : Newest).With(new Answer(requestId, result));
-        var forgotten = (full.Length * BlockLength) + newest.Length > Limit + Forgotten ? Forgotten + 1 : Forgotten;
-        return forgotten == BlockLength
-            ? new Answers { Full = full.RemoveAt(0), Newest = newest }
-            : new Answers { Full = full, Newest = newest, Forgotten = forgotten };
+        if (Newest.Length == BlockLength) return WithNewBlock().With(requestId, result);
+        var count = FullHashes.Length + Newest.Length - Forgotten;
+        return this with { Newest = Newest.Add(new Answer(requestId, result)), Forgotten = count < Limit ? Forgotten : Forgotten + 1 };
     }
 
     /// <summary>The answers from oldest to newest.</summary>
-    public IEnumerable<Answer> InOrder() => Full.Add(Newest).SelectMany(static block => block.Answers).Skip(Forgotten);
+    public IEnumerable<Answer> InOrder() => Full.Add(Newest).SelectMany(static block => block).Skip(Forgotten);
 
     public static Answers From(IEnumerable<Answer> inOrder) => inOrder.Aggregate(None, (answers, answer) => answers.With(answer.RequestId, answer.Result));
+
+    Answers WithNewBlock()
+    {
+        var dropped = Forgotten / BlockLength;
+        return new Answers
+        {
+            Full = [.. Full.AsSpan()[dropped..], Newest],
+            FullHashes = [.. FullHashes.AsSpan()[(dropped * BlockLength)..], .. ImmutableArray.CreateRange(Newest, static answer => HashOf(answer.RequestId))],
+            Forgotten = Forgotten % BlockLength,
+        };
+    }
+
+    // As this process makes it: it is never written down.
+    static ushort HashOf(string requestId) => (ushort)requestId.GetHashCode(StringComparison.Ordinal);
 }
 
 public sealed record Answer(string RequestId, ApplyResult Result);

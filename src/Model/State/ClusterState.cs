@@ -28,7 +28,7 @@ public sealed record ClusterState
     /// <summary>What the latest requests were answered.</summary>
     public Answers Answers { get; init; } = Answers.None;
 
-    public Resource? Find(ResourceKey key) => Objects.GetValueOrDefault(key.Kind)?.GetValueOrDefault(key);
+    public Resource? Find(ResourceKey key) => Objects.TryGetValue(key.Kind, out var ofKind) && ofKind.TryGetValue(key, out var found) ? found : null;
 
     /// <summary>The object of this kind and name, or null.</summary>
     public T? Find<T>(string kind, string @namespace, string name)

@@ -21,7 +21,7 @@ public static class StateMachine
 
         var revision = state.Revision + 1;
         var next = state;
-        var changes = ImmutableArray.CreateBuilder<Change>();
+        var changes = ImmutableArray.CreateBuilder<Change>(command.Operations.Count);
         var resources = new List<Resource?>(command.Operations.Count);
         foreach (var operation in command.Operations)
         {
@@ -41,7 +41,7 @@ public static class StateMachine
             if (step.Key is { } key)
             {
                 var before = next.Find(key);
-                var after = step.Next!.Find(key);
+                var after = step.Stored ?? step.Next!.Find(key);
                 if (!ReferenceEquals(before, after)) changes.Add(new Change(revision, key, before, after, command.Author));
                 resources.Add(after);
             }
@@ -200,7 +200,7 @@ public static class StateMachine
         {
             Metadata = resource.Metadata with { ResourceVersion = revision.ToString(CultureInfo.InvariantCulture) },
         };
-        return Step.To(state.With(stored), stored.Key);
+        return Step.To(state.With(stored), stored.Key) with { Stored = stored };
     }
 
     static ApplyResult? Checked(ClusterState state, Resource resource, out Resource? stored)
@@ -214,7 +214,7 @@ public static class StateMachine
     }
 
     /// <summary>The state after one operation, or why the whole command is refused.</summary>
-    readonly record struct Step(ClusterState? Next, ResourceKey? Key, ApplyResult? Refused)
+    readonly record struct Step(ClusterState? Next, ResourceKey? Key, ApplyResult? Refused, Resource? Stored = null)
     {
         public static Step To(ClusterState next, ResourceKey? key = null) => new(next, key, null);
 

@@ -12,6 +12,13 @@ sealed class TimestampConverter : JsonConverter<DateTimeOffset>
             ? time.ToUniversalTime()
             : throw new JsonException("expected a time such as 2006-01-02T15:04:05Z");
 
-    public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
-        writer.WriteStringValue(value.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture));
+    // From the round-trip format, which is written much faster than one of our own.
+    public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
+    {
+        Span<byte> text = stackalloc byte["2006-01-02T15:04:05.0000000Z".Length];
+        value.UtcDateTime.TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
+        var length = text[.."2006-01-02T15:04:05.000000".Length].TrimEnd((byte)'0').TrimEnd((byte)'.').Length;
+        text[length] = (byte)'Z';
+        writer.WriteStringValue(text[..(length + 1)]);
+    }
 }
