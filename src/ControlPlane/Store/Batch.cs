@@ -11,10 +11,10 @@ namespace Orchestrator.ControlPlane.Store;
 static class Batch
 {
     /// <summary>More in one entry gain nothing: the flush is shared by hundreds already.</summary>
-    public const int MaxCommands = 256;
+    public const int MaxCommands = 512;
 
     /// <summary>An entry of this size is on its way to the others in a few milliseconds.</summary>
-    public const int MaxBytes = 512 * 1024;
+    public const int MaxBytes = 1000 * 1024;
 
     /// <summary>One object with its status; what Kubernetes allows for a request.</summary>
     public const int MaxObjectBytes = 1536 * 1024;
@@ -43,22 +43,26 @@ static class Batch
     public static Proposal Propose(Command command)
     {
         var bytes = Encode(command);
-        return new Proposal(ModelJson.Decode<Command>(bytes), bytes);
+        return new Proposal(CommandReader.Read(bytes), bytes);
     }
 
-    public static byte[] Join(IReadOnlyCollection<ReadOnlyMemory<byte>> commands)
+    /// <summary>How many bytes the entry of these commands has.</summary>
+    public static int LengthOf(IReadOnlyCollection<ReadOnlyMemory<byte>> commands) => 1 + commands.Sum(static command => 4 + command.Length);
+
+    /// <param name="room">Where to, with <see cref="LengthOf"/> bytes at least; null for new memory.</param>
+    public static ReadOnlyMemory<byte> Join(IReadOnlyCollection<ReadOnlyMemory<byte>> commands, Memory<byte>? room = null)
     {
-        var entry = new byte[1 + commands.Sum(command => 4 + command.Length)];
-        entry[0] = Format;
+        var entry = room ?? new byte[LengthOf(commands)];
+        entry.Span[0] = Format;
         var at = 1;
         foreach (var command in commands)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(entry.AsSpan(at), command.Length);
-            command.Span.CopyTo(entry.AsSpan(at + 4));
+            BinaryPrimitives.WriteInt32LittleEndian(entry.Span[at..], command.Length);
+            command.CopyTo(entry[(at + 4)..]);
             at += 4 + command.Length;
         }
 
-        return entry;
+        return entry[..at];
     }
 
     /// <summary>How many bytes each command of an entry has.</summary>
@@ -89,7 +93,7 @@ static class Batch
         for (entry = entry[1..]; !entry.IsEmpty;)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(entry);
-            commands.Add(ModelJson.Decode<Command>(entry.Slice(4, length)));
+            commands.Add(CommandReader.Read(entry.Slice(4, length)));
             entry = entry[(4 + length)..];
         }
 

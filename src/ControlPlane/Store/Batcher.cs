@@ -1,45 +1,46 @@
+using System.Buffers;
 using System.Threading.Channels;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Store;
 
 /// <summary>
-/// Group commit: commands that wait while an entry is being flushed share the next one.
+/// Group commit: commands that wait while an entry is being flushed share the next one. One entry is under way at a time: the log replicates in rounds, one after
+/// the other, so that a second one would only be smaller and wait there.
 /// </summary>
 sealed class Batcher : IAsyncDisposable
 {
-    /// <summary>Entries under way at once: one is flushed here, one by the followers, one on the wire, one being made.</summary>
-    const int InFlight = 4;
-
     /// <summary>Writers wait in line beyond this, so that memory stays bounded.</summary>
     const int QueueLength = 4096;
 
-    /// <summary>A writer that goes on at once has written again by then.</summary>
-    static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(4);
+    /// <summary>Commands in one entry, from which on it is the number of rounds that counts, and not the time of one.</summary>
+    const int Crowd = 16;
 
-    /// <summary>A shorter wait would be none.</summary>
-    static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
+    /// <summary>A writer that goes on at once has written again by then. More than a tick, by which a timer may be early.</summary>
+    static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>One tick of the kernel: timers keep no shorter time.</summary>
+    static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(4);
 
     readonly IStateLog _log;
+    readonly TimeProvider _clock;
     readonly Channel<Waiting> _queue = Channel.CreateBounded<Waiting>(new BoundedChannelOptions(QueueLength) { SingleReader = true });
-    readonly SemaphoreSlim _slots = new(InFlight, InFlight);
     readonly CancellationTokenSource _closing = new();
     readonly TimeSpan _patience;
-    readonly Func<Task> _tell;
-    readonly TimeProvider _clock;
-    readonly Task _batching;
 
-    int _telling;
-    long _ended; // when the last entry was
+    // The followers hear with the next entry, or else with the next heartbeat, that one is committed. Until then it is not in their state, and whoever
+    // wrote or watches through them waits: so they are told when no entry follows. Not sooner: the next one would wait behind the telling.
+    readonly ITimer _telling;
+    readonly Task _batching;
 
     /// <param name="patience">How long one entry may take.</param>
     /// <param name="tell">Has the followers hear what is committed.</param>
     public Batcher(IStateLog log, TimeSpan patience, Func<Task> tell, TimeProvider clock)
     {
         _log = log;
-        _patience = patience;
-        _tell = tell;
         _clock = clock;
+        _patience = patience;
+        _telling = clock.CreateTimer(state => _ = TellAsync(tell), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _batching = BatchAsync();
     }
 
@@ -77,12 +78,7 @@ sealed class Batcher : IAsyncDisposable
         _queue.Writer.TryComplete();
         await _closing.CancelAsync();
         await _batching;
-        for (var i = 0; i < InFlight; i++)
-        {
-            await _slots.WaitAsync();
-        }
-
-        _slots.Dispose();
+        await _telling.DisposeAsync();
         _closing.Dispose();
     }
 
@@ -90,7 +86,7 @@ sealed class Batcher : IAsyncDisposable
     {
         while (await _queue.Reader.WaitToReadAsync())
         {
-            await _slots.WaitAsync();
+            _telling.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             var batch = new List<Waiting>();
             for (var bytes = 0; batch.Count < Batch.MaxCommands && _queue.Reader.TryPeek(out var next); batch.Add(next))
             {
@@ -103,9 +99,18 @@ sealed class Batcher : IAsyncDisposable
                 _queue.Reader.TryRead(out _);
             }
 
-            _ = ProposeAsync(batch); // ends in the answers of its writers, and gives its slot back
+            var started = _clock.GetTimestamp();
+            await ProposeAsync(batch);
+            if (IsWorthGathering(batch.Count, _clock.GetElapsedTime(started))) await Task.Delay(Gathering, _clock);
+            _telling.Change(Quiet, Timeout.InfiniteTimeSpan);
         }
     }
+
+    /// <summary>
+    /// Those who were just answered come back while the next entry is under way, so that a crowd falls into groups that each pay for a round. A moment between
+    /// two entries makes fewer and larger groups: never more than an entry takes, and not for a few writers. As commit_delay and commit_siblings of PostgreSQL.
+    /// </summary>
+    bool IsWorthGathering(int answered, TimeSpan took) => answered >= Crowd && took >= Gathering && _queue.Reader.Count < Batch.MaxCommands;
 
     async Task ProposeAsync(List<Waiting> batch)
     {
@@ -114,7 +119,9 @@ sealed class Batcher : IAsyncDisposable
             StoreMetrics.Proposed(batch.Count);
             using var time = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
             time.CancelAfter(_patience);
-            var entry = Batch.Join([.. batch.Select(waiting => waiting.Proposal.Bytes)]);
+            ReadOnlyMemory<byte>[] parts = [.. batch.Select(waiting => waiting.Proposal.Bytes)];
+            using var room = MemoryPool<byte>.Shared.Rent(Batch.LengthOf(parts));
+            var entry = Batch.Join(parts, room.Memory);
             Command[] commands = [.. batch.Select(waiting => waiting.Proposal.Command)];
             Failpoints.Reach(Failpoint.Proposing);
             var applied = (BatchResult)(await _log.ProposeAsync(entry, commands, time.Token))!; // ours is never null
@@ -133,28 +140,10 @@ sealed class Batcher : IAsyncDisposable
                 waiting.Answer.TrySetException(refused);
             }
         }
-        finally
-        {
-            var closing = _closing.Token; // once the slots are free, this may be disposed of
-            _slots.Release();
-            _ = TellAsync(closing);
-        }
     }
 
-    /// <summary>
-    /// The followers hear with the next entry, or else with the next heartbeat, that this one is committed. Until then it is not in their state, and whoever
-    /// wrote or watches through them waits: so they are told when no entry follows. Not sooner: the next one would wait behind the telling.
-    /// </summary>
-    async Task TellAsync(CancellationToken token)
-    {
-        Volatile.Write(ref _ended, _clock.GetTimestamp());
-        if (Interlocked.Exchange(ref _telling, 1) != 0) return;
-        for (var left = Quiet; left > TimeSpan.Zero && !token.IsCancellationRequested; left = Quiet - _clock.GetElapsedTime(Volatile.Read(ref _ended)))
-            await Task.Delay(left < Step ? Step : left, _clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Interlocked.Exchange(ref _telling, 0); // before the look at what else is under way
-        if (token.IsCancellationRequested || _slots.CurrentCount < InFlight || _queue.Reader.Count > 0) return; // whose end comes here again
-        await _tell().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
+    // When it fails they hear with the next heartbeat, or from the next leader.
+    static async Task TellAsync(Func<Task> tell) => await tell().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     sealed record Waiting(Proposal Proposal, TaskCompletionSource<Proposed> Answer);
 }

@@ -24,7 +24,7 @@ public class PeerService(ClusterStore store) : Peer.PeerBase
         ArgumentNullException.ThrowIfNull(context);
         try
         {
-            var read = ModelJson.Decode<Command>(request.Command.Span); // what can't be read never enters the log
+            var read = CommandReader.Read(request.Command.Span); // what can't be read never enters the log
             var proposed = await store.ProposeHereAsync(new Proposal(read, request.Command.Memory), context.CancellationToken);
             Failpoints.Reach(Failpoint.ForwardAnswering);
             var result = request.WithoutResources && proposed.Result is Applied applied ? applied with { Resources = [] } : proposed.Result;

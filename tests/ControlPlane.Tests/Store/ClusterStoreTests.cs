@@ -57,7 +57,7 @@ public sealed class ClusterStoreTests
         Log.Fates.Enqueue(ScriptedLog.Fate.LostBeforeApplied);
         Log.BeforeNextProposal = () =>
         {
-            for (var i = 0; i < Answers.Limit; i++) Log.State.Apply(Batch.Join([Batch.Encode(Creating($"other-{i}"))]), i + 1, null);
+            for (var i = 0; i < Answers.Limit; i++) Log.State.Apply(Batch.Join([Batch.Encode(Creating($"other-{i}"))]).Span, i + 1, null);
         };
         await Assert.ThrowsAnyAsync<OutcomeUnknownException>(() => store.WriteAsync(Creating("a")));
         Assert.Null(store.Current.Find(new ResourceKey(Record.KindName, "", "a")));
@@ -73,7 +73,7 @@ public sealed class ClusterStoreTests
         gate.SetResult();
         Assert.All(await Task.WhenAll(writes), result => Assert.IsType<Applied>(result));
         Assert.Equal(1000, Log.EntrySizes.Sum());
-        Assert.InRange(Log.EntrySizes.Count, 4, 60);
+        Assert.InRange(Log.EntrySizes.Count, 2, 3);
         Assert.All(Log.EntrySizes, size => Assert.InRange(size, 1, Batch.MaxCommands));
     }
 

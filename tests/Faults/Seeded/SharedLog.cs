@@ -41,7 +41,7 @@ sealed class SharedLog(Bug bug, Chance chance)
         {
             proposer.CatchUp(_entries);
             if (++_proposals == _nextPowerCut) CutPower();
-            var entry = Batch.Join([.. Batch.Split(proposed).Select(command => Batch.Encode(bug.Committed(command, proposer.Current)))]);
+            var entry = Batch.Join([.. Batch.Split(proposed).Select(command => Batch.Encode(bug.Committed(command, proposer.Current)))]).ToArray();
             if (bug.Forgotten()) return Pretended(entry, proposer.Current);
             if (bug.KeptToItself()) return proposer.Apply(entry, _entries.Count);
             _entries.Add(entry);

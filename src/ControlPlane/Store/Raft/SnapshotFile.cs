@@ -11,6 +11,9 @@ namespace Orchestrator.ControlPlane.Store.Raft;
 /// </summary>
 static class SnapshotFile
 {
+    /// <summary>At its fastest Brotli compresses each write by itself: object by object that is slow, and finds nothing of what objects have in common.</summary>
+    const int CompressedTogetherBytes = 64 * 1024;
+
     const int HeadBytes = 24;
     const int FootBytes = 8 + 16;
     const int CopyBytes = 128 * 1024;
@@ -39,7 +42,7 @@ static class SnapshotFile
             hashing.Write(head);
 
             // Small enough to be sent within one Raft request; speed matters more than the last percent.
-            using (var compressed = new CountingStream(new BrotliStream(hashing, CompressionLevel.Fastest, leaveOpen: true)))
+            using (var compressed = new CountingStream(new BufferedStream(new BrotliStream(hashing, CompressionLevel.Fastest, leaveOpen: true), CompressedTogetherBytes)))
             {
                 state(compressed);
                 stateBytes = compressed.Bytes;
@@ -113,7 +116,7 @@ static class SnapshotFile
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, CopyBytes);
         file.Position = HeadBytes;
-        using var state = new BrotliStream(new Slice(file, StateEnd(file) - HeadBytes), CompressionMode.Decompress);
+        using var state = new BufferedStream(new BrotliStream(new Slice(file, StateEnd(file) - HeadBytes), CompressionMode.Decompress), CompressedTogetherBytes);
         load(state);
     }
 
