@@ -45,6 +45,8 @@ public static class ControlPlaneHosting
             .AddSingleton<NodeSessions>()
             .AddSingleton<MajorityContact>()
             .AddSingleton<NodeCalls>()
+            .AddSingleton<ServerPeerService>() // or these two, which are called most, would be made anew for each call
+            .AddSingleton<ClusterService>()
             .AddSingleton<HeardMetrics>()
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<Followers>()
@@ -73,7 +75,7 @@ public static class ControlPlaneHosting
             (endpoints.MapGrpcService<MaintenanceService>(), [Purpose.User, Purpose.Server]),
             (endpoints.MapGrpcService<NodesService>(), [Purpose.Agent, Purpose.Server]),
             (endpoints.MapGrpcService<RoutesService>(), [Purpose.Ingress, Purpose.Server]),
-            (endpoints.MapGrpcService<ServerPeerService>(), [Purpose.Server]),
+            (endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), [Purpose.Server]), // counted by the server that was asked first
             (endpoints.MapGrpcService<CertificatesService>(), [Purpose.User, Purpose.Agent, Purpose.Ingress, Purpose.Server]),
             (endpoints.MapGrpcService<JoiningService>(), []), // a token is what the joiner has
         ];

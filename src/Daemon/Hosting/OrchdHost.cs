@@ -71,6 +71,7 @@ static partial class OrchdHost
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
             .AddMeter("Orchestrator.*", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
+            .AddView("http.server.active_requests", MetricStreamConfiguration.Drop) // paid for twice by every call, and it counts mostly streams that never end
             .AddPrometheusExporter());
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
