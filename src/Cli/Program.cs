@@ -1,3 +1,5 @@
 using Orchestrator.Cli;
+using Orchestrator.Cli.Connection;
 
+PublicRoots.LeaveUnread();
 return await CommandLine.RunAsync(args);
