@@ -1,3 +1,5 @@
+using Orchestrator.NodeAgent.Syscalls;
+
 namespace Orchestrator.NodeAgent.Networking;
 
 /// <summary>The kernel's settings of IPv6 in the namespace of the calling thread. Source: the kernel's documentation, "IP Sysctl", /proc/sys/net/ipv6.</summary>
@@ -29,5 +31,5 @@ static class Ipv6
 
     static string Read(string device, string name) => File.ReadAllText($"{Settings}/{device}/{name}").Trim();
 
-    static void Set(string device, string name, string value) => File.WriteAllText($"{Settings}/{device}/{name}", value);
+    static void Set(string device, string name, string value) => KernelSetting.Write($"{Settings}/{device}/{name}", value);
 }

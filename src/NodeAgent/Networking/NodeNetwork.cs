@@ -69,14 +69,14 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         {
             home.Run(() =>
             {
-                File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
+                KernelSetting.Write("/proc/sys/net/ipv4/ip_forward", "1");
                 using NetlinkSocket socket = new();
                 Links links = new(socket);
                 links.SetUp(links.Index(Loopback));
                 var bridge = links.MakeBridge(bridgeName, Mac(network.OwnRange.At(1)));
                 links.AddAddress(bridge, network.OwnRange, network.OwnRange.At(1));
                 links.SetUp(bridge);
-                File.WriteAllText($"/proc/sys/net/ipv4/conf/{bridgeName}/send_redirects", "0");
+                KernelSetting.Write($"/proc/sys/net/ipv4/conf/{bridgeName}/send_redirects", "0");
                 if (Ipv6.IsThere) Ipv6.Distrust(bridgeName);
                 if (!_hasGrouped) Group(links);
                 _hasGrouped = true;
@@ -119,20 +119,16 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             // The number is the same in both, so that it is held, rests and is free in both at once.
             var ipv6 = _ipv6?.At(range.OffsetOf(address)!.Value); // it is in the range that it was taken from
             using var pod = NetworkNamespace.Open(namespaces.Network);
-            var connected = new NetworkNamespace(namespaces.Network).Run(() =>
-            {
-                using NetlinkSocket socket = new();
-                return new Links(socket).Find(PodInterface) is not null;
-            });
             home.Run(() =>
             {
                 using NetlinkSocket socket = new();
                 Links links = new(socket);
                 var veth = InterfaceName(podUid);
-                if (!connected)
+                var hasEnd = links.Find(veth) is not null;
+                if (!hasEnd || !HasInterface(namespaces))
                 {
                     // An end left from a run that died belongs to a namespace that is gone.
-                    links.Delete(veth);
+                    if (hasEnd) links.Delete(veth);
                     links.MakePair(veth, links.Index(bridgeName), PodInterface, Mac(address), _mtu, pod);
                 }
 
@@ -154,8 +150,8 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                 links.AddAddress(device, AddressRange.Only(address), address);
                 links.SetUp(device);
                 if (bandwidth?.Egress is { } sent) new Shaping(socket).Limit(device, sent);
-                File.WriteAllText("/proc/sys/net/ipv4/conf/all/accept_redirects", "0");
-                File.WriteAllText($"/proc/sys/net/ipv4/conf/{PodInterface}/accept_redirects", "0");
+                KernelSetting.Write("/proc/sys/net/ipv4/conf/all/accept_redirects", "0");
+                KernelSetting.Write($"/proc/sys/net/ipv4/conf/{PodInterface}/accept_redirects", "0");
                 Routes routes = new(socket);
                 routes.Set(new Route(AddressRange.Only(range.At(1)), Interface: device));
                 routes.Set(new Route(new AddressRange(IPAddress.Any, 0), range.At(1)));
@@ -210,6 +206,12 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// <summary>The name of a pod's interface on the node: at most 15 characters, so a hash of its uid.</summary>
     public static string InterfaceName(string podUid) =>
         "ov" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(podUid)).AsSpan(0, InterfaceNameHash));
+
+    static bool HasInterface(PodNamespaces namespaces) => new NetworkNamespace(namespaces.Network).Run(static () =>
+    {
+        using NetlinkSocket socket = new();
+        return new Links(socket).Find(PodInterface) is not null;
+    });
 
     // Those that an agent before this one has connected, which may have known no groups.
     void Group(Links links)

@@ -36,8 +36,6 @@ sealed record PodNamespaces(string Directory)
             MakeOwn(users, hostname, hostNetwork, wanted);
         else
             MakeShared(hostname, hostNetwork, wanted);
-        if (!hostNetwork)
-            Permit();
     }
 
     /// <summary>Lets them go; they end with the last process in them. Nothing there is fine.</summary>
@@ -54,7 +52,11 @@ sealed record PodNamespaces(string Directory)
         var flags = Libc.CloneNewipc | (hostNetwork ? 0 : Libc.CloneNewnet | Libc.CloneNewuts);
         SyscallException.Check(Libc.Unshare(flags), "unshare", Directory);
         if (!hostNetwork)
+        {
             SetHostname(hostname);
+            Permit();
+        }
+
         foreach (var (name, path) in wanted)
         {
             File.WriteAllBytes(path, []);
@@ -73,15 +75,16 @@ sealed record PodNamespaces(string Directory)
             SyscallException.Check(Libc.Setns(uts, Libc.CloneNewuts), "setns", Uts);
             SetHostname(hostname);
         });
+        new NetworkNamespace(Network).Run(Permit);
     }
 
     // Who is not root may ping and serve every port: in a network of the pod's own that harms nobody, and images count on it, because containerd does the same. What the
     // pod says of its kernel parameters comes later and counts. Source: kernel.org, Documentation/networking/ip-sysctl.
-    void Permit() => new NetworkNamespace(Network).Run(static () =>
+    static void Permit()
     {
-        File.WriteAllText("/proc/sys/net/ipv4/ping_group_range", "0 2147483647");
-        File.WriteAllText("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
-    });
+        KernelSetting.Write("/proc/sys/net/ipv4/ping_group_range", "0 2147483647");
+        KernelSetting.Write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+    }
 
     static void SetHostname(string hostname)
     {

@@ -22,8 +22,8 @@ sealed partial class ControlPlaneSession(
 {
     static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
     const int BeatsPerMetrics = 5;
-    /// <summary>The least time between two reports: a change after quiet is told at once, those of a burst together.</summary>
-    static readonly TimeSpan BetweenReports = TimeSpan.FromMilliseconds(20);
+    /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
+    static readonly TimeSpan RestPerPod = TimeSpan.FromMilliseconds(25), LongestRest = TimeSpan.FromMilliseconds(200);
     static readonly TimeSpan WelcomeTimeout = TimeSpan.FromSeconds(10);
     internal static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     // A dead server and the pause after it must cost less than a lease, or a living node is lost with the server it happened to try.
@@ -112,7 +112,7 @@ sealed partial class ControlPlaneSession(
         using PeriodicTimer beats = new(BeatEvery, time);
         var beat = beats.WaitForNextTickAsync(cancel).AsTask();
         long sent = 0;
-        var next = NextAsync(sent, cancel);
+        var next = NextAsync(sent, RestPerPod, cancel);
         for (long sequence = 1; ;)
         {
             await Task.WhenAny(beat, next);
@@ -124,7 +124,7 @@ sealed partial class ControlPlaneSession(
                 report.Pods.AddRange(news);
                 await stream.WriteAsync(new AgentMessage { Report = report }, cancel);
                 sent = upTo;
-                next = NextAsync(sent, cancel);
+                next = NextAsync(sent, RestPerPod * news.Count, cancel);
             }
 
             if (beat.IsCompleted)
@@ -142,9 +142,9 @@ sealed partial class ControlPlaneSession(
         }
     }
 
-    async Task NextAsync(long sent, CancellationToken cancel)
+    async Task NextAsync(long sent, TimeSpan earned, CancellationToken cancel)
     {
-        var rest = Task.Delay(BetweenReports, time, cancel);
+        var rest = Task.Delay(earned < LongestRest ? earned : LongestRest, time, cancel);
         await reports.NextAsync(sent, cancel);
         await rest;
     }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
@@ -25,7 +26,7 @@ sealed class NetlinkSocket : IDisposable
     const int TimeoutSeconds = 10;
 
     readonly SafeFileHandle _socket;
-    readonly byte[] _buffer = new byte[ReceiveBytes];
+    readonly IMemoryOwner<byte> _buffer = MemoryPool<byte>.Shared.Rent(ReceiveBytes);
     uint _sequence;
 
     /// <param name="protocol">The kernel's part to talk to; routing unless said otherwise (netlink(7)).</param>
@@ -57,11 +58,11 @@ sealed class NetlinkSocket : IDisposable
         SyscallException.Check((int)Libc.Send(_socket, request, (nuint)request.Length, 0), "send", target);
         while (true)
         {
-            var received = (int)Libc.Recv(_socket, _buffer, (nuint)_buffer.Length, 0);
+            var received = (int)Libc.Recv(_socket, _buffer.Memory.Span, ReceiveBytes, 0);
             if (received < 0 && Marshal.GetLastPInvokeError() == Errno.Eintr)
                 continue;
             SyscallException.Check(received, "recv", target);
-            if (Walk(_buffer.AsSpan(0, received), answer) is { } errno)
+            if (Walk(_buffer.Memory.Span[..received], answer) is { } errno)
                 return errno;
         }
     }
@@ -90,5 +91,9 @@ sealed class NetlinkSocket : IDisposable
         return null;
     }
 
-    public void Dispose() => _socket.Dispose();
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _buffer.Dispose();
+    }
 }
