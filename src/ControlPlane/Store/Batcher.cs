@@ -14,13 +14,13 @@ sealed class Batcher : IAsyncDisposable
     const int QueueLength = 4096;
 
     /// <summary>Commands in one entry, from which on it is the number of rounds that counts, and not the time of one.</summary>
-    const int Crowd = 16;
+    const int Crowd = 16, LargeCrowd = 64;
 
     /// <summary>A writer that goes on at once has written again by then. More than a tick, by which a timer may be early.</summary>
     static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(5);
 
     /// <summary>One tick of the kernel: timers keep no shorter time.</summary>
-    static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(4);
+    static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(4);
 
     readonly IStateLog _log;
     readonly TimeProvider _clock;
@@ -101,7 +101,7 @@ sealed class Batcher : IAsyncDisposable
 
             var started = _clock.GetTimestamp();
             await ProposeAsync(batch);
-            if (IsWorthGathering(batch.Count, _clock.GetElapsedTime(started))) await Task.Delay(Gathering, _clock);
+            await Task.Delay(GatheringAfter(batch.Count, _clock.GetElapsedTime(started)), _clock);
             _telling.Change(Quiet, Timeout.InfiniteTimeSpan);
         }
     }
@@ -110,7 +110,10 @@ sealed class Batcher : IAsyncDisposable
     /// Those who were just answered come back while the next entry is under way, so that a crowd falls into groups that each pay for a round. A moment between
     /// two entries makes fewer and larger groups: never more than an entry takes, and not for a few writers. As commit_delay and commit_siblings of PostgreSQL.
     /// </summary>
-    bool IsWorthGathering(int answered, TimeSpan took) => answered >= Crowd && took >= Gathering && _queue.Reader.Count < Batch.MaxCommands;
+    TimeSpan GatheringAfter(int answered, TimeSpan took) =>
+        answered < Crowd || took < Tick || _queue.Reader.Count >= Batch.MaxCommands ? TimeSpan.Zero
+        : answered < LargeCrowd || took < 2 * Tick ? Tick
+        : 2 * Tick;
 
     async Task ProposeAsync(List<Waiting> batch)
     {

@@ -32,7 +32,7 @@ static class StateSnapshot
 
     public static void Write(Stream stream, ClusterState state, KeptHistory kept)
     {
-        var frames = new FrameWriter(stream);
+        using var frames = new FrameWriter(stream);
         stream.WriteByte(Format);
         frames.Write(Frame.Head, new SnapshotHead(kept.Base.Revision, kept.BaseTime, state.LeaderEpoch, state.Leader));
         foreach (var kind in kept.Base.Objects.Values)
@@ -98,14 +98,18 @@ static class StateSnapshot
         return (state, new KeptHistory(state with { Answers = Answers.None }, null, []));
     }
 
-    sealed class FrameWriter(Stream stream)
+    sealed class FrameWriter(Stream stream) : IDisposable
     {
         readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
+        readonly Utf8JsonWriter _json = new(Stream.Null, new JsonWriterOptions { SkipValidation = true }); // only the serializer writes
+
+        public void Dispose() => _json.Dispose();
 
         public void Write<T>(Frame kind, T content)
         {
             _buffer.ResetWrittenCount();
-            using (var json = new Utf8JsonWriter(_buffer)) JsonSerializer.Serialize(json, content, ModelJson.SchemaOf<T>());
+            _json.Reset(_buffer);
+            JsonSerializer.Serialize(_json, content, ModelJson.SchemaOf<T>());
             Span<byte> head = stackalloc byte[HeadBytes];
             BinaryPrimitives.WriteInt32LittleEndian(head, _buffer.WrittenCount);
             head[4] = (byte)kind;
