@@ -39,11 +39,16 @@ abstract class Candidate : IAsyncDisposable
     /// <summary>Containers of a service on some of the hosts: each is one process, which carries the service's name.</summary>
     public static int Running(string service, IEnumerable<LanHost> hosts) => hosts.Sum(host => Processes(host).Count(process => IsOf(process, service)));
 
+    /// <summary>Whether so many run on a host. The kernel's count of its tasks is asked first: to go through a hundred cgroups again and again would slow what is measured.</summary>
+    public static bool Runs(string service, LanHost host, int count) =>
+        GroupOf(host) is { } group && int.Parse(File.ReadAllText($"{group}/pids.current"), CultureInfo.InvariantCulture) >= count && Running(service, [host]) == count;
+
+    static string? GroupOf(LanHost host) => ((string[])[$"/sys/fs/cgroup/pids{host.CgroupRoot}", $"/sys/fs/cgroup{host.CgroupRoot}"]).FirstOrDefault(Directory.Exists);
+
     /// <summary>In one hierarchy only: to look must not cost what it looks at.</summary>
     static IEnumerable<int> Processes(LanHost host)
     {
-        string[] hierarchies = [$"/sys/fs/cgroup/pids{host.CgroupRoot}", $"/sys/fs/cgroup{host.CgroupRoot}"];
-        if (hierarchies.FirstOrDefault(Directory.Exists) is not { } group) return [];
+        if (GroupOf(host) is not { } group) return [];
         try
         {
             return [.. Directory.EnumerateFiles(group, "cgroup.procs", SearchOption.AllDirectories).SelectMany(File.ReadAllLines).Select(line => int.Parse(line, CultureInfo.InvariantCulture))];

@@ -26,7 +26,7 @@ static class Growth
             var (shims, daemons) = (Candidate.Memory(candidate.Shims()), Candidate.Memory(candidate.Daemons(host)));
             var clock = Stopwatch.StartNew();
             await candidate.ScaleAsync(Service, Replicas);
-            await candidate.UntilAsync(() => Candidate.Running(Service, [host]) == Replicas);
+            await candidate.UntilAsync(() => Candidate.Runs(Service, host, Replicas));
             var rate = (Replicas - 1) / clock.Elapsed.TotalSeconds;
             await Task.Delay(TimeSpan.FromSeconds(5)); // likewise
             const double More = Replicas - 1;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
+using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -11,7 +12,7 @@ namespace Orchestrator.Bench;
 /// <summary>What many objects of 1 KiB cost one server in memory and on disk, and how long it takes to come back with them.</summary>
 static class Holding
 {
-    const int ObjectsInCommand = 500, CommandsAtOnce = 8;
+    const int ObjectsInCommand = 500, CommandsAtOnce = 8, SnapshotTries = 12;
 
     public static async Task<IEnumerable<Result>> RunAsync(string orchd, string directory, int objects)
     {
@@ -22,19 +23,22 @@ static class Holding
         var next = 0;
         await Task.WhenAll(Enumerable.Range(0, CommandsAtOnce).Select(_ => FillAsync()));
         var memory = servers.ResidentBytes(0) - before;
+        var snapshot = await SnapshotBytesAsync(servers.Peer(0));
         var disk = servers.DiskBytes(0);
 
         await servers.EndAsync(0);
         var clock = Stopwatch.StartNew();
         servers.Start(0);
         await servers.LeaderAsync();
+        await servers.Peer(0).ReadIndexAsync(new ReadIndexRequest()); // it has applied all of its log
         var start = clock.Elapsed.TotalSeconds;
-        var thousands = string.Create(CultureInfo.InvariantCulture, $"{objects / 1000},000 objects");
+        var many = string.Create(CultureInfo.InvariantCulture, $"{objects:N0} objects");
         return
         [
-            new Result($"{thousands}: memory of a server, an object", memory / (double)objects, "B"),
-            new Result($"{thousands}: disk of a server (snapshots and log), an object", disk / (double)objects, "B"),
-            new Result($"{thousands}: from kill -9 to serving again", start, "s"),
+            new Result($"{many}: memory of a server, an object", memory / (double)objects, "B"),
+            new Result($"{many}: disk of a server (snapshots and log), an object", disk / (double)objects, "B"),
+            new Result($"{many}: their snapshot", snapshot / 1e6, "MB"),
+            new Result($"{many}: from kill -9 to serving again", start, "s"),
         ];
 
         async Task FillAsync()
@@ -43,6 +47,24 @@ static class Holding
             {
                 var command = new Command(Guid.NewGuid().ToString("N"), DateTimeOffset.UtcNow, "bench") { Operations = [.. Enumerable.Range(end - ObjectsInCommand, ObjectsInCommand).Select(Creating)] };
                 await servers.Peer(0).ProposeAsync(new ProposeRequest { Command = UnsafeByteOperations.UnsafeWrap(ModelJson.Encode(command)), WithoutResources = true });
+            }
+        }
+    }
+
+    /// <summary>Has the server write a snapshot of all that it has, so that this is what it starts from.</summary>
+    static async Task<long> SnapshotBytesAsync(Peer.PeerClient server)
+    {
+        var last = await server.ReadIndexAsync(new ReadIndexRequest());
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                using var call = server.FetchSnapshot(new FetchSnapshotRequest { MinIndex = last.Index });
+                return await call.ResponseStream.ReadAllAsync().Select(part => (long)part.Data.Length).SumAsync();
+            }
+            catch (RpcException writing) when (writing.StatusCode == StatusCode.Unavailable && tries < SnapshotTries)
+            {
+                // It takes longer than one call waits.
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Unicode;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -6,7 +7,6 @@ using Orchestrator.Bench.Etcd;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.State;
 
 namespace Orchestrator.Bench;
 
@@ -22,33 +22,34 @@ interface IKeyValues
 /// Ours: a put is a command with one object, proposed at the server that leads, as other servers do it; a read is the API's own.
 /// </summary>
 /// <param name="channels">As a user.</param>
-/// <param name="peers">As another server.</param>
-sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[] peers) : IKeyValues
+/// <param name="peers">As another server, to each of them.</param>
+/// <param name="leader">Which of them leads at first.</param>
+sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int leader) : IKeyValues
 {
     readonly HashSet<string> _there = [];
 
-    long _retries;
+    long _retries, _requests;
 
     /// <summary>Puts that had to be sent again, because the leader was lost.</summary>
     public long Retries => Interlocked.Read(ref _retries);
 
     public async Task PutAsync(int client, string key, string value)
     {
-        var record = new Record { Metadata = new ObjectMeta { Name = key, Uid = key }, Data = value };
         bool there;
         lock (_there) there = !_there.Add(key);
-        var command = new Command(Guid.NewGuid().ToString("N"), DateTimeOffset.UtcNow, "bench") { Operations = [there ? new Update(record) : new Create(record)] };
-        var request = new ProposeRequest { Command = UnsafeByteOperations.UnsafeWrap(ModelJson.Encode(command)), WithoutResources = true };
+        var request = new ProposeRequest { Command = CommandOf(there ? "update" : "create", key, value), WithoutResources = true };
         ProposeReply? reply = null;
         while (reply is null)
         {
+            var asked = leader;
             try
             {
-                reply = await new Peer.PeerClient(peers[client % peers.Length]).ProposeAsync(request);
+                reply = await new Peer.PeerClient(peers[asked][client % peers[asked].Length]).ProposeAsync(request);
             }
             catch (RpcException again) when (again.StatusCode is StatusCode.Unavailable or StatusCode.FailedPrecondition)
             {
                 Interlocked.Increment(ref _retries); // under its request id it is done once
+                leader = (asked + 1) % peers.Length;
                 await Task.Delay(10);
             }
         }
@@ -60,6 +61,16 @@ sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[] peers) : IKeyV
     {
         var reply = await new Cluster.ClusterClient(channels[client % channels.Length]).GetAsync(new GetRequest { Kind = Namespace.KindName, Name = key });
         if (reply.Json.Length < Load.ValueBytes) throw new InvalidOperationException("the value is short");
+    }
+
+    /// <summary>As a server writes it, but without the serializer: a request is to cost the clients of both stores the same.</summary>
+    ByteString CommandOf(string operation, string key, string value)
+    {
+        Span<byte> json = stackalloc byte[2 * Load.ValueBytes];
+        return Utf8.TryWrite(json, CultureInfo.InvariantCulture, $$"""
+            {"requestId":"{{Interlocked.Increment(ref _requests):x32}}","time":"{{DateTime.UtcNow:s}}Z","author":"bench","operations":[{"op":"{{operation}}","resource":
+            {"apiVersion":"internal/v1","kind":"Record","metadata":{"name":"{{key}}","uid":"{{key}}"},"data":"{{value}}"} }]}
+            """, out var length) ? ByteString.CopyFrom(json[..length]) : throw new ArgumentException("it is too long", nameof(value));
     }
 
     /// <summary>What <see cref="GetAsync"/> reads.</summary>

@@ -11,8 +11,6 @@ static class StoreBench
 
     const int ReadKeys = 100;
 
-    const int WarmUpClients = 64;
-
     static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
 
     public static async Task<List<Result>> RunAsync(string orchd, string directory, int rounds)
@@ -23,16 +21,17 @@ static class StoreBench
         var leader = await servers.LeaderAsync();
         var etcdLeader = await etcd.LeaderAsync();
         GrpcChannel[] ours = [.. Enumerable.Range(0, Connections).Select(_ => servers.ConnectUser(leader))];
-        GrpcChannel[] peers = [.. Enumerable.Range(0, Connections).Select(_ => servers.ConnectServer(leader))];
+        GrpcChannel[][] peers = [.. Enumerable.Range(0, servers.Count).Select(server => Enumerable.Range(0, Connections).Select(_ => servers.ConnectServer(server)).ToArray())];
         GrpcChannel[] theirs = [.. Enumerable.Range(0, Connections).Select(_ => etcd.Connect(etcdLeader))];
         var value = new string('x', Load.ValueBytes);
-        var own = new OrchdKeyValues(ours, peers);
+        var own = new OrchdKeyValues(ours, peers, leader);
         var peer = new EtcdKeyValues(theirs);
         await own.PrepareReadsAsync(ReadKeys, value);
         for (var i = 0; i < ReadKeys; i++) await peer.PutAsync(0, $"key-{i}", value);
 
         // Servers that have been asked a while: both compile, or grow their caches, as they run.
-        await CompareAsync(rounds: 4, WarmUpClients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"warm-{client}"), Different(value, i)));
+        foreach (var clients in (int[])[64, 1])
+            await CompareAsync(rounds: 4, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"warm-{client}"), Different(value, i)));
         var results = new List<Result>();
         foreach (var clients in (int[])[1, 64, 256, 1024])
         {
@@ -42,7 +41,7 @@ static class StoreBench
             if (clients == 256) results.Add(new Result("writes, 256 clients: etcd/ours, of writes a second", other.PerSecond / mine.PerSecond, "ratio", 1, 0.5));
         }
 
-        foreach (var clients in (int[])[1, 256])
+        foreach (var clients in (int[])[256, 1]) // the many warm up what is new in reading
         {
             var (mine, other) = await CompareAsync(rounds, clients, own, peer, static (store, client, i) => store.GetAsync(client, string.Create(CultureInfo.InvariantCulture, $"key-{(client + i) % ReadKeys}")));
             results.AddRange(Both($"linearizable reads, {clients} clients", mine, other));
@@ -54,20 +53,20 @@ static class StoreBench
         results.Add(new Result("1,000 watchers: etcd/ours, of changes delivered", peerFan / fan, "ratio", 1));
         results.Add(new Result("memory of the leader: ours", servers.ResidentBytes(leader) / 1048576.0, "MiB", etcd.ResidentBytes(etcdLeader) / 1048576.0));
         results.Add(new Result("writes sent again because the leader was lost: ours", own.Retries, "writes", null, 0));
-        foreach (var channel in ours.Concat(peers).Concat(theirs)) channel.Dispose();
+        foreach (var channel in ours.Concat(peers.SelectMany(each => each)).Concat(theirs)) channel.Dispose();
         for (var i = 0; i < servers.Count; i++) await servers.EndAsync(i);
         results.AddRange(await Holding.RunAsync(orchd, directory + "/holding", Objects()));
         return results;
     }
 
-    /// <summary>How many objects one server is filled with: OBJECTS, or as many as a run of a few minutes has time for.</summary>
-    static int Objects() => int.TryParse(Environment.GetEnvironmentVariable("OBJECTS"), out var objects) ? objects : 200_000;
+    /// <summary>How many objects one server is filled with: OBJECTS, or a million, which are more than a gigabyte.</summary>
+    static int Objects() => int.TryParse(Environment.GetEnvironmentVariable("OBJECTS"), out var objects) ? objects : 1_000_000;
 
     /// <summary>A value that is not the one that is stored, of the same length.</summary>
     static string Different(string value, int i)
     {
         var number = i.ToString(CultureInfo.InvariantCulture);
-        return number + value[number.Length..];
+        return string.Concat(number, value.AsSpan(number.Length));
     }
 
     /// <summary>A B A B; the medians of the rounds.</summary>

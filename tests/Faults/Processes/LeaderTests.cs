@@ -3,12 +3,10 @@ using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
 
-/// <summary>What a leader's death costs nobody, many times, while much is written and watched. ORCH_CASES says how many leaders are killed.</summary>
+/// <summary>What a leader's death costs nobody, many times, while much is written and watched. ORCH_CASES says how many leaders are killed, ORCH_CHANGES how much is watched, ORCH_SERVERS how many members there are.</summary>
 [Collection(ProcessTests.Name)]
 public sealed class LeaderTests(ITestOutputHelper output)
 {
-    const long Changes = 1_000_000;
-
     /// <summary>Objects that are written at a time.</summary>
     const int Bulk = 250;
 
@@ -17,10 +15,12 @@ public sealed class LeaderTests(ITestOutputHelper output)
 
     static int Kills => Trial.Number("ORCH_CASES") ?? 50;
 
+    static long Changes => Trial.Number("ORCH_CHANGES") ?? 1_000_000;
+
     [Fact]
     public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_die_and_a_million_changes_are_watched()
     {
-        await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, history: History);
+        await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, history: History, count: Trial.Number("ORCH_SERVERS") ?? 3);
         var trial = new Trial(cluster, output);
         await trial.RunAsync(
             async () =>
