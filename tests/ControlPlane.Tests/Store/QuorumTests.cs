@@ -14,11 +14,13 @@ public sealed class QuorumTests : IAsyncLifetime, IDisposable
     readonly System.Net.IPEndPoint[] _endpoints = [.. Ports.Free(5)];
     readonly List<RaftMember> _members = [];
 
+    int _refused;
+
     [Fact]
     public async Task An_entry_that_two_of_five_have_is_not_acknowledged_because_a_third_has_just_taken_a_snapshot()
     {
         Func<bool> isBack = () => false;
-        var behind = await OpenAsync(stream => isBack() ? Deaf(stream) : throw new IOException("cut off"));
+        var behind = await OpenAsync(stream => isBack() ? Deaf(stream) : Refuse());
         await OpenAsync(Deaf);
         await OpenAsync(Deaf);
         await OpenAsync(stream => stream);
@@ -28,6 +30,8 @@ public sealed class QuorumTests : IAsyncLifetime, IDisposable
         leader.Log.WantSnapshot();
         await leader.WriteAsync("missed too");
         await Eventually.HoldsAsync(() => leader.Log.SnapshotIndex > 0, "the leader has a snapshot");
+        var refused = Volatile.Read(ref _refused);
+        await Eventually.HoldsAsync(() => Volatile.Read(ref _refused) > refused + 3, "the rounds before the snapshot are over for the third, too");
         var last = leader.Log.Wal.LastEntryIndex;
         isBack = () => leader.Log.Wal.LastEntryIndex > last;
 
@@ -57,6 +61,12 @@ public sealed class QuorumTests : IAsyncLifetime, IDisposable
             Tls = new RaftTls((stream, _) => Task.FromResult(accept(stream)), (stream, _) => Task.FromResult(stream)),
         }));
         return _members[^1];
+    }
+
+    Stream Refuse()
+    {
+        Interlocked.Increment(ref _refused);
+        throw new IOException("cut off");
     }
 
     static DeafStream Deaf(Stream stream) => new(((NetworkStream)stream).Socket);
