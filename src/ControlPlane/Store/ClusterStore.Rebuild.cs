@@ -63,16 +63,10 @@ public sealed partial class ClusterStore
 
     static void Replace(StoreOptions options, string fresh)
     {
-        var log = Path.Combine(options.DataDirectory, "log");
-        foreach (var part in (string[])["data", "metadata"])
-        {
-            if (Directory.Exists(Path.Combine(log, part))) Directory.Delete(Path.Combine(log, part), recursive: true);
-        }
-
-        File.Delete(Path.Combine(log, "checkpoint"));
+        LogFiles.Of(options).Clear();
         if (Directory.Exists(RaftStateLog.SnapshotsPath(options))) Directory.Delete(RaftStateLog.SnapshotsPath(options), recursive: true); // a crash may have come between this and the next line
         Directory.Move(fresh, RaftStateLog.SnapshotsPath(options));
-        DirectoryFlush.Flush(log);
+        DirectoryFlush.Flush(options.DataDirectory);
         DamagedData.Clear(options);
     }
 }

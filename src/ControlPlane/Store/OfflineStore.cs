@@ -55,7 +55,7 @@ public static class OfflineStore
     {
         ArgumentNullException.ThrowIfNull(options);
         using var held = DataDirectoryLock.Take(options.DataDirectory);
-        var members = await MemberFile.ReadAsync(RaftStateLog.MembersPath(options), token);
+        var members = MemberFile.Read(RaftStateLog.MembersPath(options));
         var alone = options with
         {
             DataDirectory = options.DataDirectory + $".look-{Guid.NewGuid():N}",

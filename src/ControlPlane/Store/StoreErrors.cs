@@ -118,3 +118,9 @@ public sealed class CorruptSnapshotException(string file, string why)
 /// <summary>An entry of the log is damaged.</summary>
 public sealed class CorruptLogException(string file, string why)
     : CorruptDataException(file, $"The log is damaged: {why}. A server that has others is rebuilt from them; the data of one alone come back from a backup.");
+
+/// <summary>A server's vote or its list of members is damaged. No other server knows what it has promised, so it can't be rebuilt in its place.</summary>
+/// <param name="length">Of the file, in bytes.</param>
+public sealed class CorruptMemberException(string file, int length) : IOException(
+    $"{file} is damaged between offsets 0 and {length}: this server no longer knows its vote or the other members. "
+    + "Take it out with `orch cluster remove`, then `orchd reset --keep-volumes` it and join with a new token; the data of one alone come back from a backup.");

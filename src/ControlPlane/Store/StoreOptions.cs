@@ -91,6 +91,13 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 
     /// <summary>How both sides of a Raft connection authenticate; null means in the clear, for one machine only.</summary>
     public RaftTls? Tls { get; init; }
+
+    /// <summary>For slow disks or long ways: elections, and all that members wait for in them, take longer in proportion. So does a failover.</summary>
+    public StoreOptions WithElectionTimeout(TimeSpan lower)
+    {
+        var times = lower / ElectionTimeoutLower;
+        return this with { ElectionTimeoutLower = lower, ElectionTimeoutUpper = ElectionTimeoutUpper * times, RequestTimeout = RequestTimeout * times, VoteTimeout = VoteTimeout * times };
+    }
 }
 
 /// <summary>

@@ -118,7 +118,7 @@ public sealed class RaftStateLogTests : IDisposable
         await using (var again = await RaftMember.OpenAsync(stays.Options, opened: static (log, machine) => SpinWait.SpinUntil(() => machine.AppliedIndex >= log.LastCommittedEntryIndex, TimeSpan.FromSeconds(30))))
             Assert.Equal(["before", "after"], again.Tally.Entries); // and nothing of it has come to the state
 
-        Assert.Equal(2, (await MemberFile.ReadAsync(file, None)).Count);
+        Assert.Equal(2, MemberFile.Read(file).Count);
     }
 
     [Fact]

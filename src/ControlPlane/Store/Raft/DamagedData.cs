@@ -1,9 +1,6 @@
 namespace Orchestrator.ControlPlane.Store.Raft;
 
-/// <summary>
-/// Where a log is damaged; and the note of it, which keeps a server from being opened until it is rebuilt. The library checks its log when it is
-/// opened, and an entry again when it is read, and says neither time which entry it is.
-/// </summary>
+/// <summary>The note that a log is damaged, which keeps a server from being opened until it is rebuilt.</summary>
 static class DamagedData
 {
     const string Note = "damaged";
@@ -18,8 +15,8 @@ static class DamagedData
     /// <summary>Notes that an entry of the log is not what was written.</summary>
     public static CorruptLogException Noted(StoreOptions options, long index, Exception cause)
     {
-        var (file, offset) = LogOf(options).PlaceOf(index);
-        var why = $"entry {index}, in {file} at offset {offset}, is not what was written ({cause.Message})";
+        var log = LogFiles.Of(options);
+        var (file, why) = (log.PlaceOf(index).File, $"{log.DamageOf(index)} ({cause.Message})");
         try
         {
             Write(options, file, why);
@@ -43,23 +40,6 @@ static class DamagedData
         File.Delete(PathOf(options));
         DirectoryFlush.Flush(options.DataDirectory);
     }
-
-    /// <summary>Looks for the entry that the library found damaged when it opened the log.</summary>
-    /// <param name="afterIndex">The index of the snapshot: what stands before it is not looked at.</param>
-    public static CorruptLogException Found(StoreOptions options, long afterIndex, Exception cause)
-    {
-        var log = LogOf(options);
-        for (var index = afterIndex + 1; index <= log.LastIndex(); index++)
-        {
-            if (log.IsWhole(index)) continue;
-            var (file, offset) = log.PlaceOf(index);
-            return new CorruptLogException(file, $"entry {index}, in {file} at offset {offset}, is not what was written ({cause.Message})");
-        }
-
-        return new CorruptLogException(log.Directory, cause.Message);
-    }
-
-    static LogFiles LogOf(StoreOptions options) => new(Path.Combine(options.DataDirectory, "log"), options.LogChunkBytes);
 
     static string PathOf(StoreOptions options) => Path.Combine(options.DataDirectory, Note);
 }

@@ -11,6 +11,17 @@ static class DurableFile
         RandomAccess.FlushToDisk(file);
     }
 
+    /// <summary>Puts a file in the place of any other, whole or not at all.</summary>
+    /// <exception cref="IOException">The disk does not take it.</exception>
+    public static void Replace(string path, ReadOnlySpan<byte> bytes)
+    {
+        var fresh = path + ".new";
+        File.Delete(fresh);
+        Write(fresh, bytes, at: 0);
+        File.Move(fresh, path, overwrite: true);
+        DirectoryFlush.Flush(Path.GetDirectoryName(path)!); // inside the data directory
+    }
+
     /// <summary>Flushes what was written there before, by whomever.</summary>
     public static void Flush(string path)
     {

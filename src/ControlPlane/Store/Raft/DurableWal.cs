@@ -1,4 +1,5 @@
 using DotNext.IO.Log;
+using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
@@ -10,7 +11,7 @@ namespace Orchestrator.ControlPlane.Store.Raft;
 /// a member has; and a follower's full disk is not the end of it. Pinned to 6.12.0; the crash
 /// schedule and the tests of each of these guard it. Source: Ongaro, "Consensus: Bridging Theory and Practice", figure 3.1.
 /// </summary>
-class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
+class DurableWal : WriteAheadLog, IPersistentState
 {
     /// <summary>So much of a request is held in memory before it is written, at the least one entry.</summary>
     const int BatchBytes = 4 * 1024 * 1024;
@@ -19,6 +20,8 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
     readonly DriveInfo _disk;
     readonly long _leastFree;
     readonly TruncationMark _truncation;
+    readonly LaggingCheckpoint _checkpoint;
+    readonly VoteFile _vote;
 
     // What this member appends as a leader and what it takes as a follower: the term is looked at and the entry written as one.
     readonly SemaphoreSlim _appending = new(1, 1);
@@ -33,17 +36,31 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
 
     /// <param name="leastFree">With less room on its disk, in bytes, a follower takes nothing: an entry that does not fit fails the log, and with it this server.</param>
     public DurableWal(Options options, IStateMachine machine, long leastFree = 0)
-        : base(Mended(options, machine), machine)
+        : base(Recovered(options, machine), machine)
     {
         _files = FilesOf(options);
         _disk = new DriveInfo(options.Location);
         _leastFree = leastFree;
         _truncation = new TruncationMark(_files);
-        LaggingCheckpoint.Set(this, _files.Checkpoint);
+        _checkpoint = new LaggingCheckpoint(this, _files.Checkpoint);
+        _vote = new VoteFile(_files.Vote);
     }
 
     /// <summary>How often entries of a leader were flushed before they were acknowledged.</summary>
     public long FollowerFlushes => Interlocked.Read(ref _followerFlushes);
+
+    long IPersistentState.Term => _vote.Current.Term;
+
+    bool IPersistentState.IsVotedFor(in ClusterMemberId id) => (_vote.Current.For ?? id) == id;
+
+    async ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token) =>
+        (await _vote.ChangeAsync(vote => new Vote(vote.Term + 1, member), token)).Term;
+
+    async ValueTask IPersistentState.UpdateTermAsync(long term, bool resetLastVote, CancellationToken token) =>
+        await _vote.ChangeAsync(vote => new Vote(term, resetLastVote ? null : vote.For), token);
+
+    async ValueTask IPersistentState.UpdateVotedForAsync(ClusterMemberId member, CancellationToken token) =>
+        await _vote.ChangeAsync(vote => vote with { For = member }, token);
 
     /// <summary>A follower's append. When it returns, the library acknowledges the entries to the leader.</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
@@ -94,7 +111,7 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
         {
             // Whoever made the entry read the term before the library looked whether this member leads. If it lost an election in between, the
             // entry's term is over, and the log would go backwards.
-            if (entry.Term != ((IPersistentState)this).Term) throw new StaleTermException();
+            if (entry.Term != _vote.Current.Term) throw new StaleTermException();
             if (_unflushed) await SettleAsync(token); // a mark that the follower left would take what the leader adds off the log
             Failpoints.Reach(Failpoint.Appending);
             var index = await AppendAsync(entry, token);
@@ -110,7 +127,7 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
     /// <summary>What a leader sends.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        ReadAsync(new SnapshotAnswer<TResult>(reader, ((IPersistentState)this).Term, endIndex), startIndex, endIndex, token);
+        ReadAsync(new SnapshotAnswer<TResult>(reader, _vote.Current.Term, endIndex), startIndex, endIndex, token);
 
     async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {
@@ -118,6 +135,7 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
         try
         {
             Failpoints.Reach(Failpoint.Committing);
+            if (endIndex > LastCommittedEntryIndex && endIndex <= LastEntryIndex) _checkpoint.Commit(endIndex);
             var count = await CommitAsync(endIndex, token);
             Failpoints.Reach(Failpoint.Committed);
             return count;
@@ -140,15 +158,16 @@ class DurableWal : WriteAheadLog, IAuditTrail<IRaftLogEntry>
             // The end of the log is looked for when it is opened.
         }
 
+        _vote.Dispose();
         _flushing.Dispose();
         _appending.Dispose();
     }
 
     static LogFiles FilesOf(Options options) => new(options.Location, options.ChunkSize);
 
-    static Options Mended(Options options, IStateMachine machine)
+    static Options Recovered(Options options, IStateMachine machine)
     {
-        new TruncationMark(FilesOf(options)).Mend(machine.Snapshot?.Index ?? 0);
+        LogRecovery.Run(FilesOf(options), machine.Snapshot?.Index ?? 0);
         return options;
     }
 

@@ -11,30 +11,27 @@ sealed class LogFiles(string directory, int chunkBytes)
     // stands before it.
     const int EntryBytes = 64, PageBytes = 4096, EntriesInFile = PageBytes / EntryBytes, LengthAt = 8, AddressAt = 16, HashAt = 32, HashBytes = 8;
 
-    // The checkpoint holds a version, the last committed index and the last index.
-    const int CheckpointVersion = 1, CheckpointBytes = 20, LastIndexAt = 12;
-
     public string Directory { get; } = directory;
 
     /// <summary>Where the log notes its end.</summary>
     public string Checkpoint { get; } = Path.Combine(directory, "checkpoint");
 
-    /// <summary>The last entry by the checkpoint; 0 without one.</summary>
-    public long LastIndex()
-    {
-        var last = new byte[sizeof(long)];
-        return Read(Checkpoint, LastIndexAt, last) == last.Length ? BinaryPrimitives.ReadInt64LittleEndian(last) : 0;
-    }
+    /// <summary>See <see cref="TruncationMark"/>.</summary>
+    public string Mark { get; } = Path.Combine(directory, "truncated");
 
-    /// <summary>Ends the log after an entry, durably, and leaves nothing behind it that could be taken for one.</summary>
-    public void EndAfter(long index)
+    /// <summary>See <see cref="VoteFile"/>.</summary>
+    public string Vote { get; } = Path.Combine(directory, "state");
+
+    public static LogFiles Of(StoreOptions options) => new(Path.Combine(options.DataDirectory, "log"), options.LogChunkBytes);
+
+    /// <summary>Takes all entries away, durably; term and vote stay.</summary>
+    public void Clear()
     {
-        var checkpoint = new byte[CheckpointBytes];
-        Read(Checkpoint, 0, checkpoint);
-        BinaryPrimitives.WriteInt32LittleEndian(checkpoint, CheckpointVersion);
-        BinaryPrimitives.WriteInt64LittleEndian(checkpoint.AsSpan(LastIndexAt), index);
-        DurableFile.Write(Checkpoint, checkpoint, at: 0);
-        Forget(index);
+        foreach (var part in ((string[])["data", "metadata"]).Select(name => Path.Combine(Directory, name)).Where(System.IO.Directory.Exists))
+            System.IO.Directory.Delete(part, recursive: true);
+        File.Delete(Checkpoint);
+        File.Delete(Mark);
+        DirectoryFlush.Flush(Directory);
     }
 
     /// <summary>Makes what was an entry after this one unreadable, durably. The log may be open, while nothing is appended to it.</summary>
@@ -52,28 +49,41 @@ sealed class LogFiles(string directory, int chunkBytes)
         }
     }
 
-    /// <summary>Whether an entry is there and is what was written.</summary>
-    public bool IsWhole(long index)
+    /// <summary>The last of the entries that follow one and are what was written; that one when there are none.</summary>
+    public long LastWhole(long after, long most)
     {
-        var entry = new byte[EntryBytes];
-        if (Read(MetadataOf(index), index % EntriesInFile * EntryBytes, entry) < EntryBytes) return false;
-        var left = BinaryPrimitives.ReadInt64LittleEndian(entry.AsSpan(LengthAt));
-        var at = BinaryPrimitives.ReadInt64LittleEndian(entry.AsSpan(AddressAt));
-        if (left < 0 || left > int.MaxValue || at < 0) return false;
+        Pages metadata = new(MetadataOf, EntriesInFile), data = new(DataOf, chunkBytes);
         var hash = new XxHash3();
-        while (left > 0)
-        {
-            var part = new byte[long.Min(left, chunkBytes - (at % chunkBytes))];
-            if (Read(DataOf(at), at % chunkBytes, part) < part.Length) return false;
-            hash.Append(part);
-            left -= part.Length;
-            at += part.Length;
-        }
+        var last = after;
+        while (last < most && IsWhole(metadata.Part(last + 1, (last + 1) % EntriesInFile * EntryBytes, EntryBytes))) last++;
+        return last;
 
-        hash.Append(entry.AsSpan(0, HashAt));
-        Span<byte> found = stackalloc byte[HashBytes];
-        hash.GetHashAndReset(found);
-        return found.SequenceEqual(entry.AsSpan(HashAt, HashBytes));
+        bool IsWhole(ReadOnlySpan<byte> entry)
+        {
+            if (entry.IsEmpty) return false;
+            var left = BinaryPrimitives.ReadInt64LittleEndian(entry[LengthAt..]);
+            var at = BinaryPrimitives.ReadInt64LittleEndian(entry[AddressAt..]);
+            if (left < 0 || left > int.MaxValue || at < 0) return false;
+            while (left > 0)
+            {
+                var part = data.Part(at, at % chunkBytes, long.Min(left, chunkBytes - (at % chunkBytes)));
+                if (part.IsEmpty) return false;
+                hash.Append(part);
+                left -= part.Length;
+                at += part.Length;
+            }
+
+            hash.Append(entry[..HashAt]);
+            return entry.Slice(HashAt, HashBytes).SequenceEqual(hash.GetHashAndReset());
+        }
+    }
+
+    /// <summary>Names a damaged entry. One checksum covers both of its parts, so either may be the one.</summary>
+    public string DamageOf(long index)
+    {
+        var (file, offset) = PlaceOf(index);
+        var head = file == MetadataOf(index) ? "" : $", or its head in {MetadataOf(index)} at offset {index % EntriesInFile * EntryBytes} is not";
+        return $"entry {index}, in {file} at offset {offset}, is not what was written{head}";
     }
 
     /// <summary>Where the data of an entry are, or its metadata when those lead nowhere.</summary>
@@ -99,5 +109,18 @@ sealed class LogFiles(string directory, int chunkBytes)
         if (!File.Exists(path)) return 0;
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
         return RandomAccess.Read(file, bytes, offset);
+    }
+
+    /// <summary>Files that are gone through in their order, each read once.</summary>
+    sealed class Pages(Func<long, string> fileOf, long placesInFile)
+    {
+        (long Number, byte[] Bytes) _read = (-1, []);
+
+        /// <summary>Empty when the file of that place does not have all of it.</summary>
+        public ReadOnlySpan<byte> Part(long place, long offset, long length)
+        {
+            if (_read.Number != place / placesInFile) _read = (place / placesInFile, File.Exists(fileOf(place)) ? File.ReadAllBytes(fileOf(place)) : []);
+            return offset + length <= _read.Bytes.Length ? _read.Bytes.AsSpan((int)offset, (int)length) : [];
+        }
     }
 }

@@ -6,10 +6,17 @@ using DotNext.Net.Cluster.Consensus.Raft.Membership;
 namespace Orchestrator.ControlPlane.Store.Raft;
 
 /// <summary>
-/// The file that holds who the members of the cluster are.
+/// The file that holds who the members of the cluster are: a version, their number, their addresses, and a checksum.
 /// </summary>
-sealed class MemberFile(string path) : PersistentClusterConfigurationStorage<EndPoint>(path)
+sealed class MemberFile : PersistentClusterConfigurationStorage<EndPoint>
 {
+    public MemberFile(string path)
+        : base(path) => ConfigurationChanged += (_, _) =>
+    {
+        AddChecksum(path);
+        return ValueTask.CompletedTask;
+    };
+
     /// <summary>
     /// Writes the first members, unless the file is there. All servers of a new cluster write the same ones, and each
     /// starts as a follower, so that it does not matter which is started first.
@@ -37,15 +44,35 @@ sealed class MemberFile(string path) : PersistentClusterConfigurationStorage<End
         DirectoryFlush.Flush(Path.GetDirectoryName(path)!); // the caller gives a file inside the data directory
     }
 
-    /// <summary>The members as this server last knew them.</summary>
-    public static async Task<IReadOnlySet<EndPoint>> ReadAsync(string path, CancellationToken token)
+    /// <summary>The members as this server last knew them; none without the file.</summary>
+    /// <exception cref="CorruptMemberException">It is not what was written.</exception>
+    public static IReadOnlySet<EndPoint> Read(string path) => File.Exists(path) ? Parse(path, File.ReadAllBytes(path)) : [];
+
+    /// <summary>The library writes the file without one, and so does an older release.</summary>
+    public static void AddChecksum(string path)
     {
-        using var storage = new MemberFile(path);
-        IClusterConfigurationStorage<EndPoint> written = storage;
-        return (await written.LoadConfigurationAsync(token)).Members;
+        var bytes = File.ReadAllBytes(path);
+        if (!Checksum.Ends(bytes)) DurableFile.Replace(path, Checksum.Behind(bytes));
     }
 
     protected override void Encode(EndPoint address, ref BufferWriterSlim<byte> writer) => writer.WriteEndPoint(address);
 
     protected override EndPoint Decode(ref SequenceReader reader) => reader.ReadEndPoint();
+
+    static HashSet<EndPoint> Parse(string path, byte[] bytes)
+    {
+        HashSet<EndPoint> members = [];
+        var reader = new SequenceReader(bytes);
+        try
+        {
+            reader.Skip(sizeof(long));
+            for (var left = reader.ReadLittleEndian<int>(); left > 0; left--) members.Add(reader.ReadEndPoint());
+        }
+        catch (Exception garbage) when (garbage is IOException or ArgumentException or NotSupportedException or FormatException or OutOfMemoryException)
+        {
+            throw new CorruptMemberException(path, bytes.Length);
+        }
+
+        return reader.IsEmpty || Checksum.Ends(bytes) ? members : throw new CorruptMemberException(path, bytes.Length);
+    }
 }

@@ -57,7 +57,7 @@ public sealed partial class RaftStateLog : IStateLog
         _wal = openWal(
             new WriteAheadLog.Options
             {
-                Location = Path.Combine(options.DataDirectory, "log"),
+                Location = LogFiles.Of(options).Directory,
                 ChunkSize = options.LogChunkBytes,
                 HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3,
 
@@ -104,7 +104,8 @@ public sealed partial class RaftStateLog : IStateLog
     /// </summary>
     /// <exception cref="DataDirectoryInUseException">Another process works in the data directory.</exception>
     /// <exception cref="NotAMemberException">The data directory belongs to a cluster that this endpoint is no member of.</exception>
-    /// <exception cref="CorruptDataException">The latest snapshot is damaged, or the log was found to be.</exception>
+    /// <exception cref="CorruptDataException">The latest snapshot is damaged, or the log is.</exception>
+    /// <exception cref="CorruptMemberException">Its vote or its list of members is damaged.</exception>
     public static Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, CancellationToken token) =>
         OpenAsync(options, state, logs, (wal, machine) => new DurableWal(wal, machine, options.MinFreeBytes / FollowerPart), EndProcess, token);
@@ -118,12 +119,13 @@ public sealed partial class RaftStateLog : IStateLog
         {
             if (DamagedData.Of(options) is { } damage) throw damage;
             await MemberFile.CreateAsync(MembersPath(options), options.Join ? [] : options.Members.Select(member => member.Raft), token);
-            var members = await MemberFile.ReadAsync(MembersPath(options), token);
+            var members = MemberFile.Read(MembersPath(options));
             if (!members.Contains(options.RaftEndpoint) && !(options.Join && members.Count == 0))
             {
                 throw new NotAMemberException(options.DataDirectory, options.RaftEndpoint, members);
             }
 
+            MemberFile.AddChecksum(MembersPath(options));
             var snapshots = new SnapshotDirectory(SnapshotsPath(options));
             log = new RaftStateLog(options, state, held, snapshots, broken, logs, openWal);
         }
@@ -138,12 +140,6 @@ public sealed partial class RaftStateLog : IStateLog
             await log._cluster.StartAsync(token);
             log._watching = log.WatchForFailureAsync();
             return log;
-        }
-        catch (DotNext.IO.Log.IntegrityException damage)
-        {
-            var found = DamagedData.Found(options, log.SnapshotIndex, damage);
-            await log.DisposeAsync();
-            throw found;
         }
         catch
         {

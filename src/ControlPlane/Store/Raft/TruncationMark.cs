@@ -10,9 +10,11 @@ namespace Orchestrator.ControlPlane.Store.Raft;
 /// <remarks>A release that flushed each checkpoint takes the file away when it opens the log. Where there is none the checkpoint is right, and what is behind it is not the log's.</remarks>
 sealed class TruncationMark(LogFiles log)
 {
-    const long Everything = long.MaxValue;
+    /// <summary>No mark. It is also the sign that vote and checkpoint have their checksums: a release that keeps none writes <see cref="long.MaxValue"/> here when it opens the log.</summary>
+    public const long Everything = 0x7A5C_3E96_C3A5_69D2;
 
-    readonly string _path = Path.Combine(log.Directory, "truncated");
+    /// <summary>More than any log has, and many bits away from both words for everything.</summary>
+    const long MostEntries = 1L << 48;
 
     bool _set;
 
@@ -22,7 +24,7 @@ sealed class TruncationMark(LogFiles log)
     public void Set(long lastIndex)
     {
         if (Read() is { } standing && standing <= lastIndex) return;
-        Write(lastIndex);
+        DurableFile.Write(log.Mark, BytesOf(lastIndex), at: 0);
         _set = true;
     }
 
@@ -31,38 +33,33 @@ sealed class TruncationMark(LogFiles log)
     {
         if (!_set) return;
         DurableFile.Flush(log.Checkpoint); // the one on disk may be of before, when the log was longer
-        Write(Everything);
+        DurableFile.Write(log.Mark, BytesOf(Everything), at: 0);
         _set = false;
     }
 
-    /// <summary>
-    /// Finds the end of the log, and ends it there. Before the log is opened. What was being written when the power was cut ends it; so would an entry that is damaged
-    /// behind a checkpoint that the power cut made old, which is half a minute at the most: the two can't be told apart.
-    /// </summary>
-    /// <param name="snapshot">The index of the latest snapshot: entries up to there may be gone.</param>
-    public void Mend(long snapshot)
+    /// <summary>Says that all that is there now is the log's, and has its checksum.</summary>
+    public void Begin()
     {
-        Directory.CreateDirectory(log.Directory);
-        var last = long.Max(log.LastIndex(), snapshot);
-        if (Read() is { } mark)
-        {
-            while (last < mark && log.IsWhole(last + 1)) last++;
-            last = long.Max(long.Min(last, mark), snapshot);
-        }
-
-        log.EndAfter(last);
-        Write(Everything);
+        DirectoryFlush.Flush(log.Directory); // the files that it speaks of may be new
+        DurableFile.Replace(log.Mark, BytesOf(Everything));
     }
 
-    /// <summary>Null when there is none, or it was not whole, so that nothing was done under it yet.</summary>
-    long? Read() => File.Exists(_path) && File.ReadAllBytes(_path) is { Length: sizeof(long) } bytes ? BinaryPrimitives.ReadInt64LittleEndian(bytes) : null;
-
-    void Write(long lastIndex)
+    /// <summary>Null when there is none.</summary>
+    /// <exception cref="CorruptLogException">It is nothing that was ever written there.</exception>
+    public long? Read()
     {
-        var isNew = !File.Exists(_path);
+        if (!File.Exists(log.Mark)) return null;
+        return BinaryPrimitives.TryReadInt64LittleEndian(File.ReadAllBytes(log.Mark), out var mark) && mark is Everything or long.MaxValue or (>= 0 and < MostEntries)
+            ? mark
+            : throw Damaged();
+    }
+
+    public CorruptLogException Damaged() => new(log.Mark, $"where it ends, in {log.Mark} at offset 0, is not what was written");
+
+    static byte[] BytesOf(long lastIndex)
+    {
         var bytes = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, lastIndex);
-        DurableFile.Write(_path, bytes, at: 0);
-        if (isNew) DirectoryFlush.Flush(log.Directory);
+        return bytes;
     }
 }
