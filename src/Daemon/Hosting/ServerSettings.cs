@@ -96,6 +96,9 @@ sealed record ServerSettings
     /// <summary>How much of the past the store keeps; null for what it keeps by itself.</summary>
     public HistorySettings? History { get; init; }
 
+    /// <summary>The least silence of a leader after which another one is elected; null for the store's own.</summary>
+    public TimeSpan? ElectionTimeout { get; init; }
+
     /// <summary>How long a node counts as alive after a sign of it.</summary>
     public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
 
