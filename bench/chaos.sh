@@ -2,7 +2,7 @@
 # Leaders of clusters of three and of five are killed, fifty of each cluster, while much is written and watched; every answer is checked. KILLS says how many in all.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-kills=${KILLS:-1000} each=50 changes_a_kill=10000
+kills=${KILLS:-1000} each=50 changes_a_kill=10000 operations_a_kill=2000
 killed=0 operations=0 changes=0
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
@@ -11,7 +11,7 @@ dotnet publish tests/Faults -c Release -r linux-x64 -p:PublishReadyToRun=true -p
 while [ "$killed" -lt "$kills" ]; do
   now=$((kills - killed < each ? kills - killed : each))
   servers=$((killed / each % 5 == 1 ? 5 : 3))
-  ORCH_CASES=$now ORCH_SERVERS=$servers ORCH_CHANGES=$((now * changes_a_kill)) \
+  ORCH_CASES=$now ORCH_SERVERS=$servers ORCH_CHANGES=$((now * changes_a_kill)) ORCH_OPERATIONS=$((now * operations_a_kill)) \
     dotnet test artifacts/chaos/Faults.dll --nologo --filter FullyQualifiedName~LeaderTests --logger "console;verbosity=detailed" >"$log" 2>&1 || { cat "$log" >&2; exit 1; }
   read -r more seen < <(sed -nE 's/^ *([0-9]+) operations, .* revisions and ([0-9]+) changes:$/\1 \2/p' "$log")
   killed=$((killed + now)) operations=$((operations + more)) changes=$((changes + seen))

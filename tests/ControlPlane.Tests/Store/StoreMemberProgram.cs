@@ -44,9 +44,11 @@ static class StoreMemberProgram
         {
             SnapshotEveryEntries = long.Parse(args[2]),
             HistoryRevisions = int.Parse(args[4]),
+            HistoryAge = TimeSpan.MaxValue, // commands bear any time here, and watchers are to see all of them
             PeerAt = raft => members.First(each => each.Raft.Equals(raft)).Peer,
-            Join = int.Parse(args[1]) >= first,
+            Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(StoreProcess.JoinVariable) is not null,
         };
+        if (Environment.GetEnvironmentVariable(StoreProcess.ElectionVariable) is { } timeout) options = options.WithElectionTimeout(TimeSpan.FromMilliseconds(int.Parse(timeout)));
         RaftStateLog.WalFactory wal = args[3] == "stock" ? (o, machine) => new WriteAheadLog(o, machine) : (o, machine) => new DurableWal(o, machine);
 
         var channels = new ConcurrentDictionary<StoreMember, Peer.PeerClient>();
@@ -157,7 +159,7 @@ static class StoreMemberProgram
                     Say($"{number} {StoreText.Of(await store.WriteAsync(ModelJson.Decode<Command>(Convert.FromBase64String(argument))))}");
                     break;
                 case "objects":
-                    Say($"{number} {StoreText.Of(await store.ReadAsync())}");
+                    Say($"{number} {StoreText.Of(await store.ReadAsync(), prefix: argument)}");
                     break;
                 case "follow":
                     await foreach (var revision in store.WatchAsync(long.Parse(argument))) Say($"{number} {StoreText.Of(revision)}");
@@ -171,6 +173,12 @@ static class StoreMemberProgram
                 case "state":
                     var log = (RaftStateLog)store.Log;
                     Say($"{number} {store.Current.Revision} {Hash(store.Current)} {log.AppliedIndex} {log.SnapshotIndex} {store.IsLeader}");
+                    break;
+                case "leads":
+                    Say($"{number} {store.IsLeader}");
+                    break;
+                case "term":
+                    Say($"{number} {store.Log.Term}");
                     break;
                 case "backup":
                     using (var backup = await store.BackupAsync(CancellationToken.None))

@@ -19,6 +19,12 @@ sealed class StoreProcess : IAsyncDisposable
 
     public const string FailpointVariable = "STORE_FAILPOINT";
 
+    /// <summary>Set for one of the first members that comes anew, as a later one does.</summary>
+    public const string JoinVariable = "STORE_JOINS";
+
+    /// <summary>The election timeout in milliseconds.</summary>
+    public const string ElectionVariable = "STORE_ELECTION_TIMEOUT";
+
     /// <summary>Ends each answer: one that a kill has cut off is none.</summary>
     public const char EndOfAnswer = '\u0003';
 
@@ -48,6 +54,9 @@ sealed class StoreProcess : IAsyncDisposable
     /// <summary>What the next start is told of a place in the store, see <see cref="ArmedFailpoint"/>; null for nothing.</summary>
     public string? Failpoint { get; set; }
 
+    /// <summary>More for the environment of the next start.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     /// <summary>What it wrote to standard error.</summary>
     public string Errors
     {
@@ -70,6 +79,7 @@ sealed class StoreProcess : IAsyncDisposable
             RedirectStandardError = true,
         };
         start.Environment["DOTNET_TieredPGO"] = "0"; // starts are many and short
+        start.Environment["DOTNET_TC_CallCountThreshold"] = "4000"; // hexadecimal; likewise
         if (Failpoint is { } failpoint) start.Environment[FailpointVariable] = failpoint;
         if (Clock is { } offset)
         {
@@ -79,6 +89,7 @@ sealed class StoreProcess : IAsyncDisposable
             start.Environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
         }
 
+        foreach (var (name, value) in Variables) start.Environment[name] = value;
         _process = Process.Start(start)!;
         _reading = Task.WhenAll(ReadAsync(_process), ReadErrorsAsync(_process));
         try

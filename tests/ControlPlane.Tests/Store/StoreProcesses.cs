@@ -57,12 +57,15 @@ sealed class StoreProcesses : IAsyncDisposable
     public string DirectoryOf(int member) => _temp[$"member-{member}"];
 
     /// <param name="lan">Has a host for each member, with a small disk of its own; without one all are on loopback.</param>
-    public static async Task<StoreProcesses> StartAsync(string wal = "durable", long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null)
+    /// <param name="prepare">Done to each member before it starts.</param>
+    public static async Task<StoreProcesses> StartAsync(
+        string wal = "durable", long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null, Action<StoreProcess>? prepare = null)
     {
         var cluster = new StoreProcesses(wal, snapshotEvery, history, count, more, lan);
         try
         {
             for (var i = 0; i < count && lan is not null; i++) cluster._disks.Add(await LossyDisk.MakeAsync(cluster.DirectoryOf(i), DiskSize));
+            foreach (var process in cluster.All) prepare?.Invoke(process);
             await Task.WhenAll(cluster.All.Select(process => process.StartAsync()));
             return cluster;
         }
@@ -85,8 +88,8 @@ sealed class StoreProcesses : IAsyncDisposable
             async () =>
             {
                 var running = (asked.Length > 0 ? asked : All.Concat(Others)).Where(process => process.Runs).ToArray();
-                var states = await Task.WhenAll(running.Select(process => process.AskAsync("state")));
-                var leads = running.Where((_, i) => states[i].EndsWith("True", StringComparison.Ordinal)).ToArray();
+                var states = await Task.WhenAll(running.Select(process => process.AskAsync("leads")));
+                var leads = running.Where((_, i) => states[i] == "True").ToArray();
                 leader = leads.Length == 1 ? leads[0] : null;
                 return leader is not null;
             },

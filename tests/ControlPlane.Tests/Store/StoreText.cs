@@ -14,8 +14,8 @@ static class StoreText
     public const string None = "-";
 
     /// <summary>REVISION NAME=DATA@REVISION,...</summary>
-    public static string Of(ClusterState state) =>
-        $"{state.Revision} {string.Join(',', state.All<Record>(Record.KindName).Select(record => $"{record.Name}={record.Data}@{record.Metadata.ResourceVersion}"))}";
+    public static string Of(ClusterState state, string prefix = "") =>
+        $"{state.Revision} {string.Join(',', state.All<Record>(Record.KindName).Where(record => record.Name.StartsWith(prefix, StringComparison.Ordinal)).Select(record => $"{record.Name}={record.Data}@{record.Metadata.ResourceVersion}"))}";
 
     /// <summary>REVISION AUTHOR NAME:BEFORE:AFTER,...</summary>
     public static string Of(RevisionChanges revision) =>

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
 
-/// <summary>What a leader's death costs nobody, many times, while much is written and watched. ORCH_CASES says how many leaders are killed, ORCH_CHANGES how much is watched, ORCH_SERVERS how many members there are.</summary>
+/// <summary>What a leader's death costs nobody, many times, while much is written and watched. ORCH_CASES says how many leaders are killed, ORCH_CHANGES how much is watched, ORCH_OPERATIONS how much is asked at the least, ORCH_SERVERS how many members there are.</summary>
 [Collection(ProcessTests.Name)]
 public sealed class LeaderTests(ITestOutputHelper output)
 {
@@ -16,6 +16,8 @@ public sealed class LeaderTests(ITestOutputHelper output)
     static int Kills => Trial.Number("ORCH_CASES") ?? 50;
 
     static long Changes => Trial.Number("ORCH_CHANGES") ?? 1_000_000;
+
+    static int Operations => Trial.Number("ORCH_OPERATIONS") ?? 0;
 
     [Fact]
     public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_die_and_a_million_changes_are_watched()
@@ -34,7 +36,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
                     await leader.StartAsync();
                 }
 
-                while (trial.Changes < Changes || trial.Reached <= History) await trial.WatchedAsync();
+                while (trial.Changes < Changes || trial.Operations < Operations || trial.Reached <= History) await trial.WatchedAsync();
             },
             (Bulk, Changes));
         foreach (var member in cluster.All)

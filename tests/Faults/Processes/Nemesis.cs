@@ -12,62 +12,38 @@ namespace Orchestrator.Faults.Processes;
 /// </summary>
 sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
 {
+    const int WaysToPart = 5;
+
     readonly Random _random = new(trial.Seed);
 
-    public int LeaderKills { get; private set; }
+    delegate Task Fault(StoreProcess leader, StoreProcess[] followers);
 
-    public async Task RunAsync(int leaderKills)
+    /// <summary>Every fault once, in an order by chance.</summary>
+    public async Task RoundAsync()
     {
-        while (LeaderKills < leaderKills)
+        Fault[] faults =
+        [
+            (leader, _) => KillAsync(leader),
+            (_, followers) => KillAsync(followers[0]),
+            (_, _) => KillAllAsync(),
+            (leader, _) => PauseAsync(leader),
+            (leader, followers) => PausedThroughKillAsync(leader, followers[0]),
+            .. Enumerable.Range(0, WaysToPart).Select<int, Fault>(way => (leader, followers) => PartAsync(way, leader, followers)),
+            (leader, _) => TurnClockAsync(leader),
+            (_, followers) => TurnClockAsync(followers[0]),
+            (leader, _) => FillDisksAsync(leader, leader),
+            (_, followers) => FillDiskAsync(followers[0]),
+            (leader, _) => FillDisksAsync(leader, cluster.All),
+            (leader, _) => CutPowerAsync(leader),
+            (_, followers) => CutPowerAsync(followers[0]),
+            (_, _) => CutPowerAsync(cluster.All),
+        ];
+        _random.Shuffle(faults);
+        foreach (var fault in faults)
         {
             await ProgressAsync();
             var leader = await cluster.LeaderAsync();
-            var followers = cluster.All.Where(process => process != leader).ToArray();
-            var follower = followers[_random.Next(followers.Length)];
-            switch (_random.Next(24))
-            {
-                case < 6:
-                    await KillAsync(leader);
-                    LeaderKills++;
-                    break;
-                case < 7:
-                    await KillAsync(follower);
-                    break;
-                case < 9:
-                    await PauseAsync(leader);
-                    break;
-                case < 10:
-                    await PausedThroughKillAsync(leader, follower);
-                    LeaderKills++;
-                    break;
-                case < 15:
-                    await PartAsync(leader, followers);
-                    break;
-                case < 17:
-                    await TurnClockAsync(_random.Next(2) == 0 ? leader : follower);
-                    break;
-                case < 19:
-                    await FillDiskAsync(follower);
-                    break;
-                case < 20:
-                    await FillLeadersDiskAsync(leader);
-                    break;
-                case < 21:
-                    await CutPowerAsync(follower);
-                    break;
-                case < 22:
-                    await CutPowerAsync(leader);
-                    LeaderKills++;
-                    break;
-                case < 23:
-                    await CutPowerAsync(cluster.All);
-                    LeaderKills++;
-                    break;
-                default:
-                    await KillAllAsync();
-                    LeaderKills++;
-                    break;
-            }
+            await fault(leader, [.. cluster.All.Where(process => process != leader).OrderBy(_ => _random.Next())]);
         }
     }
 
@@ -120,17 +96,16 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
     }
 
     /// <summary>Members don't hear each other, in one of the ways that this happens. A majority that does is always left.</summary>
-    async Task PartAsync(StoreProcess leader, StoreProcess[] followers)
+    async Task PartAsync(int way, StoreProcess leader, StoreProcess[] followers)
     {
         var minority = cluster.All.Length / 2;
-        var mixed = followers.OrderBy(_ => _random.Next()).ToArray();
-        var (what, cuts) = _random.Next(5) switch
+        var (what, cuts) = way switch
         {
-            0 => ("cut off, with the leader,", Both([leader, .. mixed[..(minority - 1)]], mixed[(minority - 1)..])),
-            1 => ("cut off", Both(mixed[..minority], [leader, .. mixed[minority..]])),
+            0 => ("cut off, with the leader,", Both([leader, .. followers[..(minority - 1)]], followers[(minority - 1)..])),
+            1 => ("cut off", Both(followers[..minority], [leader, .. followers[minority..]])),
             2 => ("nobody hears", followers.Select(follower => (leader, follower))),
             3 => ("hears nobody:", followers.Select(follower => (follower, leader))),
-            _ => ("only one member joins two halves, one has", Both([leader, .. mixed[..(minority - 1)]], mixed[minority..])),
+            _ => ("only one member joins two halves, one has", Both([leader, .. followers[..(minority - 1)]], followers[minority..])),
         };
         var all = cuts.ToList();
         Note(what, leader);
@@ -160,34 +135,33 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
     /// <summary>A member can't write any more for a while.</summary>
     async Task FillDiskAsync(StoreProcess process)
     {
-        await WithFullDiskAsync(process, ProgressAsync);
+        await WithFullDisksAsync([process], ProgressAsync);
         await KillAsync(process); // what a full disk may have ended comes back
     }
 
     /// <summary>Nobody's writes are taken for a while, and all that was written can be read.</summary>
-    async Task FillLeadersDiskAsync(StoreProcess leader)
+    async Task FillDisksAsync(StoreProcess leader, params StoreProcess[] full)
     {
-        await WithFullDiskAsync(leader, async () =>
+        await WithFullDisksAsync(full, async () =>
         {
-            await Eventually.HoldsAsync(async () => await RefusesAsync(leader) || await cluster.LeaderAsync() != leader, "the leader refuses writes");
+            await Eventually.HoldsAsync(async () => await RefusesAsync(leader) || await leader.AskAsync("leads") != "True", "the leader refuses writes");
             Assert.DoesNotContain("error", await leader.AskAsync("objects"), StringComparison.Ordinal);
         });
-        await ProgressAsync();
-        await trial.HealAsync(leader);
+        foreach (var process in full) await trial.HealAsync(process);
     }
 
-    async Task WithFullDiskAsync(StoreProcess process, Func<Task> meanwhile)
+    async Task WithFullDisksAsync(StoreProcess[] processes, Func<Task> meanwhile)
     {
-        Note("disk full", process);
-        var filler = Path.Combine(cluster.DirectoryOf(Array.IndexOf(cluster.All, process)), "filler");
-        await Shell.TryAsync("dd", "if=/dev/zero", $"of={filler}", "bs=1M"); // ends when there is no room
+        foreach (var process in processes) Note("disk full", process);
+        string[] fillers = [.. processes.Select(process => Path.Combine(cluster.DirectoryOf(Array.IndexOf(cluster.All, process)), "filler"))];
+        await Task.WhenAll(fillers.Select(filler => Shell.TryAsync("dd", "if=/dev/zero", $"of={filler}", "bs=1M"))); // ends when there is no room
         try
         {
             await meanwhile();
         }
         finally
         {
-            File.Delete(filler);
+            foreach (var filler in fillers) File.Delete(filler);
         }
     }
 

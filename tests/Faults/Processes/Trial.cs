@@ -38,6 +38,8 @@ sealed class Trial
     /// <summary>How many changes of an object the watchers have seen.</summary>
     public long Changes => _watchers.Changes;
 
+    public int Operations => _clients.Operations;
+
     /// <summary>The revision that all watchers have come to.</summary>
     public long Reached => _watchers.Reached;
 
@@ -127,7 +129,8 @@ sealed class Trial
 
     async Task<string> AllAsync(string verb) => string.Join(", ", await Task.WhenAll(_cluster.All.Select(process => process.Runs ? process.AskAsync(verb) : Task.FromResult("gone"))));
 
-    string Known() => $"{string.Join('\n', _done)}\n{string.Join('\n', _cluster.All.Select(process => process.Errors))}";
+    /// <summary>What was done, and what the members have said.</summary>
+    public string Known() => $"{string.Join('\n', _done)}\n{string.Join('\n', _cluster.All.Select(process => process.Errors))}";
 
     static string Export(IEnumerable<Operation<Transaction, Reply>> history)
     {

@@ -10,6 +10,9 @@ namespace Orchestrator.Faults.Traffic;
 /// </summary>
 sealed class Clients(IReadOnlyList<IMember> members, int seed)
 {
+    /// <summary>Of the names of all objects that are read.</summary>
+    public const string Prefix = "k";
+
     /// <summary>Few, so that clients get in each other's way.</summary>
     const int Keys = 8;
 
@@ -20,6 +23,8 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
 
     public IReadOnlyList<Operation<Transaction, Reply>> History => [.. _history];
 
+    public int Operations => _history.Count;
+
     /// <summary>How many writes were answered that they are done.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
@@ -28,7 +33,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
     /// <summary>What each member shows in the end, which it is asked until it answers.</summary>
     public async Task<Operation<Transaction, Reply>[]> ReadEverywhereAsync()
     {
-        var everything = new Transaction("last", [.. Enumerable.Range(0, Keys).Select(key => new Step(Verb.Read, $"k{key}"))]);
+        var everything = new Transaction("last", [.. Enumerable.Range(0, Keys).Select(key => new Step(Verb.Read, $"{Prefix}{key}"))]);
         var last = new List<Operation<Transaction, Reply>>();
         foreach (var member in members)
         {
@@ -46,7 +51,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
         const int First = 2000;
         var number = Interlocked.Increment(ref _single);
         var id = $"single.{number}";
-        await AskAsync(First + number, new Transaction(id, [new Step(Verb.Put, $"k{number % Keys}", $"{id}a")]), member.DoAsync);
+        await AskAsync(First + number, new Transaction(id, [new Step(Verb.Put, $"{Prefix}{number % Keys}", $"{id}a")]), member.DoAsync);
     }
 
     /// <summary>One more client, that writes many objects at a time.</summary>
@@ -100,7 +105,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
     {
         var (key, other) = (random.Next(Keys), random.Next(Keys - 1));
         if (other >= key) other++;
-        var (name, second) = ($"k{key}", $"k{other}");
+        var (name, second) = ($"{Prefix}{key}", $"{Prefix}{other}");
         var swap = seen.TryGetValue(name, out var held) && held.Value is not null
             ? new Step(Verb.Swap, name, $"{id}a", held.Revision, held.Value)
             : new Step(Verb.Create, name, $"{id}a");
