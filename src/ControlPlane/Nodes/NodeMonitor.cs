@@ -26,6 +26,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     /// <summary>Since when each node's lease is seen to be over.</summary>
     readonly ConcurrentDictionary<string, long> _lost = new(StringComparer.Ordinal);
 
+    readonly ConcurrentDictionary<string, LastSign?> _signs = new(StringComparer.Ordinal);
+
     /// <summary>Said once each, though tried again and again.</summary>
     readonly ConcurrentDictionary<string, string> _notJudged = new(StringComparer.Ordinal);
 
@@ -34,15 +36,26 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         _lost.Clear();
         var (began, looked) = (clock.GetTimestamp(), clock.GetTimestamp());
         using var timer = new PeriodicTimer(Period, clock);
-        do
+        Dictionary<string, Task> judging = new(StringComparer.Ordinal); // a session that does not answer holds up no other node
+        try
         {
-            // This server stood still, and all leases with it: it begins like a new leader.
-            if (clock.GetElapsedTime(looked) > Settling) began = clock.GetTimestamp();
-            var nodes = store.Current.All<Node>(Node.KindName).ToList();
-            await Task.WhenAll(nodes.Select(node => JudgeAsync(node.Name, clock.GetElapsedTime(began) < Settling, writer, token)));
-            looked = clock.GetTimestamp();
+            do
+            {
+                // This server stood still, and all leases with it: it begins like a new leader.
+                if (clock.GetElapsedTime(looked) > Settling) began = clock.GetTimestamp();
+                var settling = clock.GetElapsedTime(began) < Settling;
+                if (settling) _signs.Clear();
+                foreach (var (name, _) in judging.Where(each => each.Value.IsCompleted)) judging.Remove(name);
+                foreach (var node in store.Current.All<Node>(Node.KindName).Where(node => !judging.ContainsKey(node.Name)))
+                    judging[node.Name] = JudgeAsync(node.Name, settling, writer, token);
+                looked = clock.GetTimestamp();
+            }
+            while (await timer.WaitForNextTickAsync(token));
         }
-        while (await timer.WaitForNextTickAsync(token));
+        finally
+        {
+            await Task.WhenAll(judging.Values);
+        }
     }
 
     async Task JudgeAsync(string name, bool settling, LeaderWriter writer, CancellationToken token)
@@ -64,10 +77,16 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
 
     async Task JudgeOneAsync(string name, bool settling, LeaderWriter writer, CancellationToken token)
     {
+        var asked = clock.GetElapsedTime(0);
         var lease = await sessions.ObserveAsync(name, token);
+        var now = clock.GetElapsedTime(0);
+        var sign = _signs[name] = LastSign.After(_signs.GetValueOrDefault(name), lease, asked, now);
         if (lease is { Expired: false }) _lost.TryRemove(name, out _);
         if (settling && lease is { Expired: true }) return;
         if (lease is { Expired: true }) lease = lease with { Lost = clock.GetElapsedTime(_lost.GetOrAdd(name, clock.GetTimestamp())) };
+
+        // What must run at most once goes on waiting for the session's own word: its time is counted above.
+        if (lease is not null && sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(name)) lease = lease with { Expired = true };
         var state = store.Current;
         if (state.Find<Node>(Node.KindName, "", name) is not { } node) return;
         if (lease is { Expired: true, Epoch: > 0 } && lease.Epoch < node.Status.SessionEpoch)

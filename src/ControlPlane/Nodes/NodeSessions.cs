@@ -12,6 +12,9 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
     /// <summary>Whether leases can be renewed through this server.</summary>
     public bool CanRenew => silo.Grains is not null;
 
+    /// <summary>Whether a node's machine is that of a server, too, and the other servers have declared that one dead.</summary>
+    public bool IsOnDeadServer(string node) => silo.IsDead(node);
+
     public async Task OpenAsync(string node, long epoch, CancellationToken token) =>
         await AskAsync(node, async session =>
         {
@@ -35,7 +38,7 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
     public async Task<LeaseObservation?> ObserveAsync(string node, CancellationToken token)
     {
         var lease = await AskAsync(node, async session => (SessionLease?)await session.Observe(), token);
-        return lease is { } known ? new LeaseObservation(known.Epoch, known.Expired) : null;
+        return lease is { } known ? new LeaseObservation(known.Epoch, known.Expired, Silent: known.Silent) : null;
     }
 
     /// <summary>The API address of the server that holds the node's stream; null when nobody does, or it can't be asked.</summary>

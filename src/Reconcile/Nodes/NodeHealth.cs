@@ -11,7 +11,8 @@ namespace Orchestrator.Reconcile.Nodes;
 /// <param name="Epoch">The session the lease belongs to; 0 when the node has none.</param>
 /// <param name="Expired">True when the node has not renewed it in time.</param>
 /// <param name="Lost">For how long that has been seen, by a monotonic clock: nobody can set it forward, and with it what must not run twice.</param>
-public sealed record LeaseObservation(long Epoch, bool Expired, TimeSpan Lost = default);
+/// <param name="Silent">Since the lease was last renewed.</param>
+public sealed record LeaseObservation(long Epoch, bool Expired, TimeSpan Lost = default, TimeSpan Silent = default);
 
 /// <summary>
 /// Tells living nodes from lost ones. The pods of a lost one are let go, so that their owners replace them; those that tolerate the loss, as a DaemonSet's do, stay its own for as long, and serve

@@ -21,6 +21,7 @@ interface INodeSession : IGrainWithStringKey
 
 /// <param name="Epoch">0 when no session is known.</param>
 /// <param name="Holder">The API address of the server that holds the agent's stream; null when not known.</param>
+/// <param name="Silent">Since the lease was last renewed; zero from an older release.</param>
 [GenerateSerializer]
 [Alias("orchestrator.session-lease")]
-readonly record struct SessionLease([property: Id(0)] long Epoch, [property: Id(1)] bool Expired, [property: Id(2)] string? Holder);
+readonly record struct SessionLease([property: Id(0)] long Epoch, [property: Id(1)] bool Expired, [property: Id(2)] string? Holder, [property: Id(3)] TimeSpan Silent);

@@ -26,7 +26,11 @@ sealed class NodeSessionGrain(ControlPlaneOptions options, WakingTime time) : Gr
         return Task.FromResult(true);
     }
 
-    public Task<SessionLease> Observe() => Task.FromResult(new SessionLease(_epoch, time.Now - _renewed > options.NodeLease, _holder));
+    public Task<SessionLease> Observe()
+    {
+        var silent = time.Now - _renewed;
+        return Task.FromResult(new SessionLease(_epoch, silent > options.NodeLease, _holder, silent));
+    }
 
     void Renew(long epoch, string holder)
     {

@@ -22,9 +22,14 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
 
     readonly ILogger _log = logs.CreateLogger<SiloHost>();
     volatile IGrainFactory? _grains;
+    volatile IClusterMembershipService? _members;
 
     /// <summary>Null while the silo is not up.</summary>
     public IGrainFactory? Grains => _grains;
+
+    /// <summary>Whether there was a server of this name, and the others have declared it dead.</summary>
+    public bool IsDead(string server) =>
+        _members?.CurrentSnapshot.Members.Values.Where(member => member.Name == server).ToList() is [_, ..] silos && silos.TrueForAll(silo => silo.Status == SiloStatus.Dead);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -56,6 +61,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         try
         {
             await JoinAsync(host, fatal.Token);
+            _members = host.Services.GetRequiredService<IClusterMembershipService>();
             _grains = host.Services.GetRequiredService<IGrainFactory>();
             Started(endpoint.Address.ToString());
             await Task.Delay(Timeout.InfiniteTimeSpan, fatal.Token);
