@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -24,29 +25,37 @@ sealed class PodJournal(string directory)
 
     readonly string _directory = PrivateDirectory.Make(directory);
 
+    // The pods whose files are known to have a name that outlasts a power cut.
+    readonly ConcurrentDictionary<string, bool> _named = new();
+
     /// <summary>Keeps an encoded entry, which is one line of text.</summary>
-    public void Save(string podUid, ReadOnlySpan<byte> entry)
+    /// <param name="flush">False for one that a power cut may take: it outlives the agent all the same.</param>
+    public void Save(string podUid, ReadOnlySpan<byte> entry, bool flush = true)
     {
         var path = PathOf(podUid);
         byte[] line = [.. entry, LineEnd];
-        if (new FileInfo(path) is { Exists: true, Length: > 0 and < MostBytes } there)
-            Append(path, there.Length, line);
-        else
+        using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
+        var at = RandomAccess.GetLength(file);
+        if (at >= MostBytes)
+        {
             PrivateDirectory.WriteFile(path, line);
-    }
+            return;
+        }
 
-    static void Append(string path, long at, byte[] line)
-    {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite);
         // Whatever stands there in part, or without an end, is not joined to it.
-        Span<byte> last = [0];
-        RandomAccess.Read(file, last, at - 1);
+        Span<byte> last = [LineEnd];
+        if (at > 0) RandomAccess.Read(file, last, at - 1);
         RandomAccess.Write(file, last[0] == LineEnd ? line : [LineEnd, .. line], at);
+        if (!flush) return;
         RandomAccess.FlushToDisk(file);
+        if (_named.ContainsKey(podUid)) return;
+        PrivateDirectory.Flush(_directory);
+        _named[podUid] = true;
     }
 
     public void Forget(string podUid)
     {
+        _named.TryRemove(podUid, out _);
         File.Delete(PathOf(podUid));
         PrivateDirectory.Flush(_directory);
     }

@@ -25,6 +25,16 @@ sealed class AddressPool(string directory)
     /// <exception cref="InvalidOperationException">All are taken.</exception>
     public IPAddress Take(AddressRange range, string owner)
     {
+        var address = Claim(range, owner);
+
+        // Pods that begin together wait for the disk together.
+        using (var claim = File.OpenHandle(Path.Combine(_directory, address.ToString()), access: FileAccess.Write)) RandomAccess.FlushToDisk(claim);
+        PrivateDirectory.Flush(_directory);
+        return address;
+    }
+
+    IPAddress Claim(AddressRange range, string owner)
+    {
         lock (_lock)
         {
             foreach (var (address, by) in _held)
@@ -91,13 +101,6 @@ sealed class AddressPool(string directory)
         }
     }
 
-    /// <summary>Frees what pods hold that are not among these: they were forgotten between two runs.</summary>
-    public void Retain(IReadOnlySet<string> owners)
-    {
-        lock (_lock)
-            Free(by => !owners.Contains(by));
-    }
-
     List<IPAddress> Of(Func<string, bool> owned) => [.. _held.Where(pair => owned(pair.Value)).Select(pair => pair.Key)];
 
     void Free(Func<string, bool> owned)
@@ -113,7 +116,8 @@ sealed class AddressPool(string directory)
     {
         var beside = Path.Combine(_directory, ".new");
         var path = Path.Combine(_directory, address.ToString());
-        PrivateDirectory.WriteNewFile(beside, System.Text.Encoding.UTF8.GetBytes(owner));
+        File.Delete(beside); // it is another name of the claim before
+        PrivateDirectory.WriteInPlace(beside, owner);
         if (Libc.Link(beside, path) != 0)
         {
             var errno = Marshal.GetLastPInvokeError();
@@ -123,8 +127,7 @@ sealed class AddressPool(string directory)
             return false;
         }
 
-        PrivateDirectory.Flush(_directory);
-        File.WriteAllText(Path.Combine(_directory, LastFile), address.ToString());
+        PrivateDirectory.WriteInPlace(Path.Combine(_directory, LastFile), address.ToString());
         _held[address] = owner;
         return true;
     }
@@ -134,8 +137,9 @@ sealed class AddressPool(string directory)
         Dictionary<IPAddress, string> held = [];
         foreach (var path in Directory.EnumerateFiles(directory))
         {
-            if (IPAddress.TryParse(Path.GetFileName(path), out var address))
-                held[address] = File.ReadAllText(path);
+            if (!IPAddress.TryParse(Path.GetFileName(path), out var address)) continue;
+            if (File.ReadAllText(path).TrimEnd('\0') is { Length: > 0 } owner) held[address] = owner;
+            else File.Delete(path); // a power cut came before it was flushed, and so before anybody had the address
         }
 
         return held;

@@ -29,6 +29,9 @@ static class Ipv6
     /// <summary>Has an interface take part.</summary>
     public static void Enable(string device) => Set(device, "disable_ipv6", "0");
 
+    /// <summary>Has an interface make no address of its own, and announce none.</summary>
+    public static void Disable(string device) => Set(device, "disable_ipv6", "1");
+
     static string Read(string device, string name) => File.ReadAllText($"{Settings}/{device}/{name}").Trim();
 
     static void Set(string device, string name, string value) => KernelSetting.Write($"{Settings}/{device}/{name}", value);

@@ -113,9 +113,9 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// <summary>Gives a pod its addresses and connects it. Already connected: nothing changes.</summary>
     public PodAddresses Attach(string podUid, PodNamespaces namespaces, AddressRange range, Bandwidth? bandwidth = null)
     {
+        var address = addresses.Take(range, podUid);
         lock (_lock)
         {
-            var address = addresses.Take(range, podUid);
             // The number is the same in both, so that it is held, rests and is free in both at once.
             var ipv6 = _ipv6?.At(range.OffsetOf(address)!.Value); // it is in the range that it was taken from
             using var pod = NetworkNamespace.Open(namespaces.Network);
@@ -135,6 +135,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                 var end = links.Index(veth);
                 links.SetHairpin(end);
                 links.SetGroup(end, PodLinks.Group);
+                if (Ipv6.IsThere) Ipv6.Disable(veth); // the bridge speaks for its ports
                 links.SetUp(end);
                 // What the node's end sends is what the pod receives.
                 if (bandwidth?.Ingress is { } received) new Shaping(socket).Limit(end, received);

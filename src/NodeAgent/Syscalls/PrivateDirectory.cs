@@ -24,8 +24,17 @@ static class PrivateDirectory
         SyscallException.Check(Libc.Fsync(dir), "fsync", path);
     }
 
+    /// <summary>Writes a file without waiting for the disk. It is not emptied first: ext4 writes such a one out when it is closed (ext4(5), auto_da_alloc).</summary>
+    public static void WriteInPlace(string path, string content)
+    {
+        var bytes = System.Text.Encoding.UTF8.GetBytes(content);
+        using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
+        RandomAccess.Write(file, bytes, 0);
+        if (RandomAccess.GetLength(file) > bytes.Length) RandomAccess.SetLength(file, bytes.Length);
+    }
+
     /// <summary>Writes a file in the place of any that is there, and flushes what is in it; its name lasts once the directory is flushed.</summary>
-    public static void WriteNewFile(string path, ReadOnlySpan<byte> content)
+    static void WriteNewFile(string path, ReadOnlySpan<byte> content)
     {
         File.Delete(path); // it may have other names, which go on to mean what they meant
         using FileStream file = new(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
