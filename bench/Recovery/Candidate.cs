@@ -25,6 +25,14 @@ abstract class Candidate : IAsyncDisposable
 
     public abstract Task DeleteAsync(string service);
 
+    /// <summary>Deletes the only service, and waits until it is cleared away: that work is no part of what is measured next.</summary>
+    public async Task RemoveAsync(string service)
+    {
+        await DeleteAsync(service);
+        await UntilAsync(() => Running(service, Lan.Hosts) == 0 && Shims().Count == 0);
+        await Task.Delay(TimeSpan.FromSeconds(3)); // layers and namespaces go after the shims
+    }
+
     /// <summary>All three hosts take containers, and which of them leads.</summary>
     public abstract Task<LanHost> ReadyAsync();
 

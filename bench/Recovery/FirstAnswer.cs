@@ -8,6 +8,15 @@ static class FirstAnswer
 {
     const double GoalSeconds = 0.5;
 
+    /// <summary>One process that asks every 10 ms: a curl for each try would keep one of the processors from what is measured.</summary>
+    const string UntilPage = """
+        exec 4<> <(:)
+        until exec 3<>"/dev/tcp/$1/80" && printf 'GET / HTTP/1.1\r\nHost: %s\r\n\r\n' "$2" >&3 && read -r _ status _ <&3 && [ "$status" = 200 ]; do
+          [ "$SECONDS" -lt 60 ] || exit 1
+          read -r -t 0.01 <&4 || true
+        done
+        """;
+
     public static async Task<IReadOnlyList<Result>> MeasureAsync(Ours ours, int rounds)
     {
         List<double> times = [];
@@ -17,11 +26,7 @@ static class FirstAnswer
             var site = $"site-{round}";
             var clock = Stopwatch.StartNew();
             await ours.Cluster.ApplyAsync(Manifest(site));
-            while ((await ours.Cluster.StatusOfPageAsync(host, $"{site}.example")) != "200")
-            {
-                if (clock.Elapsed > TimeSpan.FromMinutes(1)) throw new TimeoutException($"no page of {site}\n{ours.Lan.LogTails()}");
-            }
-
+            await ours.Lan.Outer.RunAsync("bash", "-c", UntilPage, "-", host.Address, $"{site}.example");
             times.Add(clock.Elapsed.TotalSeconds);
             await ours.Cluster.OrchAsync("delete", $"deployment/{site}", $"service/{site}", $"ingress/{site}");
         }

@@ -29,7 +29,7 @@ static class Losses
             }
         }
 
-        foreach (var candidate in candidates) await candidate.DeleteAsync(Service);
+        foreach (var candidate in candidates) await candidate.RemoveAsync(Service);
         var (own, peer) = (times[candidates[0]], times[candidates[1]]);
         return
         [

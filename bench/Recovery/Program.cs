@@ -12,7 +12,7 @@ await using var ours = await Ours.StartAsync();
 await using var swarm = await Swarm.StartAsync();
 Candidate[] candidates = [ours, swarm];
 results.AddRange(await Losses.MeasureAsync(candidates, rounds));
-results.AddRange(await Growth.MeasureAsync(candidates));
+results.AddRange(await Growth.MeasureAsync(candidates, rounds));
 results.AddRange(await FirstAnswer.MeasureAsync(ours, rounds));
 results.AddRange(await AllKilled.MeasureAsync(ours, rounds));
 Result.Write(results, file);
