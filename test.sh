@@ -5,21 +5,21 @@ cd "$(dirname "$0")" || exit
 
 usage() {
   cat <<'USAGE'
-usage: ./test.sh [--golden] [--conformance | --faults | --vm] [PROJECT ...]
+usage: ./test.sh [--golden] [--conformance | --upgrade=COMMIT | --vm] [PROJECT ...]
   --golden       write the expected outputs anew; their diff is the review
   --conformance  other people's suites and engines on our runtime, and the long soaks: about half an hour
-  --faults       store members killed and paused under load, every answer checked; ORCH_CASES says how many leaders (10)
+  --upgrade=COMMIT  a cluster of that commit's programs is upgraded to this tree's and taken back, under load
   --vm           three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about a quarter of an hour
   PROJECT     only these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
 }
 
-projects=() conformance=false filter="Run!=faults"
+projects=() conformance=false earlier="" filter="Run!=upgrade"
 for argument in "$@"; do
   case $argument in
     --golden) export ORCH_GOLDEN=1 ;;
     --conformance) conformance=true ;;
-    --faults) projects=(Faults) filter="Run=faults" ;;
+    --upgrade=?*) earlier=${argument#*=} projects=(Cluster) filter="Run=upgrade" ;;
     --vm) exec deploy/qemu/run.sh ;;
     -h | --help) usage; exit 0 ;;
     -*) usage >&2; exit 2 ;;
@@ -46,6 +46,11 @@ if $conformance; then
 fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 ./build.sh || exit 1
+if [ -n "$earlier" ]; then
+  tree=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator/$(git rev-parse --verify "$earlier^{commit}") || exit 2
+  mkdir -p "$tree" && git archive "$earlier" | tar -x -C "$tree" && "$tree/build.sh" || exit 1
+  export ORCH_EARLIER=$tree/artifacts/bin/orchd
+fi
 export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # what people run, and it starts in a twentieth of the time
 dotnet build Orchestrator.sln -v quiet -nologo || { echo "0 passed, 1 failed"; exit 1; }
 
@@ -65,7 +70,7 @@ for project in "${projects[@]}"; do
   passed=$((passed + $(sed -E 's/.*Passed: +([0-9]+).*/\1/' <<<"$line")))
   skipped=$((skipped + $(sed -E 's/.*Skipped: +([0-9]+).*/\1/' <<<"$line")))
 done
-[ "$filter" = "Run=faults" ] || echo "left out: store members killed and paused under load, for some minutes (./test.sh --faults)"
+[ -n "$earlier" ] || echo "left out: an upgrade from an earlier commit (./test.sh --upgrade=COMMIT)"
 echo "left out: a cluster of virtual machines (./test.sh --vm)"
 $conformance || echo "left out: orun below other engines and under other suites (./test.sh --conformance)"
 [ "$skipped" = 0 ] || echo "$skipped skipped"

@@ -8,7 +8,6 @@ namespace Orchestrator.Faults.Processes;
 /// Three and five servers in processes of their own, each on a host of its own with a real log, while a nemesis is at them. ORCH_CASES says how often each fault comes, ORCH_SEED
 /// repeats a run's choices. The history is left in the temporary directory when something is found.
 /// </summary>
-[Trait("Run", "faults")]
 [Collection(ProcessTests.Name)]
 public sealed class FaultTests(ITestOutputHelper output)
 {

@@ -23,6 +23,9 @@ public sealed class LanHost
 
     public NetworkNamespace Namespace { get; }
 
+    /// <summary>The program of the next start; null for this tree's.</summary>
+    public string? Orchd { get; set; }
+
     public bool Runs => _orchd is { HasEnded: false };
 
     /// <summary>The outer end of its cable.</summary>
@@ -43,7 +46,7 @@ public sealed class LanHost
     {
         if (Runs) throw new InvalidOperationException($"{Name} runs already");
         _everStarted = true;
-        _orchd = RunningProgram.StartLogged(Log, Namespace.Enter([Programs.Orchd, .. arguments, .. Places]));
+        _orchd = RunningProgram.StartLogged(Log, Namespace.Enter([Orchd ?? Programs.Orchd, .. arguments, .. Places]));
     }
 
     /// <summary>Kills orchd without a chance to say goodbye. Its containers go on.</summary>

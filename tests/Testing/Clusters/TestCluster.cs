@@ -21,11 +21,15 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Starts a cluster and waits until all its nodes are ready and have the demo's image.</summary>
     /// <param name="options">More options for every orchd.</param>
-    public static async Task<TestCluster> StartAsync(int hosts = 3, params IReadOnlyList<string> options)
+    public static Task<TestCluster> StartAsync(int hosts = 3, params IReadOnlyList<string> options) => StartAsync(Programs.Orchd, hosts, options);
+
+    /// <summary>The same with the orchd of another release.</summary>
+    public static async Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options)
     {
         var cluster = new TestCluster(await Lan.MakeAsync(hosts), options);
         try
         {
+            foreach (var host in cluster.Hosts) host.Orchd = orchd;
             cluster.Start(cluster.Hosts[0]);
             await cluster._joined.FollowAsync(cluster.Hosts[0]);
             foreach (var host in cluster.Hosts.Skip(1)) cluster.Start(host);

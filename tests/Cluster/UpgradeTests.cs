@@ -1,0 +1,61 @@
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster;
+
+/// <summary>This tree's programs beside those of an earlier one, which ORCH_EARLIER names. ORCH_CASES says how often there and back.</summary>
+[Trait("Run", "upgrade")]
+public sealed class UpgradeTests
+{
+    static string Earlier => Environment.GetEnvironmentVariable("ORCH_EARLIER") ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");
+
+    [Fact]
+    public async Task Servers_are_upgraded_and_taken_back_one_by_one_with_either_release_leading_and_no_write_request_or_container_is_lost()
+    {
+        await using var cluster = await TestCluster.StartAsync(Earlier, 3, TestCluster.Patient);
+        await cluster.ApplyAsync(Given.Site("staying", replicas: 3));
+        await PodView.ReadyAsync(cluster, "staying", 3);
+        foreach (var host in cluster.Hosts) await ServesAsync(host);
+        var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
+        var written = 0;
+
+        for (var left = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 1; left > 0; left--)
+        {
+            foreach (var release in (string[])[Programs.Orchd, Earlier])
+            {
+                // The leader last: so the release that goes leads the other one, each of them in its turn.
+                var leader = await cluster.SomeLeaderAsync();
+                foreach (var host in cluster.Hosts.OrderBy(host => host == leader)) await UnderLoadAsync(ReplaceAsync(host, release), [.. cluster.Hosts.Except([host])]);
+            }
+        }
+
+        foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
+        Assert.Equal(containers, cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order());
+        Assert.All(cluster.Hosts, host => Assert.DoesNotContain("damaged", host.LogText(), StringComparison.Ordinal));
+
+        async Task ReplaceAsync(LanHost host, string release)
+        {
+            Assert.Equal(0, await host.StopAsync());
+            host.Orchd = release;
+            cluster.Start(host);
+            await cluster.HoldsAsync(async () => (await cluster.TryOrchAtAsync(host, "get", "nodes")).ExitCode == 0, $"{host.Name} answers");
+            await ServesAsync(host);
+        }
+
+        // What one of the others has acknowledged, the second shows at once.
+        async Task UnderLoadAsync(Task work, LanHost[] others)
+        {
+            for (; !work.IsCompleted; Array.Reverse(others))
+            {
+                (await cluster.TryApplyAsync($"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: written-{++written}}}}}", others[0])).Succeeded();
+                Assert.Equal(written, await CountAsync(others[1]));
+                Assert.Equal("200", await cluster.StatusOfPageAsync(others[0], "staying.example"));
+            }
+
+            await work;
+        }
+
+        async Task<int> CountAsync(LanHost host) => (await cluster.TryOrchAtAsync(host, "get", "configmaps")).Succeeded().Lines.Count(line => line.StartsWith("written-", StringComparison.Ordinal));
+
+        Task ServesAsync(LanHost host) => cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "staying.example") == "200", $"the page through {host.Name}");
+    }
+}
