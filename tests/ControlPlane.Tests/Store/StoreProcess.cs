@@ -80,7 +80,6 @@ sealed class StoreProcess : IAsyncDisposable
         };
         start.Environment["DOTNET_TieredPGO"] = "0"; // starts are many and short
         start.Environment["DOTNET_TC_CallCountThreshold"] = "4000"; // hexadecimal; likewise
-        start.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0"; // a thread that looks for work keeps another member from its own
         if (Failpoint is { } failpoint) start.Environment[FailpointVariable] = failpoint;
         if (Clock is { } offset)
         {
