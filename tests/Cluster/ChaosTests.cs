@@ -98,6 +98,10 @@ public sealed class ChaosTests
         async Task<string?> TroubleAsync()
         {
             if (await cluster.ReadyNodesAsync() != cluster.Hosts.Count) return "not all nodes are ready";
+
+            // A node whose orchd has just been started again is still ready by its old lease.
+            foreach (var host in cluster.Hosts)
+                if ((await cluster.TryOrchAtAsync(host, "get", "nodes")).ExitCode != 0) return $"{host.Name} does not answer";
             var pods = (await PodView.OfAppAsync(cluster, "many")).Concat(await PodView.OfAppAsync(cluster, "single")).ToList();
             if (pods.Count != Replicas + Numbered || !pods.All(pod => pod.Ready && !pod.GoesAway)) return $"pods: {string.Join(", ", pods)}";
             foreach (var pod in pods)
