@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures failover and growth beside Docker Swarm, three hosts each, and writes artifacts/bench/failover.json. ROUNDS: hosts cut off of each.
+# Measures failover and growth beside Docker Swarm, three hosts each, and writes artifacts/bench/failover.json. ROUNDS: turns of each.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dotnet build bench/Recovery -c Release -v quiet -nologo
