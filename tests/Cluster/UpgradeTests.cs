@@ -1,3 +1,4 @@
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -18,7 +19,7 @@ public sealed class UpgradeTests
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
 
-        for (var left = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 1; left > 0; left--)
+        for (var left = Cases.Or(1); left > 0; left--)
         {
             foreach (var release in (string[])[Programs.Orchd, Earlier])
             {
@@ -31,6 +32,7 @@ public sealed class UpgradeTests
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
         Assert.Equal(containers, cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order());
         Assert.All(cluster.Hosts, host => Assert.DoesNotContain("damaged", host.LogText(), StringComparison.Ordinal));
+        Figures.Note("upgrades and back", Cases.Or(1));
 
         async Task ReplaceAsync(LanHost host, string release)
         {

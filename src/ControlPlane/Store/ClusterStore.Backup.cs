@@ -29,6 +29,7 @@ public sealed partial class ClusterStore
         try
         {
             await Task.Run(() => SnapshotFile.Write(path, index, term: 0, stream => StateSnapshot.Write(stream, state, kept)), token);
+            Failpoints.Reach(Failpoint.BackupWritten);
             return new Backup(state.Revision, state.Count, new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.DeleteOnClose));
         }
         catch

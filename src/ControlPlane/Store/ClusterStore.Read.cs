@@ -21,6 +21,7 @@ public sealed partial class ClusterStore
         try
         {
             var index = await _barrierAnywhere.NextAsync().WaitAsync(time.Token);
+            Failpoints.Reach(Failpoint.ReadCatchingUp);
             await _log.WaitForAppliedAsync(index, time.Token);
             return Current;
         }

@@ -63,10 +63,13 @@ public sealed partial class ClusterStore
 
     static void Replace(StoreOptions options, string fresh)
     {
+        Failpoints.Reach(Failpoint.Rebuilding);
         LogFiles.Of(options).Clear();
         if (Directory.Exists(RaftStateLog.SnapshotsPath(options))) Directory.Delete(RaftStateLog.SnapshotsPath(options), recursive: true); // a crash may have come between this and the next line
+        Failpoints.Reach(Failpoint.RebuildCleared);
         Directory.Move(fresh, RaftStateLog.SnapshotsPath(options));
         DirectoryFlush.Flush(options.DataDirectory);
+        Failpoints.Reach(Failpoint.Rebuilt);
         DamagedData.Clear(options);
     }
 }

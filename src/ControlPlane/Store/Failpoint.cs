@@ -21,6 +21,15 @@ enum Failpoint
     /// <summary>Entries are about to be written over.</summary>
     Truncating,
 
+    /// <summary>The disk says that entries are being written over, and none is yet.</summary>
+    TruncationMarked,
+
+    /// <summary>Entries are written over, and those that came after them are still on disk.</summary>
+    Truncated,
+
+    /// <summary>What was written over is flushed, and the disk still says that it does not count.</summary>
+    TruncationClearing,
+
     /// <summary>Entries of a leader are written and not flushed.</summary>
     Flushing,
 
@@ -51,6 +60,9 @@ enum Failpoint
     /// <summary>Older snapshots are about to be deleted.</summary>
     SnapshotsDeleting,
 
+    /// <summary>A leader has begun to send its snapshot.</summary>
+    SnapshotSending,
+
     /// <summary>A leader's snapshot has begun to arrive.</summary>
     SnapshotReceiving,
 
@@ -63,8 +75,50 @@ enum Failpoint
     /// <summary>A starting member is about to load its latest snapshot.</summary>
     Restoring,
 
+    /// <summary>A starting member has found the end of its log, and not noted it.</summary>
+    Recovering,
+
+    /// <summary>The end of the log is noted, and what is behind it is still on disk.</summary>
+    Recovered,
+
+    /// <summary>A damaged member has the leader's snapshot beside its own data.</summary>
+    Rebuilding,
+
+    /// <summary>A damaged member has thrown log and snapshots away, and the leader's is not in their place.</summary>
+    RebuildCleared,
+
+    /// <summary>A member has new data, and is still noted as damaged.</summary>
+    Rebuilt,
+
+    /// <summary>A new term or a vote is about to be written.</summary>
+    Voting,
+
+    /// <summary>A new term or a vote is on disk, and nobody is told yet.</summary>
+    Voted,
+
+    /// <summary>A leader is about to change who the members are.</summary>
+    MembersChanging,
+
+    /// <summary>The new members are on disk, without their checksum.</summary>
+    MembersSaved,
+
+    /// <summary>A change of the members is committed, and who asked for it has no answer yet.</summary>
+    MembersChanged,
+
     /// <summary>A leader is about to confirm a read with a majority.</summary>
     ReadConfirming,
+
+    /// <summary>A majority has confirmed a read, whose index is not taken yet.</summary>
+    ReadConfirmed,
+
+    /// <summary>A read has its index, which may not be applied here.</summary>
+    ReadCatchingUp,
+
+    /// <summary>A watch has taken revisions from the history, and not handed them on.</summary>
+    WatchDelivering,
+
+    /// <summary>A backup is on disk and not sent.</summary>
+    BackupWritten,
 
     /// <summary>A write is about to be sent on to the leader.</summary>
     Forwarding,

@@ -174,6 +174,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
                 foreach (var changes in taken)
                 {
                     token.ThrowIfCancellationRequested();
+                    Failpoints.Reach(Failpoint.WatchDelivering);
                     yield return changes;
                     after = changes.Revision;
                 }

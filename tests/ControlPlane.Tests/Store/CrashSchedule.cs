@@ -12,17 +12,16 @@ static class CrashSchedule
     const int Writers = 4;
     const int WritesBeforeKill = 40;
 
-    /// <summary>Runs once on a new cluster. Returns the acknowledged writes that are gone, and whether the states differ.</summary>
-    public static async Task<Outcome> RunAsync(string wal)
+    /// <summary>Runs once. Returns the acknowledged writes that are gone, and whether the states differ.</summary>
+    public static async Task<Outcome> RunAsync(StoreProcesses cluster, int round)
     {
-        await using var cluster = await StoreProcesses.StartAsync(wal);
         var leader = await cluster.LeaderAsync();
         var followers = cluster.All.Where(process => process != leader).ToArray();
         followers[0].Pause();
 
         // Under load to the last moment: what was acknowledged just before the kill is what a late flush loses.
         var acknowledged = new ConcurrentBag<string>();
-        var writing = Enumerable.Range(0, Writers).Select(writer => WriteAsync(leader, writer, acknowledged)).ToArray();
+        var writing = Enumerable.Range(round * Writers, Writers).Select(writer => WriteAsync(leader, writer, acknowledged)).ToArray();
         await Eventually.HoldsAsync(() => acknowledged.Count >= WritesBeforeKill, "writes are acknowledged by two of three");
         followers[1].Strike();
         leader.Strike();
@@ -61,7 +60,8 @@ static class CrashSchedule
         var bad = 0;
         for (var round = 1; round <= rounds; round++)
         {
-            var outcome = await RunAsync(wal);
+            await using var cluster = await StoreProcesses.StartAsync(wal); // one that has lost something is of no more use
+            var outcome = await RunAsync(cluster, round);
             var failed = outcome.Lost.Length > 0 || outcome.Diverged;
             bad += failed ? 1 : 0;
             Console.WriteLine($"round {round}: acknowledged {outcome.Acknowledged}, lost {outcome.Lost.Length}, diverged {outcome.Diverged}");

@@ -7,12 +7,14 @@ public sealed class CrashTests
     [Fact]
     public async Task What_two_of_three_acknowledged_survives_when_all_are_killed_and_the_leader_comes_back_last()
     {
-        for (var round = 0; round < 20; round++)
+        await using var cluster = await StoreProcesses.StartAsync();
+        for (var round = 0; round < Cases.Or(20); round++)
         {
-            var outcome = await CrashSchedule.RunAsync("durable");
+            var outcome = await CrashSchedule.RunAsync(cluster, round);
             Assert.InRange(outcome.Acknowledged, 40, int.MaxValue);
             Assert.Empty(outcome.Lost);
             Assert.False(outcome.Diverged);
+            Figures.Note("crashes of all members");
         }
     }
 

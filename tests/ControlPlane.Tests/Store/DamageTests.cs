@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Orchestrator.ControlPlane.Store;
+using Orchestrator.ControlPlane.Store.Raft;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
@@ -14,11 +16,11 @@ public sealed class DamageTests
         for (var i = 0; i < 60; i++) await WriteAsync(leader, $"n{i}");
         var index = Array.FindIndex(cluster.All, process => process != leader);
         var damaged = cluster.All[index];
-        await Eventually.HoldsAsync(() => Snapshots(cluster, index).Length > 0, "it has a snapshot");
+        await Eventually.HoldsAsync(() => cluster.SnapshotsOf(index).Length > 0, "it has a snapshot");
         await damaged.KillAsync();
         for (var i = 60; i < 90; i++) await WriteAsync(leader, $"n{i}");
-        var file = Snapshots(cluster, index)[^1];
-        Flip(file, new FileInfo(file).Length / 2);
+        var file = cluster.SnapshotsOf(index)[^1];
+        Bit.Flip(file, new FileInfo(file).Length / 2);
 
         await damaged.StartAsync();
         await SaysAsync(damaged, Regex.Escape($"The snapshot {file} is damaged: its checksum does not match between offsets 0 and "));
@@ -42,7 +44,7 @@ public sealed class DamageTests
         Assert.NotNull(await cluster.AgreedHashAsync()); // two make a majority: the third may not have the entries yet
         await damaged.KillAsync();
         var file = Path.Combine(cluster.DirectoryOf(index), "log", "data", "0");
-        Flip(file, 5000);
+        Bit.Flip(file, 5000);
 
         await damaged.StartAsync();
         await SaysAsync(damaged, @"The log is damaged: entry \d+, in .*/log/data/0 at offset \d+, is not what was written");
@@ -56,28 +58,35 @@ public sealed class DamageTests
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 20, count: 1);
         await cluster.LeaderAsync();
         for (var i = 0; i < 60; i++) await WriteAsync(cluster.All[0], $"n{i}");
-        await Eventually.HoldsAsync(() => Snapshots(cluster, 0).Length > 0, "it has a snapshot");
+        await Eventually.HoldsAsync(() => cluster.SnapshotsOf(0).Length > 0, "it has a snapshot");
         await cluster.All[0].KillAsync();
-        Flip(Snapshots(cluster, 0)[^1], 30);
+        Bit.Flip(cluster.SnapshotsOf(0)[^1], 30);
         var refused = await Assert.ThrowsAsync<IOException>(() => cluster.All[0].StartAsync());
         Assert.Contains("come back from a backup", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_that_loses_its_power_while_it_is_rebuilt_still_knows_that_it_is_damaged()
+    {
+        using var temp = new TempDirectory();
+        var options = new StoreOptions(temp["data"], Ports.Free(1)[0], []);
+        var disk = await LossyDisk.MakeAsync(options.DataDirectory, "16M");
+        try
+        {
+            DamagedData.Write(options, "a file", "a reason");
+            await disk.KeepAsync();
+            await disk.ComeBackAsync();
+            Assert.NotNull(DamagedData.Of(options));
+        }
+        finally
+        {
+            await disk.RemoveAsync();
+        }
     }
 
     /// <summary>What it says comes by another pipe than that it is ready.</summary>
     static Task SaysAsync(StoreProcess process, string pattern) =>
         Eventually.HoldsAsync(() => Regex.IsMatch(process.Errors, pattern), $"it says {pattern}", () => process.Errors);
-
-    static string[] Snapshots(StoreProcesses cluster, int member) =>
-        Directory.Exists(Path.Combine(cluster.DirectoryOf(member), "snapshots")) ? [.. Directory.GetFiles(Path.Combine(cluster.DirectoryOf(member), "snapshots"), "snapshot-*").Order(StringComparer.Ordinal)] : [];
-
-    static void Flip(string file, long offset)
-    {
-        using var opened = File.Open(file, FileMode.Open, FileAccess.ReadWrite);
-        opened.Position = offset;
-        var value = opened.ReadByte();
-        opened.Position = offset;
-        opened.WriteByte((byte)(value ^ 0x10));
-    }
 
     static async Task WriteAsync(StoreProcess process, string name) => Assert.StartsWith("ok", await process.AskAsync("write", name), StringComparison.Ordinal);
 }

@@ -2,6 +2,7 @@ using System.Text;
 using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using Orchestrator.ControlPlane.Store;
 using Orchestrator.ControlPlane.Store.Raft;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
@@ -145,6 +146,52 @@ public sealed class DurableWalTests : IDisposable
         await Assert.ThrowsAsync<StaleTermException>(async () =>
             await ((IAuditTrail<IRaftLogEntry>)log).AppendAsync(Entries(term: 1, "late").Single(), CancellationToken.None));
         Assert.Equal(0, log.LastEntryIndex);
+    }
+
+    [Fact]
+    public async Task What_a_leader_adds_stays_though_its_disk_failed_when_it_began_to_write_entries_over()
+    {
+        await using var log = Open(_temp["log"]);
+        await AppendAsync(log, 1, Entries(term: 1, "a", "b"));
+        await FailsAtAsync(Failpoint.TruncationMarked, () => AppendAsync(log, 2, Entries(term: 2, "x")));
+        await ((IPersistentState)log).UpdateTermAsync(3, resetLastVote: true, CancellationToken.None);
+        await ((IAuditTrail<IRaftLogEntry>)log).AppendAsync(Entries(term: 3, "y").Single(), CancellationToken.None);
+        await ((IAuditTrail)log).CommitAsync(3, CancellationToken.None);
+        await using var found = Open(Killed());
+        Assert.Equal(["1:a", "1:b", "3:y"], await ReadAsync(found));
+    }
+
+    [Fact]
+    public async Task What_was_cut_off_does_not_come_back_though_the_disk_failed_before_it_was_erased()
+    {
+        await using var log = Open(_temp["log"]);
+        await AppendAsync(log, 1, Entries(term: 1, "a", "b", "c", "d"));
+        await FailsAtAsync(Failpoint.Truncated, () => AppendAsync(log, 2, Entries(term: 2, "x")));
+        await AppendAsync(log, 2, Entries(term: 2, "x"));
+        await using var found = Open(Killed());
+        Assert.Equal(["1:a", "2:x"], await ReadAsync(found));
+    }
+
+    [Fact]
+    public async Task A_term_that_the_disk_did_not_take_is_not_the_term()
+    {
+        await using var log = Open(_temp["log"]);
+        IPersistentState state = log;
+        await FailsAtAsync(Failpoint.Voting, async () => await state.UpdateTermAsync(2, resetLastVote: true, CancellationToken.None));
+        Assert.Equal(0, state.Term);
+    }
+
+    static async Task FailsAtAsync(Failpoint place, Func<Task> work)
+    {
+        ArmedFailpoint.Arm($"{place}:error");
+        try
+        {
+            await Assert.ThrowsAsync<IOException>(work);
+        }
+        finally
+        {
+            Failpoints.Set(null);
+        }
     }
 
     static DurableWal Open(string directory) => new(

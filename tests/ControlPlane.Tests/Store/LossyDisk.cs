@@ -38,6 +38,6 @@ sealed class LossyDisk
 
     public Task RemoveAsync() => Shell.TryAsync("umount", _path);
 
-    // The journal, which is all that would flush by itself, is written once in five minutes.
-    async Task MountAsync() => await Shell.RunAsync("mount", "-o", "loop,commit=300", _image, _path);
+    // The journal, which is all that would flush by itself, is written once in five minutes; and ext4 does not make up for a forgotten flush, as other file systems don't.
+    async Task MountAsync() => await Shell.RunAsync("mount", "-o", "loop,commit=300,noauto_da_alloc", _image, _path);
 }

@@ -58,12 +58,13 @@ static class StoreMemberProgram
         await using var server = await ServeAsync(store, new IPEndPoint(self.Raft.Address, self.Peer.Port));
         _ = ClaimAlwaysAsync(store);
         _ = EndWhenFailedAsync(store);
+        if (Environment.GetEnvironmentVariable(StoreProcess.EagerSnapshotsVariable) is not null) _ = SnapshotAlwaysAsync(store.Log, options.SnapshotEveryEntries);
         Say("0 ready");
 
         while (await Console.In.ReadLineAsync() is { } line)
         {
             var words = line.Split(' ');
-            _ = AnswerAsync(store, words[0], words[1], words.Length > 2 ? words[2] : "");
+            _ = AnswerAsync(store, members, words[0], words[1], words.Length > 2 ? words[2] : "");
         }
 
         async Task<ClusterStore> OpenOrRebuildAsync()
@@ -130,6 +131,15 @@ static class StoreMemberProgram
         }
     }
 
+    static async Task SnapshotAlwaysAsync(IStateLog log, long entries)
+    {
+        while (true)
+        {
+            await log.WaitForAppliedAsync(log.AppliedIndex + entries, CancellationToken.None);
+            log.WantSnapshot();
+        }
+    }
+
     /// <summary>A server whose log has failed ends, as orchd does.</summary>
     static async Task EndWhenFailedAsync(ClusterStore store)
     {
@@ -138,7 +148,7 @@ static class StoreMemberProgram
         Environment.Exit(1);
     }
 
-    static async Task AnswerAsync(ClusterStore store, string number, string verb, string argument)
+    static async Task AnswerAsync(ClusterStore store, StoreMember[] members, string number, string verb, string argument)
     {
         try
         {
@@ -174,6 +184,12 @@ static class StoreMemberProgram
                     var log = (RaftStateLog)store.Log;
                     Say($"{number} {store.Current.Revision} {Hash(store.Current)} {log.AppliedIndex} {log.SnapshotIndex} {store.IsLeader}");
                     break;
+                case "content":
+                    var records = (await store.ReadAsync()).All<Record>(Record.KindName).ToList();
+                    var hash = new XxHash128();
+                    foreach (var record in records) hash.Append(ModelJson.Encode(record));
+                    Say($"{number} {records.Count} {Convert.ToHexString(hash.GetCurrentHash())}");
+                    break;
                 case "leads":
                     Say($"{number} {store.IsLeader}");
                     break;
@@ -208,7 +224,7 @@ static class StoreMemberProgram
                     Say($"{number} {string.Join(',', store.Members.Select(each => each.Port))}");
                     break;
                 case "add" or "remove":
-                    await store.ChangeMembersAsync(new IPEndPoint(IPAddress.Loopback, int.Parse(argument)), verb == "add", CancellationToken.None);
+                    await store.ChangeMembersAsync(members.Single(each => each.Raft.Port == int.Parse(argument)).Raft, verb == "add", CancellationToken.None);
                     Say($"{number} ok");
                     break;
                 case "watch":

@@ -25,6 +25,9 @@ sealed class StoreProcess : IAsyncDisposable
     /// <summary>The election timeout in milliseconds.</summary>
     public const string ElectionVariable = "STORE_ELECTION_TIMEOUT";
 
+    /// <summary>Set for one that writes a snapshot after each interval, however large its state is beside the log.</summary>
+    public const string EagerSnapshotsVariable = "STORE_EAGER_SNAPSHOTS";
+
     /// <summary>Ends each answer: one that a kill has cut off is none.</summary>
     public const char EndOfAnswer = '\u0003';
 
@@ -47,6 +50,9 @@ sealed class StoreProcess : IAsyncDisposable
 
     /// <summary>The command that the next start is run by, as one that enters a network namespace; empty for none.</summary>
     public IReadOnlyList<string> Inside { get; set; } = [];
+
+    /// <summary>This assembly as a program, for the next start. ORCH_MEMBER names a build of it that starts faster.</summary>
+    public IReadOnlyList<string> Program { get; set; } = Environment.GetEnvironmentVariable("ORCH_MEMBER") is { } built ? [built] : ["dotnet", typeof(StoreProcess).Assembly.Location];
 
     /// <summary>How far its clock is off after the next start, as faketime(1) has it; null for the machine's own. Times that are measured, not told, stay right.</summary>
     public string? Clock { get; set; }
@@ -71,7 +77,7 @@ sealed class StoreProcess : IAsyncDisposable
     public async Task StartAsync()
     {
         var ready = _answers.GetOrAdd("0", _ => Channel.CreateUnbounded<string>());
-        string[] command = [.. Inside, "dotnet", typeof(StoreProcess).Assembly.Location, "store-member", .. _arguments];
+        string[] command = [.. Inside, .. Program, "store-member", .. _arguments];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
@@ -80,6 +86,8 @@ sealed class StoreProcess : IAsyncDisposable
         };
         start.Environment["DOTNET_TieredPGO"] = "0"; // starts are many and short
         start.Environment["DOTNET_TC_CallCountThreshold"] = "4000"; // hexadecimal; likewise
+        start.Environment["DOTNET_EnableWriteXorExecute"] = "0"; // likewise
+        start.Environment["DOTNET_EnableDiagnostics_IPC"] = start.Environment["DOTNET_EnableDiagnostics_Debugger"] = "0"; // who is killed leaves their sockets behind
         if (Failpoint is { } failpoint) start.Environment[FailpointVariable] = failpoint;
         if (Clock is { } offset)
         {

@@ -56,15 +56,23 @@ sealed class StoreProcesses : IAsyncDisposable
 
     public string DirectoryOf(int member) => _temp[$"member-{member}"];
 
+    /// <summary>The files, the latest last.</summary>
+    public string[] SnapshotsOf(int member) =>
+        Path.Combine(DirectoryOf(member), "snapshots") is var path && Directory.Exists(path) ? [.. Directory.GetFiles(path, "snapshot-*").Order(StringComparer.Ordinal)] : [];
+
+    public int NumberOf(StoreProcess member) => Array.IndexOf(All, member);
+
     /// <param name="lan">Has a host for each member, with a small disk of its own; without one all are on loopback.</param>
     /// <param name="prepare">Done to each member before it starts.</param>
+    /// <param name="backup">A file that all are restored from.</param>
     public static async Task<StoreProcesses> StartAsync(
-        string wal = "durable", long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null, Action<StoreProcess>? prepare = null)
+        string wal = "durable", long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null, Action<StoreProcess>? prepare = null, string? backup = null)
     {
         var cluster = new StoreProcesses(wal, snapshotEvery, history, count, more, lan);
         try
         {
             for (var i = 0; i < count && lan is not null; i++) cluster._disks.Add(await LossyDisk.MakeAsync(cluster.DirectoryOf(i), DiskSize));
+            for (var i = 0; i < count && backup is not null; i++) await OfflineStore.RestoreAsync(backup, cluster.OptionsOf(i), CancellationToken.None);
             foreach (var process in cluster.All) prepare?.Invoke(process);
             await Task.WhenAll(cluster.All.Select(process => process.StartAsync()));
             return cluster;

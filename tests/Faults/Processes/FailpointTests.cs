@@ -1,5 +1,6 @@
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Testing;
 using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
@@ -21,5 +22,6 @@ public sealed class FailpointTests(ITestOutputHelper output)
         {
             foreach (var place in Enum.GetValues<Failpoint>()) await places.RunAsync(place, what);
         });
+        Figures.Note("runs through all failpoints");
     }
 }

@@ -1,28 +1,58 @@
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
 
 /// <summary>
-/// Three and five servers in processes of their own, each on a host of its own with a real log, while a nemesis is at them. ORCH_CASES says how often each fault comes, ORCH_SEED
+/// Three and five servers in processes of their own, each on a host of its own with a real log, while a nemesis is at them. ORCH_SEED
 /// repeats a run's choices. The history is left in the temporary directory when something is found.
 /// </summary>
 [Collection(ProcessTests.Name)]
 public sealed class FaultTests(ITestOutputHelper output)
 {
+    const int Operations = 5_000;
+
+    /// <summary>Every fault comes once. ORCH_CASES says to how many histories they are dealt, each of a new cluster.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_are_killed_paused_and_cut_off(int servers)
+    public async Task Nothing_is_lost_stale_or_done_twice_whatever_befalls_members_links_and_disks(int servers)
+    {
+        var seed = Trial.Number("ORCH_SEED") ?? Random.Shared.Next();
+        output.WriteLine($"ORCH_SEED={seed}");
+        var random = new Random(seed);
+        foreach (var faults in Nemesis.Faults.OrderBy(_ => random.Next()).Index().GroupBy(each => each.Index % Cases.Or(5), each => each.Item))
+        {
+            await RunAsync(servers, random, rate: 1_000, async (trial, nemesis) =>
+            {
+                foreach (var fault in faults)
+                {
+                    await trial.OperationsAsync(trial.Operations + random.Next(Operations / (faults.Count() + 1)));
+                    await nemesis.BringAsync(fault);
+                }
+
+                await trial.OperationsAsync(Operations);
+            });
+            Figures.Note("histories under the nemesis");
+        }
+    }
+
+    [Fact]
+    public Task Nothing_is_lost_when_all_lose_their_power_each_at_a_time_of_its_own() => RunAsync(servers: 3, Random.Shared, rate: 400, async (trial, nemesis) =>
+    {
+        for (var left = Cases.Or(10); left > 0; left--) await nemesis.BringAsync(Nemesis.Blackout);
+        Assert.DoesNotContain("damaged", trial.Known(), StringComparison.Ordinal);
+        Figures.Note("power cuts of all members", Cases.Or(10));
+    });
+
+    async Task RunAsync(int servers, Random random, int rate, Func<Trial, Nemesis, Task> harm)
     {
         await using var lan = await Lan.MakeAsync(servers);
-        await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, count: servers, lan: lan);
-        var trial = new Trial(cluster, output);
-        var nemesis = new Nemesis(cluster, lan, trial);
-        await trial.RunAsync(async () =>
-        {
-            for (var left = Trial.Number("ORCH_CASES") ?? 1; left > 0; left--) await nemesis.RoundAsync();
-        });
+        await using var cluster = await StoreProcesses.StartAsync(
+            snapshotEvery: random.Next(50, 101), count: servers, lan: lan, prepare: process => process.Variables[StoreProcess.EagerSnapshotsVariable] = "1");
+        var trial = new Trial(cluster, output, random.Next()) { Rate = rate };
+        await trial.RunAsync(() => harm(trial, new Nemesis(cluster, lan, trial)));
     }
 }

@@ -1,4 +1,5 @@
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Testing;
 using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
@@ -13,7 +14,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     /// <summary>More than come while a member is away, far fewer than come in all.</summary>
     const int History = 10_000;
 
-    static int Kills => Trial.Number("ORCH_CASES") ?? 50;
+    static int Kills => Cases.Or(50);
 
     static long Changes => Trial.Number("ORCH_CHANGES") ?? 1_000_000;
 
@@ -23,7 +24,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_die_and_a_million_changes_are_watched()
     {
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, history: History, count: Trial.Number("ORCH_SERVERS") ?? 3);
-        var trial = new Trial(cluster, output);
+        var trial = new Trial(cluster, output) { Rate = null };
         await trial.RunAsync(
             async () =>
             {
@@ -39,6 +40,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
                 while (trial.Changes < Changes || trial.Operations < Operations || trial.Reached <= History) await trial.WatchedAsync();
             },
             (Bulk, Changes));
+        Figures.Note("leaders killed", Kills);
         foreach (var member in cluster.All)
             Assert.StartsWith("error CompactedException", await member.Send("follow", "0").ReadAsync(), StringComparison.Ordinal);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Faults.Traffic;
 using Orchestrator.Model;
@@ -12,39 +13,50 @@ namespace Orchestrator.Faults.Processes;
 /// </summary>
 sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
 {
-    const int WaysToPart = 5;
+    /// <summary>Writes through a network that is bad for some packets only, so that enough of them are hit.</summary>
+    const int WritesOverBadLinks = 40;
+
+    /// <summary>The program of a member as an earlier release has it; null without one.</summary>
+    static readonly string? Earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER_MEMBER");
 
     readonly Random _random = new(trial.Seed);
+    readonly Members _members = new(cluster, trial);
 
-    delegate Task Fault(StoreProcess leader, StoreProcess[] followers);
+    /// <param name="all">The leader first.</param>
+    public delegate Task Fault(Nemesis nemesis, StoreProcess[] all);
 
-    /// <summary>Every fault once, in an order by chance.</summary>
-    public async Task RoundAsync()
+    public static Fault Blackout { get; } = (it, all) => it.CutPowerAsync(all);
+
+    public static IReadOnlyList<Fault> Faults { get; } =
+    [
+        (it, all) => it.KillAsync(all[0]),
+        (it, all) => it.KillAsync(all[1]),
+        (it, _) => it.KillAllAsync(),
+        (it, all) => it.PauseAsync(all[0]),
+        (it, all) => it.PausedThroughKillAsync(all[0], all[1]),
+        .. Links.Faults.Keys.Select<string, Fault>(name => (it, all) => it.SpoilLinksAsync(name, all)),
+        (it, all) => it.TurnClockAsync(all[0]),
+        (it, all) => it.TurnClockAsync(all[1]),
+        (it, all) => it.FillDisksAsync(all[0], all[0]),
+        (it, all) => it.FillDiskAsync(all[1]),
+        (it, all) => it.FillDisksAsync(all[0], all),
+        (it, all) => it.CutPowerAsync(all[0]),
+        (it, all) => it.CutPowerAsync(all[1]),
+        Blackout,
+        (it, _) => it.FlipBitAsync(it.Anybody()),
+        (it, _) => it._members.ReplaceAsync(it.Anybody()),
+        .. Earlier is null ? [] : (Fault[])[(it, all) => it.MixReleasesAsync(all)],
+    ];
+
+    public async Task BringAsync(Fault fault)
     {
-        Fault[] faults =
-        [
-            (leader, _) => KillAsync(leader),
-            (_, followers) => KillAsync(followers[0]),
-            (_, _) => KillAllAsync(),
-            (leader, _) => PauseAsync(leader),
-            (leader, followers) => PausedThroughKillAsync(leader, followers[0]),
-            .. Enumerable.Range(0, WaysToPart).Select<int, Fault>(way => (leader, followers) => PartAsync(way, leader, followers)),
-            (leader, _) => TurnClockAsync(leader),
-            (_, followers) => TurnClockAsync(followers[0]),
-            (leader, _) => FillDisksAsync(leader, leader),
-            (_, followers) => FillDiskAsync(followers[0]),
-            (leader, _) => FillDisksAsync(leader, cluster.All),
-            (leader, _) => CutPowerAsync(leader),
-            (_, followers) => CutPowerAsync(followers[0]),
-            (_, _) => CutPowerAsync(cluster.All),
-        ];
-        _random.Shuffle(faults);
-        foreach (var fault in faults)
-        {
-            await ProgressAsync();
-            var leader = await cluster.LeaderAsync();
-            await fault(leader, [.. cluster.All.Where(process => process != leader).OrderBy(_ => _random.Next())]);
-        }
+        var leader = await cluster.LeaderAsync();
+        await fault(this, [.. cluster.All.OrderBy(process => process == leader ? -1 : _random.Next())]);
+        var healed = Stopwatch.StartNew();
+        await trial.ProgressAsync(writes: 1);
+        Figures.Note("from the end of a fault to the next write", healed.Elapsed.TotalSeconds);
+        Note($"written {healed.Elapsed.TotalSeconds:0.0} s after the end of what began under", leader);
+        await ProgressAsync();
     }
 
     async Task KillAsync(StoreProcess process)
@@ -95,32 +107,36 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
         await Task.WhenAll(cluster.All.OrderBy(_ => _random.Next()).Select(process => process.StartAsync()));
     }
 
-    /// <summary>Members don't hear each other, in one of the ways that this happens. A majority that does is always left.</summary>
-    async Task PartAsync(int way, StoreProcess leader, StoreProcess[] followers)
+    Task SpoilLinksAsync(string name, StoreProcess[] all)
     {
-        var minority = cluster.All.Length / 2;
-        var (what, cuts) = way switch
-        {
-            0 => ("cut off, with the leader,", Both([leader, .. followers[..(minority - 1)]], followers[(minority - 1)..])),
-            1 => ("cut off", Both(followers[..minority], [leader, .. followers[minority..]])),
-            2 => ("nobody hears", followers.Select(follower => (leader, follower))),
-            3 => ("hears nobody:", followers.Select(follower => (follower, leader))),
-            _ => ("only one member joins two halves, one has", Both([leader, .. followers[..(minority - 1)]], followers[minority..])),
-        };
-        var all = cuts.ToList();
-        Note(what, leader);
-        try
-        {
-            foreach (var from in all.GroupBy(cut => cut.Item1)) await HostOf(from.Key).Namespace.RunAsync("nft", $"table ip cut {{ chain out {{ type filter hook output priority 0; ip daddr {{ {string.Join(", ", from.Select(cut => HostOf(cut.Item2).Address))} }} drop; }}; }}");
-            await ProgressAsync();
-        }
-        finally
-        {
-            foreach (var from in all.Select(cut => cut.Item1).Distinct()) await HostOf(from).Namespace.RunAsync("nft", "delete table ip cut");
-        }
+        Note(name, all[0]);
+        return Links.Faults[name](new Links(HostOf(all[0]), [.. all[1..].Select(HostOf)], () => trial.ProgressAsync(WritesOverBadLinks)));
+    }
 
-        static IEnumerable<(StoreProcess, StoreProcess)> Both(StoreProcess[] ones, StoreProcess[] others) =>
-            ones.SelectMany(one => others.SelectMany(other => ((StoreProcess, StoreProcess)[])[(one, other), (other, one)]));
+    async Task FlipBitAsync(StoreProcess process)
+    {
+        await _members.DamageAsync(process, _random);
+        await ProgressAsync();
+        await process.StartAsync();
+        await Eventually.HoldsAsync(() => process.Errors.Contains("is damaged", StringComparison.Ordinal), "the damage is named", trial.Known);
+    }
+
+    /// <summary>The followers go back to the earlier release, one of them is made to lead, and they are upgraded again.</summary>
+    async Task MixReleasesAsync(StoreProcess[] all)
+    {
+        foreach (var follower in all[1..]) await SwitchAsync(follower, [Earlier!]); // the fault is there only with one
+        await PauseAsync(all[0]);
+        await trial.HealAsync(all[0]);
+        foreach (var follower in all[1..]) await SwitchAsync(follower, all[0].Program);
+        Figures.Note("histories of two releases");
+
+        async Task SwitchAsync(StoreProcess process, IReadOnlyList<string> program)
+        {
+            process.Program = program;
+            await KillAsync(process);
+            Note($"runs {program[^1]}:", process);
+            await trial.HealAsync(process);
+        }
     }
 
     /// <summary>A member comes back with a clock that is off, and keeps it until it is killed again.</summary>
@@ -153,8 +169,9 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
     async Task WithFullDisksAsync(StoreProcess[] processes, Func<Task> meanwhile)
     {
         foreach (var process in processes) Note("disk full", process);
-        string[] fillers = [.. processes.Select(process => Path.Combine(cluster.DirectoryOf(Array.IndexOf(cluster.All, process)), "filler"))];
-        await Task.WhenAll(fillers.Select(filler => Shell.TryAsync("dd", "if=/dev/zero", $"of={filler}", "bs=1M"))); // ends when there is no room
+        string[] fillers = [.. processes.Select(process => Path.Combine(cluster.DirectoryOf(cluster.NumberOf(process)), "filler"))];
+        await Task.WhenAll(fillers.Select(filler => Shell.TryAsync("fallocate", "--length", "1G", filler))); // keeps what it has got when there is no more
+        Assert.All(fillers, filler => Assert.InRange(new DriveInfo(filler).AvailableFreeSpace, 0, 4 << 20)); // a member may just have deleted something
         try
         {
             await meanwhile();
@@ -189,9 +206,11 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
         await Task.WhenAll(processes.Select(process => process.StartAsync()));
     }
 
-    LossyDisk DiskOf(StoreProcess process) => cluster.DiskOf(Array.IndexOf(cluster.All, process));
+    StoreProcess Anybody() => cluster.All[_random.Next(cluster.All.Length)];
 
-    LanHost HostOf(StoreProcess process) => lan.Hosts[Array.IndexOf(cluster.All, process)];
+    LossyDisk DiskOf(StoreProcess process) => cluster.DiskOf(cluster.NumberOf(process));
+
+    LanHost HostOf(StoreProcess process) => lan.Hosts[cluster.NumberOf(process)];
 
     Task ProgressAsync() => trial.ProgressAsync();
 

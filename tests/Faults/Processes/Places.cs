@@ -9,15 +9,23 @@ namespace Orchestrator.Faults.Processes;
 /// <summary>Brings a member to a place in the store where it was told to stop, wait or fail, each kind of place by its own way, and goes on when the cluster is well again.</summary>
 sealed class Places(StoreProcesses cluster, Trial trial)
 {
+    readonly Members _members = new(cluster, trial);
+    readonly Random _random = new(trial.Seed);
+
     public async Task RunAsync(Failpoint place, string what)
     {
         var text = $"{place}:{what}";
         var victim = place switch
         {
-            Failpoint.Restoring => await StartedAnewAsync(text),
-            Failpoint.SnapshotReceiving or Failpoint.SnapshotReceived or Failpoint.SnapshotLoading => await LeftBehindAsync(text),
-            Failpoint.Truncating => await DeposedAsync(text),
-            Failpoint.Receiving or Failpoint.Flushing or Failpoint.Acknowledging or Failpoint.Forwarding => await ReachedAsync(text, leads: false),
+            Failpoint.Restoring or Failpoint.Recovering or Failpoint.Recovered => await StartedAnewAsync(text, victim => victim.KillAsync()),
+            Failpoint.Rebuilding or Failpoint.RebuildCleared or Failpoint.Rebuilt => await StartedAnewAsync(text, victim => _members.DamageAsync(victim, _random)),
+            Failpoint.SnapshotReceiving or Failpoint.SnapshotReceived or Failpoint.SnapshotLoading => await StartedAnewAsync(text, LeaveBehindAsync),
+            Failpoint.Truncating or Failpoint.TruncationMarked or Failpoint.Truncated or Failpoint.TruncationClearing => await BroughtAsync(text, leads: true, DeposeAsync),
+            Failpoint.SnapshotSending => await BroughtAsync(text, leads: true, SendSnapshotAsync),
+            Failpoint.Voting or Failpoint.Voted => await BroughtAsync(text, leads: false, ElectAsync),
+            Failpoint.MembersChanging or Failpoint.MembersSaved or Failpoint.MembersChanged => await BroughtAsync(text, leads: true, ReplaceAnotherAsync),
+            Failpoint.BackupWritten => await BroughtAsync(text, leads: true, victim => victim.AskAsync("backup", cluster["backup"])),
+            Failpoint.Receiving or Failpoint.Flushing or Failpoint.Acknowledging or Failpoint.Forwarding or Failpoint.ReadCatchingUp => await ReachedAsync(text, leads: false),
             _ => await ReachedAsync(text, leads: true),
         };
         trial.Note(text, victim);
@@ -35,6 +43,7 @@ sealed class Places(StoreProcesses cluster, Trial trial)
             {
                 if (victim is not null && Count(victim, text) > before) return true;
                 var leader = await cluster.LeaderAsync();
+                if (text.StartsWith("Snapshot", StringComparison.Ordinal)) await leader.AskAsync("snapshot"); // by themselves they come the rarer the larger the state is
                 if (victim is not null && victim == leader == leads) return false;
                 if (victim is not null && await victim.AskAsync("spare") != "ok") return false; // it is there already
                 if (victim is not null && Count(victim, text) > before) return true;
@@ -49,53 +58,66 @@ sealed class Places(StoreProcesses cluster, Trial trial)
     }
 
     /// <summary>A member that starts on the data it has.</summary>
-    async Task<StoreProcess> StartedAnewAsync(string text)
+    async Task<StoreProcess> StartedAnewAsync(string text, Func<StoreProcess, Task> stop)
     {
         var victim = await FollowerAsync();
-        await victim.KillAsync();
+        await stop(victim);
         await StartArmedAsync(victim, text);
         return victim;
     }
 
-    /// <summary>A member that was away for so long that the others don't have the log any more that it lacks.</summary>
-    async Task<StoreProcess> LeftBehindAsync(string text)
+    /// <summary>What a member comes to when something is done. When an election has come in between and it did not, it is done again.</summary>
+    Task<StoreProcess> BroughtAsync(string text, bool leads, Func<StoreProcess, Task> bring) => Eventually.GetAsync(
+        async () =>
+        {
+            var victim = leads ? await cluster.LeaderAsync() : await FollowerAsync();
+            var before = Count(victim, text);
+            await victim.AskAsync("fail", text);
+            await bring(victim);
+            foreach (var member in cluster.All) await trial.HealAsync(member);
+            await victim.AskAsync("spare");
+            return Count(victim, text) > before ? victim : null;
+        },
+        text,
+        trial.Known);
+
+    /// <summary>The leader hangs until a follower has heard of a new term.</summary>
+    async Task ElectAsync(StoreProcess follower)
     {
-        var victim = await FollowerAsync();
-        var had = await LastAsync(victim);
+        var term = await follower.AskAsync("term");
+        var leader = await cluster.LeaderAsync();
+        if (leader == follower) return;
+        leader.Pause();
+        await Eventually.HoldsAsync(async () => await follower.AskAsync("term") != term, "a new term", trial.Known);
+        leader.Continue();
+    }
+
+    async Task SendSnapshotAsync(StoreProcess leader)
+    {
+        var behind = Another(leader);
+        await LeaveBehindAsync(behind);
+        await behind.StartAsync();
+        await trial.HealAsync(behind);
+    }
+
+    Task ReplaceAnotherAsync(StoreProcess leader) => _members.ReplaceAsync(Another(leader), async (verb, port) =>
+    {
+        await leader.AskAsync(verb, port);
+        await trial.HealAsync(leader);
+    });
+
+    /// <summary>A member is away for so long that the others don't have the log any more that it lacks.</summary>
+    async Task LeaveBehindAsync(StoreProcess victim)
+    {
         await victim.KillAsync();
         await trial.ProgressAsync();
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                var leader = await cluster.LeaderAsync();
-                await leader.AskAsync("snapshot");
-                return await SnapshotAsync(leader) > had;
-            },
-            "a snapshot of what the member lacks");
-        await StartArmedAsync(victim, text);
-        return victim;
+        var had = await LastAsync(await cluster.LeaderAsync());
+        foreach (var other in cluster.All.Where(process => process != victim))
+            await Eventually.HoldsAsync(async () => await other.AskAsync("snapshot") == "gone" || SnapshotOf(other) > had, "a snapshot of what the member lacks", trial.Known);
     }
 
-    /// <summary>A leader that has written what the others never had, and finds another leader. When it was deposed before it wrote, it is done again.</summary>
-    async Task<StoreProcess> DeposedAsync(string text)
-    {
-        StoreProcess? deposed = null;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                deposed = await cluster.LeaderAsync();
-                var before = Count(deposed, text);
-                await deposed.AskAsync("fail", text);
-                await DeposeAsync(deposed);
-                await Eventually.HoldsAsync(async () => Count(deposed, text) > before || await Trial.IsWellAsync(deposed), "the old leader follows");
-                await deposed.AskAsync("spare");
-                return Count(deposed, text) > before;
-            },
-            text);
-        return deposed!;
-    }
-
-    /// <summary>Waits for an entry that was begun when the others stood still: an earlier one may be on another's disk, with the word of it still on the way.</summary>
+    /// <summary>A leader writes what the others never have, and finds another leader.</summary>
+    /// <remarks>Waits for an entry that was begun when the others stood still: an earlier one may be on another's disk, with the word of it still on the way.</remarks>
     async Task DeposeAsync(StoreProcess leader)
     {
         var followers = cluster.All.Where(process => process != leader).ToArray();
@@ -129,22 +151,19 @@ sealed class Places(StoreProcesses cluster, Trial trial)
             victim.Failpoint = null;
         }
 
-        await Eventually.HoldsAsync(() => Count(victim, text) > before, text);
+        await Eventually.HoldsAsync(() => Count(victim, text) > before, text, trial.Known);
     }
 
-    async Task<StoreProcess> FollowerAsync()
-    {
-        var leader = await cluster.LeaderAsync();
-        return cluster.All.First(process => process != leader);
-    }
+    async Task<StoreProcess> FollowerAsync() => Another(await cluster.LeaderAsync());
 
-    static async Task<bool> IsLeaderAsync(StoreProcess process) => (await process.AskAsync("state")).EndsWith("True", StringComparison.Ordinal);
+    StoreProcess Another(StoreProcess member) => cluster.All.First(process => process != member);
+
+    static async Task<bool> IsLeaderAsync(StoreProcess process) => await process.AskAsync("leads") == "True";
 
     /// <summary>The last entry of its log, committed or not.</summary>
     static async Task<long> LastAsync(StoreProcess process) => long.Parse((await process.AskAsync("last")).Split(' ')[0], CultureInfo.InvariantCulture);
 
-    static async Task<long> SnapshotAsync(StoreProcess process) =>
-        await process.AskAsync("state") is var state && state != "gone" ? long.Parse(state.Split(' ')[3], CultureInfo.InvariantCulture) : 0;
+    long SnapshotOf(StoreProcess process) => cluster.SnapshotsOf(cluster.NumberOf(process)) is [.., var latest] ? long.Parse(latest.Split('-')[^1], CultureInfo.InvariantCulture) : 0;
 
     static int Count(StoreProcess process, string text) => Regex.Count(process.Errors, Regex.Escape(ArmedFailpoint.Reached(text)));
 }

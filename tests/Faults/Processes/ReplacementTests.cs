@@ -1,4 +1,3 @@
-using System.Globalization;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Testing;
 using Xunit.Abstractions;
@@ -15,25 +14,14 @@ public sealed class ReplacementTests(ITestOutputHelper output)
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, count: 4);
         var trial = new Trial(cluster, output);
         var random = new Random(trial.Seed);
+        var members = new Members(cluster, trial);
         await trial.RunAsync(async () =>
         {
-            for (var left = Trial.Number("ORCH_CASES") ?? 10; left > 0; left--)
-            {
-                var number = random.Next(cluster.All.Length);
-                var lost = cluster.All[number];
-                trial.Note("loses its disk:", lost);
-                await lost.KillAsync();
-                Directory.Delete(cluster.DirectoryOf(number), recursive: true);
-                await ChangeAsync("remove", number, members: 3);
-                lost.Variables[StoreProcess.JoinVariable] = "1";
-                await lost.StartAsync();
-                await ChangeAsync("add", number, members: 4);
-            }
+            for (var left = Cases.Or(10); left > 0; left--) await members.ReplaceAsync(cluster.All[random.Next(cluster.All.Length)], KillDuringAsync);
         });
 
-        async Task ChangeAsync(string verb, int number, int members)
+        async Task KillDuringAsync(string verb, string port)
         {
-            var port = cluster.RaftPorts[number].ToString(CultureInfo.InvariantCulture);
             var leader = await cluster.LeaderAsync();
             var change = leader.AskAsync(verb, port);
             for (var steps = random.Next(4); steps > 0 && !change.IsCompleted; steps--) await trial.WriteAsync(leader);
@@ -41,9 +29,7 @@ public sealed class ReplacementTests(ITestOutputHelper output)
             await leader.KillAsync();
             await leader.StartAsync();
             await trial.ProgressAsync();
-            await Eventually.HoldsAsync(async () => await leader.AskAsync(verb, port) == "ok", $"{verb} {port}", trial.Known);
-            foreach (var process in cluster.All.Where(process => process.Runs))
-                await Eventually.HoldsAsync(async () => (await process.AskAsync("members")).Split(',').Length == members, $"all know of {members} members", trial.Known);
+            Figures.Note("changes of the members");
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
@@ -25,7 +27,8 @@ public sealed class SlowDiskTests(ITestOutputHelper output) : IDisposable
             var slow = await cluster.LeaderAsync();
             await File.WriteAllTextAsync(slow.Variables[Switch], "");
             await Eventually.HoldsAsync(async () => await cluster.LeaderAsync() != slow, "another leader", trial.Known);
-            for (var i = 0; i < 3; i++)
+            var (since, term) = (Stopwatch.StartNew(), await TermAsync(cluster));
+            for (var left = Cases.Or(3); left > 0; left--)
             {
                 await trial.ProgressAsync();
                 var leader = await cluster.LeaderAsync();
@@ -33,6 +36,8 @@ public sealed class SlowDiskTests(ITestOutputHelper output) : IDisposable
                 Assert.NotSame(slow, leader);
             }
 
+            Figures.Note("seconds beside a slow disk", since.Elapsed.TotalSeconds);
+            Figures.Note("elections a minute beside a slow disk", (await TermAsync(cluster) - term) / since.Elapsed.TotalMinutes);
             File.Delete(slow.Variables[Switch]);
         });
     }
@@ -49,6 +54,8 @@ public sealed class SlowDiskTests(ITestOutputHelper output) : IDisposable
         for (var i = 0; i < 10; i++) Assert.StartsWith("ok", await leader.AskAsync("write", $"slow-{i}"), StringComparison.Ordinal);
         Assert.Equal(term, await leader.AskAsync("term"));
     }
+
+    static async Task<long> TermAsync(StoreProcesses cluster) => long.Parse(await (await cluster.LeaderAsync()).AskAsync("term"), CultureInfo.InvariantCulture);
 
     async Task<StoreProcesses> StartAsync(string electionTimeout)
     {

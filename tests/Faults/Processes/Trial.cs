@@ -11,7 +11,7 @@ namespace Orchestrator.Faults.Processes;
 /// <summary>A cluster under clients and watchers while it is done harm, and the judgement of all that they saw.</summary>
 sealed class Trial
 {
-    const int ClientCount = 5;
+    const int ClientCount = 8;
 
     /// <summary>Writes after which a cluster is taken to be well.</summary>
     const int Progress = 15;
@@ -24,10 +24,10 @@ sealed class Trial
     readonly List<string> _done = [];
     readonly Stopwatch _running = Stopwatch.StartNew();
 
-    public Trial(StoreProcesses cluster, ITestOutputHelper output)
+    public Trial(StoreProcesses cluster, ITestOutputHelper output, int? seed = null)
     {
         (_cluster, _output) = (cluster, output);
-        Seed = Number("ORCH_SEED") ?? Random.Shared.Next();
+        Seed = seed ?? Number("ORCH_SEED") ?? Random.Shared.Next();
         _members = [.. cluster.All.Select((process, i) => new ProcessMember($"member {i}", process))];
         _clients = new Clients(_members, Seed);
         _watchers = new Watchers(_members);
@@ -38,19 +38,23 @@ sealed class Trial
     /// <summary>How many changes of an object the watchers have seen.</summary>
     public long Changes => _watchers.Changes;
 
-    public int Operations => _clients.Operations;
+    /// <summary>How many were answered.</summary>
+    public int Operations => _clients.Answered;
+
+    /// <summary>Operations a second at the most; null for as many as are answered. Few leave the processors to the members that start.</summary>
+    public int? Rate { get; init; } = 200;
 
     /// <summary>The revision that all watchers have come to.</summary>
     public long Reached => _watchers.Reached;
 
     /// <summary>Notes what is done, for whoever reads a failure.</summary>
-    public void Note(string what, StoreProcess process) => _done.Add($"{_running.Elapsed.TotalSeconds:0.0} s: {what} member {Array.IndexOf(_cluster.All, process)}");
+    public void Note(string what, StoreProcess process) => _done.Add($"{_running.Elapsed.TotalSeconds:0.0} s: {what} member {_cluster.NumberOf(process)}");
 
     /// <summary>Ends when more writes were acknowledged: a store that has stopped for good is found, too.</summary>
-    public Task ProgressAsync()
+    public Task ProgressAsync(int writes = Progress)
     {
-        var target = _clients.Acknowledged + Progress;
-        return Eventually.HoldsAsync(() => _clients.Acknowledged >= target, $"{Progress} more writes", Known);
+        var target = _clients.Acknowledged + writes;
+        return Eventually.HoldsAsync(() => _clients.Acknowledged >= target, $"{writes} more writes", Known);
     }
 
     /// <summary>Ends when every watcher has seen more: one that was refused for good is found, too.</summary>
@@ -60,8 +64,14 @@ sealed class Trial
         return Eventually.HoldsAsync(() => Reached > reached, "all watchers go on", () => $"{_watchers}\n{Known()}");
     }
 
+    /// <summary>Ends when so many were answered in all.</summary>
+    public async Task OperationsAsync(int count)
+    {
+        while (Operations < count) await ProgressAsync();
+    }
+
     /// <summary>One write through this member, beside those of the clients; it may never be answered.</summary>
-    public Task WriteAsync(StoreProcess process) => _clients.WriteAsync(_members[Array.IndexOf(_cluster.All, process)]);
+    public Task WriteAsync(StoreProcess process) => _clients.WriteAsync(_members[_cluster.NumberOf(process)]);
 
     /// <summary>Who has met an error goes on without harm, or ends by itself and is started again.</summary>
     public async Task HealAsync(StoreProcess member)
@@ -75,15 +85,12 @@ sealed class Trial
                 seen = $"{answer}; states: {await AllAsync("state")}; last entries: {await AllAsync("last")}";
                 return false;
             },
-            $"member {Array.IndexOf(_cluster.All, member)} is well or has ended",
+            $"member {_cluster.NumberOf(member)} is well or has ended",
             () => $"{seen}\n{Known()}");
         if (await member.AskAsync("state") != "gone") return;
         await member.KillAsync();
         await member.StartAsync();
     }
-
-    /// <summary>True for one that has ended, too: whoever looks after it starts it again.</summary>
-    public static async Task<bool> IsWellAsync(StoreProcess process) => IsWell(await process.AskAsync("read"));
 
     /// <param name="bulk">How many objects one client more writes at a time, and after how many changes that were watched it ends; none for no such client.</param>
     public async Task RunAsync(Func<Task> harm, (int Objects, long Changes) bulk = default)
@@ -92,7 +99,7 @@ sealed class Trial
         using var watched = new CancellationTokenSource();
         using var enough = new CancellationTokenSource();
         var traffic = Task.WhenAll(
-            _clients.RunAsync(ClientCount, _ => !enough.IsCancellationRequested),
+            _clients.RunAsync(ClientCount, _ => !enough.IsCancellationRequested, Rate),
             _clients.RunBulkAsync(bulk.Objects, () => Changes < bulk.Changes && !enough.IsCancellationRequested));
         var watching = _watchers.RunAsync(watched.Token);
         try
@@ -100,6 +107,12 @@ sealed class Trial
             await ProgressAsync();
             await harm();
             await ProgressAsync();
+        }
+        catch
+        {
+            _output.WriteLine($"{Known()}\n{_watchers}");
+            await watched.CancelAsync();
+            throw;
         }
         finally
         {
@@ -119,6 +132,8 @@ sealed class Trial
             + $"{_watchers.Watches.Count} watches of {_watchers.Watches.Sum(each => each.Events.Count)} revisions and {Changes} changes:\n{string.Join('\n', _done)}");
         Assert.True(findings.AllRight, $"seed {Seed}, history in {path}\n{findings}");
         Assert.NotNull(await _cluster.AgreedHashAsync());
+        Figures.Note("operations checked", Operations);
+        Figures.Note("watched changes checked", Changes);
     }
 
     /// <summary>A number from the environment; null without.</summary>

@@ -14,21 +14,24 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
     public const string Prefix = "k";
 
     /// <summary>Few, so that clients get in each other's way.</summary>
-    const int Keys = 8;
+    const int Keys = 10;
 
     readonly ConcurrentQueue<Operation<Transaction, Reply>> _history = new();
     long _clock;
     int _acknowledged;
+    int _answered;
     int _single;
 
     public IReadOnlyList<Operation<Transaction, Reply>> History => [.. _history];
 
-    public int Operations => _history.Count;
+    public int Answered => Volatile.Read(ref _answered);
 
     /// <summary>How many writes were answered that they are done.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
-    public Task RunAsync(int count, Func<int, bool> goesOn) => Task.WhenAll(Enumerable.Range(0, count).Select(client => RunOneAsync(client, goesOn)));
+    /// <param name="rate">Operations a second of all together, at the most; null for as many as are answered.</param>
+    public Task RunAsync(int count, Func<int, bool> goesOn, int? rate = null) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(client => RunOneAsync(client, goesOn, TimeSpan.FromSeconds(count) / rate)));
 
     /// <summary>What each member shows in the end, which it is asked until it answers.</summary>
     public async Task<Operation<Transaction, Reply>[]> ReadEverywhereAsync()
@@ -68,13 +71,15 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
         }
     }
 
-    async Task RunOneAsync(int client, Func<int, bool> goesOn)
+    async Task RunOneAsync(int client, Func<int, bool> goesOn, TimeSpan? period)
     {
         await Task.Yield();
         var random = new Random(HashCode.Combine(seed, client));
         var seen = new Dictionary<string, Held>();
+        using var pace = period is null ? null : new PeriodicTimer(period.Value);
         for (var done = 0; goesOn(done); done++)
         {
+            if (pace is not null) await pace.WaitForNextTickAsync();
             var transaction = Next($"c{client}.{done}", random, seen);
             var reply = await AskAsync(client, transaction, random);
             if (reply is not { Outcome: Outcome.Done }) continue;
@@ -90,6 +95,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
         var reply = await ask(transaction);
         var returned = reply is null ? Operation<Transaction, Reply>.Never : Interlocked.Increment(ref _clock);
         _history.Enqueue(new(client, called, returned, transaction, reply));
+        if (reply is not null) Interlocked.Increment(ref _answered);
         if (reply is { Outcome: Outcome.Done } && !transaction.IsRead) Interlocked.Increment(ref _acknowledged);
         return reply;
     }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Orchestrator.ControlPlane.Store.Raft;
 
 /// <summary>The note that a log is damaged, which keeps a server from being opened until it is rebuilt.</summary>
@@ -29,11 +31,7 @@ static class DamagedData
         return new CorruptLogException(file, why);
     }
 
-    public static void Write(StoreOptions options, string file, string why)
-    {
-        File.WriteAllLines(PathOf(options), [file, why]);
-        DirectoryFlush.Flush(options.DataDirectory);
-    }
+    public static void Write(StoreOptions options, string file, string why) => DurableFile.Replace(PathOf(options), Encoding.UTF8.GetBytes($"{file}\n{why}\n"));
 
     public static void Clear(StoreOptions options)
     {

@@ -49,6 +49,9 @@ class DurableWal : WriteAheadLog, IPersistentState
     /// <summary>How often entries of a leader were flushed before they were acknowledged.</summary>
     public long FollowerFlushes => Interlocked.Read(ref _followerFlushes);
 
+    /// <inheritdoc cref="VoteFile.Failed"/>
+    public Task<IOException> VoteFailed => _vote.Failed;
+
     long IPersistentState.Term => _vote.Current.Term;
 
     bool IPersistentState.IsVotedFor(in ClusterMemberId id) => (_vote.Current.For ?? id) == id;
@@ -100,7 +103,16 @@ class DurableWal : WriteAheadLog, IPersistentState
             }
         }
 
-        if (_unflushed) await SettleAsync(token);
+        if (!_unflushed) return;
+        await _appending.WaitAsync(token);
+        try
+        {
+            await SettleAsync(token);
+        }
+        finally
+        {
+            _appending.Release();
+        }
     }
 
     /// <summary>A leader's append.</summary>
@@ -183,16 +195,16 @@ class DurableWal : WriteAheadLog, IPersistentState
         await _appending.WaitAsync();
         try
         {
-            var last = LastEntryIndex;
-            if (index <= last)
+            _unflushed = true;
+            var truncates = index <= LastEntryIndex;
+            if (truncates)
             {
                 Failpoints.Reach(Failpoint.Truncating);
                 _truncation.Set(index - 1);
             }
 
-            _unflushed = true;
             await AppendAsync(new LogEntryProducer<ReceivedEntry>(batch), index, skipCommitted: false, CancellationToken.None);
-            if (LastEntryIndex < last) _files.Forget(LastEntryIndex);
+            if (truncates) Failpoints.Reach(Failpoint.Truncated);
         }
         finally
         {
@@ -200,7 +212,7 @@ class DurableWal : WriteAheadLog, IPersistentState
         }
     }
 
-    /// <summary>Flushes what is there of a leader's, so that it can be acknowledged.</summary>
+    /// <summary>Flushes what is there of a leader's, so that it can be acknowledged. For who holds the turn to append.</summary>
     async Task SettleAsync(CancellationToken token)
     {
         Failpoints.Reach(Failpoint.Flushing);
@@ -215,7 +227,7 @@ class DurableWal : WriteAheadLog, IPersistentState
         }
 
         Failpoints.Reach(Failpoint.Acknowledging);
-        _truncation.Clear();
+        _truncation.Clear(LastEntryIndex);
         _unflushed = false;
         Interlocked.Increment(ref _followerFlushes);
     }

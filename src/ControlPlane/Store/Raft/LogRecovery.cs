@@ -18,11 +18,13 @@ static class LogRecovery
         var hasChecksums = mark == TruncationMark.Everything;
         VoteFile.Verify(log.Vote, hasChecksums);
         var (committed, noted) = LaggingCheckpoint.Read(log.Checkpoint, hasChecksums);
-        if (mark < committed && snapshot < committed) throw truncation.Damaged();
+        if (mark < committed && (snapshot < committed || mark == 0)) throw truncation.Damaged();
         noted = long.Max(noted, committed);
         var last = log.LastWhole(after: snapshot, most: mark ?? noted);
         if (last < long.Min(noted, mark ?? noted)) throw new CorruptLogException(log.PlaceOf(last + 1).File, log.DamageOf(last + 1));
+        Failpoints.Reach(Failpoint.Recovering);
         LaggingCheckpoint.Write(log.Checkpoint, committed, last);
+        Failpoints.Reach(Failpoint.Recovered);
         log.Forget(last);
         if (!hasChecksums) truncation.Begin();
     }

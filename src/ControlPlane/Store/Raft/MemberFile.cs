@@ -13,6 +13,7 @@ sealed class MemberFile : PersistentClusterConfigurationStorage<EndPoint>
     public MemberFile(string path)
         : base(path) => ConfigurationChanged += (_, _) =>
     {
+        Failpoints.Reach(Failpoint.MembersSaved);
         AddChecksum(path);
         return ValueTask.CompletedTask;
     };

@@ -26,6 +26,7 @@ sealed class RaftSnapshot(string path, long index, long term, long bytes) : ISna
         int read;
         while ((read = await file.ReadAsync(buffer, token)) > 0)
         {
+            Failpoints.Reach(Failpoint.SnapshotSending);
             await writer.WriteAsync(buffer.AsMemory(0, read), lengthFormat: null, token);
         }
     }

@@ -63,7 +63,9 @@ public sealed partial class RaftStateLog
         if (refused is not null) throw new MembershipException(refused);
         try
         {
+            Failpoints.Reach(Failpoint.MembersChanging);
             if (await change() is { } failed) throw new MembershipException(failed);
+            Failpoints.Reach(Failpoint.MembersChanged);
         }
         catch (LibraryNotLeader cause)
         {

@@ -138,7 +138,7 @@ public sealed partial class RaftStateLog : IStateLog
         try
         {
             await log._cluster.StartAsync(token);
-            log._watching = log.WatchForFailureAsync();
+            log._watching = Task.WhenAll(log.WatchForFailureAsync(), log.WatchVoteAsync());
             return log;
         }
         catch
@@ -238,6 +238,7 @@ public sealed partial class RaftStateLog : IStateLog
         try
         {
             await _cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, token);
+            Failpoints.Reach(Failpoint.ReadConfirmed);
         }
         catch (Exception cause) when (cause is LibraryNotLeader or QuorumUnreachableException or ObjectDisposedException)
         {
@@ -332,6 +333,16 @@ public sealed partial class RaftStateLog : IStateLog
         }
     }
 
+    async Task WatchVoteAsync()
+    {
+        if (_wal is DurableWal wal) Fail(await wal.VoteFailed.WaitAsync(_closing.Token));
+    }
+
+    void Fail(Exception reason)
+    {
+        if (_failed.TrySetResult(reason)) _broken.Cancel();
+    }
+
     /// <summary>True, and noted for all to see, when the log itself failed: it accepts nothing until it is opened anew.</summary>
     bool Broke(Exception cause)
     {
@@ -344,8 +355,7 @@ public sealed partial class RaftStateLog : IStateLog
 
         var reason = cause.InnerException ?? cause;
         if (reason is DotNext.IO.Log.IntegrityException and not WriteAheadLog.InternalException) reason = DamagedData.Noted(_options, AppliedIndex + 1, reason);
-        if (_failed.TrySetResult(reason)) _broken.Cancel();
-
+        Fail(reason);
         return true;
     }
 

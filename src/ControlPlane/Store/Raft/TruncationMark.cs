@@ -23,16 +23,19 @@ sealed class TruncationMark(LogFiles log)
     /// <exception cref="IOException">The disk does not take it: nothing may be written over.</exception>
     public void Set(long lastIndex)
     {
-        if (Read() is { } standing && standing <= lastIndex) return;
-        DurableFile.Write(log.Mark, BytesOf(lastIndex), at: 0);
-        _set = true;
+        _set = true; // a write that fails may have reached the disk
+        DurableFile.Write(log.Mark, BytesOf(long.Min(lastIndex, Read() ?? lastIndex)), at: 0);
+        Failpoints.Reach(Failpoint.TruncationMarked);
     }
 
-    /// <summary>Takes the mark back, durably: what was written over is flushed.</summary>
-    public void Clear()
+    /// <summary>Takes the mark back, durably, and erases what was cut off. What was written over is flushed, and nothing is being appended.</summary>
+    /// <param name="lastIndex">Where the log ends now.</param>
+    public void Clear(long lastIndex)
     {
         if (!_set) return;
+        log.Forget(lastIndex);
         DurableFile.Flush(log.Checkpoint); // the one on disk may be of before, when the log was longer
+        Failpoints.Reach(Failpoint.TruncationClearing);
         DurableFile.Write(log.Mark, BytesOf(Everything), at: 0);
         _set = false;
     }

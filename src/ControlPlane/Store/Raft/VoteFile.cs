@@ -16,6 +16,7 @@ sealed class VoteFile : IDisposable
 
     readonly SafeFileHandle _file;
     readonly SemaphoreSlim _changing = new(1, 1);
+    readonly TaskCompletionSource<IOException> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile Vote _current;
 
     /// <summary>After <see cref="Verify"/>.</summary>
@@ -27,6 +28,9 @@ sealed class VoteFile : IDisposable
     }
 
     public Vote Current => _current;
+
+    /// <summary>Completes when the disk has not taken a change. The library may then stay neither follower nor candidate for good, and tells nobody.</summary>
+    public Task<IOException> Failed => _failed.Task;
 
     /// <param name="hasChecksum">False for a new log, and for one that an older release has had: the file gets its checksum then.</param>
     /// <exception cref="CorruptMemberException">It is not what was written.</exception>
@@ -42,15 +46,24 @@ sealed class VoteFile : IDisposable
     public async ValueTask<Vote> ChangeAsync(Func<Vote, Vote> change, CancellationToken token)
     {
         await _changing.WaitAsync(token);
+        var before = _current;
         try
         {
-            var vote = _current = change(_current);
+            var vote = _current = change(before);
             var record = new byte[RecordBytes];
             record[0] = Convert.ToByte(vote.For.HasValue);
             vote.For?.Format(record.AsSpan(MemberAt));
             BinaryPrimitives.WriteInt64LittleEndian(record.AsSpan(TermAt), vote.Term);
+            Failpoints.Reach(Failpoint.Voting);
             await RandomAccess.WriteAsync(_file, Checksum.Behind(record), 0, CancellationToken.None); // it counts in memory already
+            Failpoints.Reach(Failpoint.Voted);
             return vote;
+        }
+        catch (IOException cause)
+        {
+            _current = before; // else entries would be acknowledged in a term that a restart forgets
+            _failed.TrySetResult(cause);
+            throw;
         }
         finally
         {
