@@ -27,10 +27,13 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
     // When nodes came back that had been silent for longer than their fence.
     readonly Dictionary<string, DateTimeOffset> _fenced = new(StringComparer.Ordinal);
     int _requests;
+    long _scheduledAt;
 
     public ClusterState State { get; private set; } = ClusterState.Empty;
 
-    public DateTimeOffset Now { get; private set; } = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static DateTimeOffset Beginning { get; } = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public DateTimeOffset Now { get; private set; } = Beginning;
 
     /// <summary>Called after every command that was applied.</summary>
     public Action<ClusterState>? Watched { get; set; }
@@ -86,8 +89,9 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
     public ApplyResult Write(params IReadOnlyList<Operation> operations)
     {
         var command = new Command($"r{_requests++}", Now, "simulation") { Operations = operations };
-        var (next, result, _) = StateMachine.Apply(State, command);
+        var (next, result, changes) = StateMachine.Apply(State, command);
         State = next;
+        Wake(changes);
         Watched?.Invoke(next);
         return result;
     }
@@ -96,13 +100,19 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
     public void Settle(int mostRounds = 500)
     {
         for (var round = 0; round < mostRounds; round++)
-            if (!Round()) return;
+        {
+            if (Round()) continue;
+            NobodyOversleeps();
+            return;
+        }
+
         throw new InvalidOperationException($"seed {seed}: not settled after {mostRounds} rounds");
     }
 
     public void Advance(TimeSpan time)
     {
         for (var end = Now + time; Now < end;) Round();
+        NobodyOversleeps();
     }
 
     /// <summary>One second; false when nothing happened in it and nobody was on the way.</summary>
@@ -115,11 +125,6 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
         return State.Revision != before || _agentsTakeTheirTime || _dead.Values.Any(since => Now - since <= Lease);
     }
 
-    void Controllers()
-    {
-        foreach (var work in InSomeOrder(Work.All(State))) CarryOut(work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), PodRange));
-    }
-
     void Nodes()
     {
         foreach (var node in State.All<Node>(Node.KindName).ToList())
@@ -128,15 +133,26 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
 
     void Schedule()
     {
-        foreach (var placed in Placement.Decide(State, Placement.Pending(State)).OfType<Placed>())
+        if (_scheduledAt == State.Revision) return;
+        _scheduledAt = State.Revision;
+        if (Placement.Pending(State) is not [_, ..] pending) return;
+        foreach (var placed in Placement.Decide(State, pending).OfType<Placed>())
             Write(new Bind(placed.Pod.Key, placed.Pod.Metadata.Uid!, placed.Node)); // stored objects have a uid
     }
 
-    List<T> InSomeOrder<T>(IEnumerable<T> all) => shuffled ? [.. all.OrderBy(_ => _random.Next())] : [.. all];
-
-    void CarryOut(Plan plan)
+    T[] InSomeOrder<T>(IEnumerable<T> all)
     {
-        if (plan.IsEmpty) return;
-        if (Write([.. plan.Operations]) is Applied && plan.Because.Length > 0) Told?.Invoke(plan.Because);
+        var order = all.ToArray();
+        if (shuffled) _random.Shuffle(order);
+        return order;
+    }
+
+    /// <summary>False when it was refused.</summary>
+    bool CarryOut(Plan plan)
+    {
+        if (plan.IsEmpty) return true;
+        if (Write([.. plan.Operations]) is not Applied) return false;
+        if (plan.Because.Length > 0) Told?.Invoke(plan.Because);
+        return true;
     }
 }

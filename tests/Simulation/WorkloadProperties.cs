@@ -1,15 +1,17 @@
 using CsCheck;
+using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Testing;
 
 namespace Orchestrator.Simulation;
 
 /// <summary>What holds at every revision of every history: nodes die and come back, templates and numbers change, pods are asked to leave, in any order.</summary>
-public sealed class WorkloadProperties
+public sealed class WorkloadProperties : IDisposable
 {
     enum Turn
     {
@@ -23,7 +25,9 @@ public sealed class WorkloadProperties
     }
 
     static readonly Gen<(int Seed, (Turn Turn, int With)[] Turns)> Histories =
-        Gen.Select(Gen.Int[0, 1 << 20], Gen.Select(Gen.Enum<Turn>(), Gen.Int[0, 99]).Array[1, 12]);
+        Gen.Select(Gen.Int[0, int.MaxValue - 1], Gen.Select(Gen.Enum<Turn>(), Gen.Int[0, 99]).Array[1, 12]);
+
+    long _livedTicks;
 
     [Fact]
     public void Of_each_number_of_a_statefulset_there_is_at_most_one_pod_and_it_moves_only_after_the_fence() => Live(Set(), (before, after, cluster) =>
@@ -65,7 +69,7 @@ public sealed class WorkloadProperties
             Assert.Equal(wanted, cluster.Pods.Count);
             Assert.All(cluster.Pods, pod => Assert.Equal("good", pod.Spec.Containers[0].Image));
         }
-    }, iter: Cases);
+    }, iter: Seeds);
 
     [Fact]
     public void A_job_is_complete_with_just_its_completions_whatever_happens_to_the_nodes() => Gen.Select(Histories, Gen.Int[1, 6], Gen.Int[1, 4], Gen.Bool).Sample((history, completions, parallelism, indexed) =>
@@ -89,12 +93,12 @@ public sealed class WorkloadProperties
         Assert.True(ended.IsComplete());
         Assert.Equal(completions, ended.Status.Succeeded);
         if (indexed) Assert.Equal(completions == 1 ? "0" : $"0-{completions - 1}", ended.Status.CompletedIndexes);
-    }, iter: Cases);
+    }, iter: Seeds);
 
     [Fact]
     public void An_eviction_never_takes_a_deployment_below_what_it_should_have() => Histories.Sample(history =>
     {
-        var calm = history.Turns.Select(each => each with { Turn = each.Turn is Turn.Evict ? Turn.Evict : Turn.Advance }).ToArray();
+        var calm = history.Turns.Select(each => each with { Turn = each.Turn is Turn.Evict ? Turn.Evict : Turn.Revive }).ToArray();
         var cluster = new SmallCluster(history.Seed);
         cluster.Start(3);
         cluster.Write(new Create(Web()));
@@ -102,7 +106,7 @@ public sealed class WorkloadProperties
         cluster.Watched = _ => Assert.True(cluster.Ready.Count >= 3, "fewer ready pods than replicas");
         foreach (var each in calm) Do(cluster, Web(), each.Turn, each.With);
         cluster.Settle();
-    }, iter: Cases);
+    }, iter: Seeds);
 
     [Fact]
     public void A_deployment_that_is_recreated_never_runs_two_versions_at_a_time() => Histories.Sample(history =>
@@ -112,15 +116,30 @@ public sealed class WorkloadProperties
         var turns = history.Turns.Select(each => each with { Turn = each.Turn is Turn.Kill ? Turn.Renew : each.Turn }).ToArray(); // for pods of lost nodes nobody waits
         Lived((history.Seed, turns), deployment, fence: null, (_, _, cluster) =>
             Assert.InRange(cluster.Pods.Where(pod => !pod.IsTerminal() && pod.Spec.NodeName is not null).Select(pod => pod.Metadata.Controller()?.Uid).Distinct().Count(), 0, 1));
-    }, iter: Cases);
+    }, iter: Seeds);
 
-    /// <summary>Few here and many with ORCH_CASES.</summary>
-    static int Cases => int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 40;
+    [Fact]
+    public void A_history_that_is_lived_again_ends_with_the_same_bytes() => Histories.Sample(history =>
+    {
+        var workload = new Resource[] { Set(), Daemons(), Web() }[history.Seed % 3];
+        Assert.Equal(End(), End());
 
-    static void Live(Resource workload, Action<IReadOnlyDictionary<string, Pod>, ClusterState, SmallCluster> check, int? fence) =>
-        Histories.Sample(history => { Lived(history, workload, fence, check); }, iter: Cases);
+        byte[] End() => ModelJson.Encode(Snapshot.Of(Lived(history, workload, fence: 5, (_, _, _) => { }).State));
+    }, iter: Seeds);
 
-    static SmallCluster Lived((int Seed, (Turn Turn, int With)[] Turns) history, Resource workload, int? fence, Action<IReadOnlyDictionary<string, Pod>, ClusterState, SmallCluster> check)
+    /// <summary>Of each property.</summary>
+    static int Seeds => Cases.Or(300);
+
+    public void Dispose()
+    {
+        Figures.Note("seeds of the simulation", Seeds);
+        Figures.Note("simulated days", TimeSpan.FromTicks(_livedTicks).TotalDays);
+    }
+
+    void Live(Resource workload, Action<IReadOnlyDictionary<string, Pod>, ClusterState, SmallCluster> check, int? fence) =>
+        Histories.Sample(history => { Lived(history, workload, fence, check); }, iter: Seeds);
+
+    SmallCluster Lived((int Seed, (Turn Turn, int With)[] Turns) history, Resource workload, int? fence, Action<IReadOnlyDictionary<string, Pod>, ClusterState, SmallCluster> check)
     {
         var cluster = new SmallCluster(history.Seed) { FenceSeconds = fence };
         cluster.Start(3);
@@ -132,6 +151,7 @@ public sealed class WorkloadProperties
         };
         cluster.Write(new Create(workload));
         foreach (var (turn, with) in history.Turns) Do(cluster, workload, turn, with);
+        Interlocked.Add(ref _livedTicks, (cluster.Now - SmallCluster.Beginning).Ticks);
         return cluster;
     }
 
@@ -155,6 +175,9 @@ public sealed class WorkloadProperties
             case Turn.Scale:
                 if (cluster.State.Find(workload.Key) is StatefulSet set) cluster.Write(new Update(set with { Spec = set.Spec with { Replicas = with % 5 } }));
                 if (cluster.State.Find(workload.Key) is Deployment deployment) cluster.Write(new Update(deployment with { Spec = deployment.Spec with { Replicas = with % 5 } }));
+                break;
+            case Turn.Advance:
+                cluster.Advance(TimeSpan.FromSeconds(with * 7)); // sometimes past a rollout's deadline
                 break;
             case Turn.Evict:
                 foreach (var pod in cluster.Pods.Where(pod => pod.Spec.NodeName == node)) cluster.Write(new Update(Eviction.Ask(pod, cluster.Now)));

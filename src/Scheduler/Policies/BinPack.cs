@@ -14,7 +14,7 @@ namespace Orchestrator.Scheduler.Policies;
 /// </summary>
 sealed class BinPack : Policy
 {
-    readonly Memo _memo = new();
+    Memo? _memo;
 
     public override string Name => Profiles.BinPack;
 
@@ -93,6 +93,7 @@ sealed class BinPack : Policy
     {
         var version = fleet.Demand.Version;
         var state = Memo.StateOf(kind, cpu, memory, devices);
+        _memo ??= new Memo(fleet.Nodes.Count);
         if (_memo.TryGet(state, version, out var known)) return known;
         var useless = Useless(fleet.Demand.TypicalOf(kind), cpu, memory, devices);
         _memo.Set(state, version, useless);

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 
 namespace Orchestrator.Scheduler.Policies;
@@ -6,20 +7,21 @@ namespace Orchestrator.Scheduler.Policies;
 /// Remembers what was found of nodes in the same state: most nodes of a cluster are empty, full, or have been looked at for another pod just before. A later
 /// state takes the place of an earlier one that falls on the same slot.
 /// </summary>
-sealed class Memo
+/// <param name="nodes">A small cluster gets a small one: it is made for every decision.</param>
+sealed class Memo(int nodes)
 {
-    const int Slots = 1 << 14;
+    const int SlotsANode = 64, MostSlots = 1 << 14;
 
-    readonly (ulong State, int Version, double Value)[] _slots = new (ulong, int, double)[Slots];
+    readonly (ulong State, int Version, double Value)[] _slots = new (ulong, int, double)[BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(nodes * SlotsANode, 1, MostSlots))];
 
     public bool TryGet(ulong state, int version, out double value)
     {
-        ref readonly var slot = ref _slots[state & (Slots - 1)];
+        ref readonly var slot = ref _slots[state & (uint)(_slots.Length - 1)];
         value = slot.Value;
         return slot.State == state && slot.Version == version;
     }
 
-    public void Set(ulong state, int version, double value) => _slots[state & (Slots - 1)] = (state, version, value);
+    public void Set(ulong state, int version, double value) => _slots[state & (uint)(_slots.Length - 1)] = (state, version, value);
 
     /// <summary>A number for a state. That two states of one cluster share all 64 bits is less likely than a memory error, and would only make a node look better or worse.</summary>
     public static ulong StateOf(int kind, long cpu, long memory, ReadOnlySpan<short> devices)
