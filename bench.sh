@@ -18,7 +18,9 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
-  chaos     leaders of the store killed under load, fifty of each of twenty clusters, every answer checked: about an hour and a half   (KILLS=1000)
+  chaos [PART ...]
+            the store's fault tests for hours, every answer checked; broken off, it goes on where it was   (root; EARLIER=COMMIT mixes releases)
+            kills (the default), crashes, power, nemesis, failpoints, members, slow-disk, restores, upgrades, simulation, or all
   packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10)
   all       all of them but the races and the chaos (the default)
 TEXT
@@ -39,7 +41,7 @@ load() {
 }
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }
 scheduler() { need_dotnet; dotnet run --project bench/Placing -c Release -- "$PWD/artifacts/bench/scheduler.json"; }
-chaos() { need_dotnet; bench/chaos.sh; }
+chaos() { need iproute2 nftables faketime e2fsprogs util-linux gcc libc6-dev busybox-static curl skopeo umoci; need_dotnet; bench/chaos.sh "$@"; }
 packing() { need_dotnet; dotnet run --project bench/Packing -c Release -- "$PWD/artifacts/bench/packing.json"; }
 case "${1:-all}" in
   runtime) runtime ;;
@@ -52,7 +54,7 @@ case "${1:-all}" in
   load) shift; load "$@" ;;
   pure) pure ;;
   scheduler) scheduler ;;
-  chaos) chaos ;;
+  chaos) shift; chaos "$@" ;;
   packing) packing ;;
   all) runtime; store; failover_store; failover; ingress; service; load; pure; scheduler; packing ;;
   -h | --help) usage ;;

@@ -8,22 +8,17 @@ if [ "${1:-}" = --help ] || [ "${1:-}" = -h ]; then
   exit 0
 fi
 source eng/install.sh
+source eng/sources.sh
 need_dotnet
 need gcc libc6-dev musl-tools
 
 out=artifacts/bin
 mkdir -p "$out"
 
-# What a program is built from, in one number: an unchanged program is not built again.
-sources() { # PROJECT...
-  { find "${@/#/src/}" Directory.*.props Directory.*.targets global.json -type f -not -path '*/obj/*' -not -path '*/bin/*' -print0 |
-    sort -z | xargs -0 sha256sum; dotnet --version; } | sha256sum | cut -d' ' -f1
-}
-
 build() { # PROGRAM PROJECT ITS-PROJECTS...
   local program=$1 project=$2 stamp
   shift 2
-  stamp=$(sources "$project" "$@")
+  stamp=$(sources "src/$project" "${@/#/src/}")
   if [ "$force" = no ] && [ -e "$out/$program" ] && [ "$(cat "$out/.$program.sources" 2>/dev/null)" = "$stamp" ]; then
     return 0
   fi

@@ -37,6 +37,7 @@ elif [ ${#projects[@]} -eq 0 ]; then
 fi
 
 source eng/install.sh
+source eng/sources.sh
 need_dotnet || exit 1
 need iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc libc6-dev util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs || exit 1
 eng/vm-kernel.sh || exit 1
@@ -47,8 +48,8 @@ fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 ./build.sh || exit 1
 if [ -n "$earlier" ]; then
-  tree=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator/$(git rev-parse --verify "$earlier^{commit}") || exit 2
-  mkdir -p "$tree" && git archive "$earlier" | tar -x -C "$tree" && "$tree/build.sh" || exit 1
+  tree=$(tree_of "$earlier") || exit 2
+  "$tree/build.sh" || exit 1
   export ORCH_EARLIER=$tree/artifacts/bin/orchd
 fi
 export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # what people run, and it starts in a twentieth of the time

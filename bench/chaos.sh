@@ -1,27 +1,123 @@
 #!/usr/bin/env bash
-# Leaders of clusters of three and of five are killed, fifty of each cluster, while much is written and watched; every answer is checked. KILLS says how many in all.
+# The store's fault tests, again and again until each has its count. What has passed is kept in a ledger of these sources (or in LEDGER), so a run can be broken off
+# and taken up again, and several can go side by side. EARLIER names the commit that this tree is mixed with.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-kills=${KILLS:-1000} each=50 changes_a_kill=10000 operations_a_kill=2000
-killed=0 operations=0 changes=0
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-# Compiled ahead, as orchd is: most of the time goes into starting members.
-dotnet publish tests/Faults -c Release -r linux-x64 -p:PublishReadyToRun=true -p:IsPublishable=true -o artifacts/chaos -v quiet -nologo
-while [ "$killed" -lt "$kills" ]; do
-  now=$((kills - killed < each ? kills - killed : each))
-  servers=$((killed / each % 5 == 1 ? 5 : 3))
-  ORCH_CASES=$now ORCH_SERVERS=$servers ORCH_CHANGES=$((now * changes_a_kill)) ORCH_OPERATIONS=$((now * operations_a_kill)) \
-    dotnet test artifacts/chaos/Faults.dll --nologo --filter FullyQualifiedName~LeaderTests --logger "console;verbosity=detailed" >"$log" 2>&1 || { cat "$log" >&2; exit 1; }
-  read -r more seen < <(sed -nE 's/^ *([0-9]+) operations, .* revisions and ([0-9]+) changes:$/\1 \2/p' "$log")
-  killed=$((killed + now)) operations=$((operations + more)) changes=$((changes + seen))
-  echo "$killed leaders killed, $operations operations and $changes watched changes, nothing lost, stale or done twice"
-done
-cat >artifacts/bench/chaos.json <<JSON
-[
-  { "name": "leaders killed", "value": $killed, "unit": "", "peer": null, "goal": 1000, "met": $([ "$killed" -ge 1000 ] && echo true || echo false) },
-  { "name": "operations checked", "value": $operations, "unit": "", "peer": null, "goal": null, "met": null },
-  { "name": "watched changes checked", "value": $changes, "unit": "", "peer": null, "goal": null, "met": null },
-  { "name": "lost, stale or done twice", "value": 0, "unit": "", "peer": null, "goal": 0, "met": true }
-]
-JSON
+source eng/sources.sh
+
+# Figure, how its lines add up, unit, goal.
+goals='leaders killed|sum||1000
+crashes of all members|sum||300
+power cuts of all members|sum||200
+histories under the nemesis|sum||500
+histories of two releases|sum||
+from the end of a fault to the next write|max|s|5
+runs through all failpoints|sum||21
+changes of the members|sum||300
+seconds beside a slow disk|sum||120
+elections a minute beside a slow disk|max||1
+restores|sum||50
+from a backup of 10,000 objects to the next write|max|s|60
+upgrades and back|sum||50
+seeds of the simulation|sum||100000
+simulated days|sum||365
+operations checked|sum||
+watched changes checked|sum||'
+
+out=$PWD/artifacts/chaos
+mkdir -p "$out"
+ledger=${LEDGER:-$out/ledger-$(sources src tests)}
+touch "$ledger"
+
+total() { awk -F'|' -v name="$1" '$1 == name { sum += $2 } END { printf "%d", sum }' "$ledger"; }
+lacks() { [ "$(total "$1")" -lt "$(awk -F'|' -v name="$1" '$1 == name { print $4 }' <<<"$goals")" ]; }
+
+published() { # NAME PROJECT OPTION...: prints where it is
+  local at=$out/$1
+  shift
+  (
+    flock 9
+    [ -d "$at" ] || { dotnet publish "$@" -c Release -r linux-x64 -p:IsPublishable=true -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; }
+  ) 9>"$out/building" && echo "$at"
+}
+
+use() { # PROJECT: its tests are run from here on
+  tests=$(published "$1-$(sources src tests)" "tests/$1")/$1.dll
+  [[ $1 = Simulation || $1 = Cluster || -n ${ORCH_MEMBER:-} ]] && return
+  # Compiled ahead in one piece with the framework, which halves a start: most of the time goes into starting members.
+  ORCH_MEMBER=$(published "member-$(sources src tests/ControlPlane.Tests)" tests/ControlPlane.Tests --self-contained -p:PublishReadyToRun=true -p:PublishReadyToRunComposite=true)/ControlPlane.Tests
+  export ORCH_MEMBER
+}
+
+run() { # FILTER VARIABLE=VALUE...
+  local filter=$1 log
+  shift
+  log=$(mktemp "$out/run-XXXXXX")
+  # A loopback of its own, so that runs side by side don't take each other's ports.
+  if ! env ORCH_FIGURES="$log.figures" "$@" unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
+    dotnet test "$tests" --nologo --filter "$filter" --logger "console;verbosity=detailed" >"$log" 2>&1; then
+    echo "runs that failed|1" >>"$ledger"
+    echo "$filter failed: $log says why" >&2
+    exit 1
+  fi
+  cat "$log.figures" >>"$ledger"
+  mv "$log" "$log.passed"
+  rm "$log.figures"
+}
+
+repeat() { # FIGURE COMMAND...
+  while lacks "$1"; do
+    "${@:2}"
+    echo "$(date +%T) $1: $(total "$1")"
+  done
+}
+
+# Every fifth cluster has five members.
+servers() { echo $(($(total "$1") / $2 % 5 == 1 ? 5 : 3)); }
+fifty_kills() { run LeaderTests ORCH_CASES=50 ORCH_SERVERS="$(servers 'leaders killed' 50)" ORCH_CHANGES=500000 ORCH_OPERATIONS=100000; }
+all_faults() { run "DisplayName~whatever_befalls&DisplayName~servers: $(servers 'histories under the nemesis' 25)" ORCH_CASES=25; }
+
+part() {
+  case $1 in
+    kills) use Faults; repeat 'leaders killed' fifty_kills ;;
+    crashes) use ControlPlane.Tests; repeat 'crashes of all members' run What_two_of_three_acknowledged ORCH_CASES=20 ;;
+    power) use Faults; repeat 'power cuts of all members' run all_lose_their_power ORCH_CASES=20 ;;
+    nemesis)
+      use Faults
+      if [ -n "${EARLIER:-}" ]; then
+        tree=$(tree_of "$EARLIER")
+        ORCH_EARLIER_MEMBER=$(published "member-${tree##*/}" "$tree/tests/ControlPlane.Tests" -p:PublishReadyToRun=true)/ControlPlane.Tests
+        export ORCH_EARLIER_MEMBER
+      fi
+      repeat 'histories under the nemesis' all_faults ;;
+    failpoints) use Faults; repeat 'runs through all failpoints' run FailpointTests ;;
+    members) use Faults; repeat 'changes of the members' run ReplacementTests ORCH_CASES=15 ;;
+    slow-disk) use Faults; repeat 'seconds beside a slow disk' run whose_disk_gets_slow ORCH_CASES=50 ;;
+    restores) use Faults; repeat restores run RestoreTests ORCH_CASES=25 ;;
+    upgrades)
+      tree=$(tree_of "${EARLIER:?names the commit to upgrade from}")
+      ./build.sh
+      "$tree/build.sh"
+      use Cluster
+      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=10 ORCH_EARLIER="$tree/artifacts/bin/orchd" ORCH_PROGRAM="$PWD/artifacts/bin/orch" ;;
+    simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
+    all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation; do part "$each"; done ;;
+    *) echo "chaos has no part $1; ./bench.sh --help names them" >&2; exit 2 ;;
+  esac
+}
+
+report() {
+  awk -F'|' -v json=artifacts/bench/chaos.json '
+    function row(name, value, unit, goal, met) {
+      printf "%-52s %10s %-2s %8s  %s\n", name, value, unit, goal, goal == "" ? "" : met ? "met" : "MISSED"
+      printf "%s\n  { \"name\": \"%s\", \"value\": %s, \"unit\": \"%s\", \"peer\": null, \"goal\": %s, \"met\": %s }",
+        rows++ ? "," : "[", name, value, unit, goal == "" ? "null" : goal, goal == "" ? "null" : met ? "true" : "false" >json
+    }
+    NF == 2 { sum[$1] += $2; if ($2 > max[$1]) max[$1] = $2 }
+    $2 == "sum" && $1 in sum { row($1, sprintf("%d", sum[$1]), $3, $4, sum[$1] >= $4) }
+    $2 == "max" && $1 in sum { row($1, sprintf("%.1f", max[$1]), $3, $4, max[$1] <= $4) }
+    END { failed = sum["runs that failed"] + 0; row("runs that failed", failed, "", "0", !failed); print "\n]" >json }' "$ledger" - <<<"$goals"
+}
+
+trap report EXIT
+for name in "${@:-kills}"; do part "$name"; done
