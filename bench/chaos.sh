@@ -24,6 +24,7 @@ simulated days|sum||365
 operations checked|sum||
 watched changes checked|sum||'
 
+export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 # a dozen processes share the processors, and none shall spin on them
 out=$PWD/artifacts/chaos
 mkdir -p "$out"
 ledger=${LEDGER:-$out/ledger-$(sources src tests)}

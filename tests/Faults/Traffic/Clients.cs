@@ -66,7 +66,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
         var verb = Verb.Create;
         for (var done = 0; goesOn(); done++)
         {
-            var reply = await AskAsync(Client, new Transaction($"bulk.{done}", [.. Enumerable.Range(0, objects).Select(i => new Step(verb, $"b{i}", $"v{done}"))]), random);
+            var reply = await AskAsync(Client, new Transaction($"bulk.{done}", [.. Enumerable.Range(0, objects).Select(i => new Step(verb, $"b{i}", $"v{done}"))]), asked => DoAsync(asked, Any(random), random));
             if (reply is not null) verb = Verb.Put;
         }
     }
@@ -76,18 +76,20 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
         await Task.Yield();
         var random = new Random(HashCode.Combine(seed, client));
         var seen = new Dictionary<string, Held>();
+        var member = Any(random);
         using var pace = period is null ? null : new PeriodicTimer(period.Value);
         for (var done = 0; goesOn(done); done++)
         {
             if (pace is not null) await pace.WaitForNextTickAsync();
             var transaction = Next($"c{client}.{done}", random, seen);
-            var reply = await AskAsync(client, transaction, random);
+            var reply = await AskAsync(client, transaction, asked => DoAsync(asked, member, random));
+            if (reply is null || client % 2 == 0) member = Any(random); // the others stay where they are answered, and go on while a member hangs
             if (reply is not { Outcome: Outcome.Done }) continue;
             for (var i = 0; transaction.IsRead && i < reply.Values.Length; i++) seen[transaction.Steps[i].Key] = reply.Values[i];
         }
     }
 
-    Task<Reply?> AskAsync(int client, Transaction transaction, Random random) => AskAsync(client, transaction, asked => DoAsync(asked, random));
+    IMember Any(Random random) => members[random.Next(members.Count)];
 
     async Task<Reply?> AskAsync(int client, Transaction transaction, Func<Transaction, Task<Reply?>> ask)
     {
@@ -101,10 +103,10 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
     }
 
     /// <summary>Every other write that gets no answer is tried once more, elsewhere, as the same request.</summary>
-    async Task<Reply?> DoAsync(Transaction transaction, Random random)
+    async Task<Reply?> DoAsync(Transaction transaction, IMember member, Random random)
     {
-        var reply = await members[random.Next(members.Count)].DoAsync(transaction);
-        return reply is null && !transaction.IsRead && random.Next(2) == 0 ? await members[random.Next(members.Count)].DoAsync(transaction) : reply;
+        var reply = await member.DoAsync(transaction);
+        return reply is null && !transaction.IsRead && random.Next(2) == 0 ? await Any(random).DoAsync(transaction) : reply;
     }
 
     static Transaction Next(string id, Random random, Dictionary<string, Held> seen)
