@@ -95,6 +95,7 @@ sealed class StoreProcess : IAsyncDisposable
             start.Environment["LD_PRELOAD"] = FakeTime;
             start.Environment["FAKETIME"] = offset;
             start.Environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
+            start.Environment["FAKETIME_FORCE_MONOTONIC_FIX"] = "0"; // with it every timed wait of the runtime ends at once, and its threads spin
         }
 
         foreach (var (name, value) in Variables) start.Environment[name] = value;
