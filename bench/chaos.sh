@@ -45,8 +45,8 @@ published() { # NAME PROJECT OPTION...: prints where it is
 use() { # PROJECT: its tests are run from here on
   tests=$(published "$1-$(sources src tests)" "tests/$1")/$1.dll
   [[ $1 = Simulation || $1 = Cluster || -n ${ORCH_MEMBER:-} ]] && return
-  # Compiled ahead in one piece with the framework, which halves a start: most of the time goes into starting members.
-  ORCH_MEMBER=$(published "member-$(sources src tests/ControlPlane.Tests)" tests/ControlPlane.Tests --self-contained -p:PublishReadyToRun=true -p:PublishReadyToRunComposite=true)/ControlPlane.Tests
+  # Native: members live for seconds, and most of the time would go into starting and compiling them.
+  ORCH_MEMBER=$(published "member-$(sources src tests/ControlPlane.Tests)" tests/ControlPlane.Tests -p:NativeMember=true)/ControlPlane.Tests
   export ORCH_MEMBER
 }
 
