@@ -76,7 +76,7 @@ repeat() { # FIGURE COMMAND...
 # Every fifth cluster has five members.
 servers() { echo $(($(total "$1") / $2 % 5 == 1 ? 5 : 3)); }
 fifty_kills() { run LeaderTests ORCH_CASES=50 ORCH_SERVERS="$(servers 'leaders killed' 50)" ORCH_CHANGES=500000 ORCH_OPERATIONS=100000; }
-all_faults() { run "DisplayName~whatever_befalls&DisplayName~servers: $(servers 'histories under the nemesis' 25)" ORCH_CASES=25; }
+all_faults() { run "DisplayName~whatever_befalls&DisplayName~servers: $(servers 'histories under the nemesis' 25)" ORCH_CASES=25 TMPDIR=/dev/shm; } # their disks are images, which may lie anywhere
 
 part() {
   case $1 in

@@ -181,6 +181,42 @@ public sealed class DurableWalTests : IDisposable
         Assert.Equal(0, state.Term);
     }
 
+    [Fact]
+    public async Task A_snapshot_that_overtakes_a_flush_does_not_fail_the_log()
+    {
+        var machine = new Applied();
+        await using var log = Open(_temp["log"], machine);
+        await AppendAsync(log, 1, Entries(term: 1, "a"));
+        var overtaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        machine.AfterNextLook = () =>
+        {
+            InstallAsync(log, 1_000).Wait();
+            overtaken.SetResult();
+        };
+        await log.FlushAsync();
+        await overtaken.Task;
+        await GoesOnAsync(log, 1_001);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_overtakes_the_note_of_what_is_applied_does_not_fail_the_log()
+    {
+        await using var log = Open(_temp["log"]);
+        await GoesOnAsync(log, 1);
+        await InstallAsync(log, 1_000);
+        typeof(WriteAheadLog).GetProperty(nameof(log.LastAppliedIndex))!.SetValue(log, 1L); // what the overtaken loop does last
+        await GoesOnAsync(log, 1_001);
+    }
+
+    static async Task InstallAsync(DurableWal log, long index) => await ((IAuditTrail<IRaftLogEntry>)log).AppendAsync(new RaftSnapshot("", index, term: 1, bytes: 0), index);
+
+    static async Task GoesOnAsync(DurableWal log, long index)
+    {
+        await AppendAsync(log, index, Entries(term: 1, "next"));
+        await ((IAuditTrail)log).CommitAsync(index, CancellationToken.None);
+        await log.WaitForApplyAsync(index);
+    }
+
     static async Task FailsAtAsync(Failpoint place, Func<Task> work)
     {
         ArmedFailpoint.Arm($"{place}:error");
@@ -194,7 +230,7 @@ public sealed class DurableWalTests : IDisposable
         }
     }
 
-    static DurableWal Open(string directory) => new(
+    static DurableWal Open(string directory, Applied? machine = null) => new(
         new WriteAheadLog.Options
         {
             Location = directory,
@@ -202,7 +238,7 @@ public sealed class DurableWalTests : IDisposable
             HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3,
             MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
         },
-        new Applied());
+        machine ?? new Applied());
 
     static ReceivedEntry[] Entries(long term, params string[] texts) =>
         [.. texts.Select(text => new ReceivedEntry { Term = term, CommandId = null, IsConfiguration = false, Content = Encoding.UTF8.GetBytes(text) })];
@@ -259,9 +295,26 @@ public sealed class DurableWalTests : IDisposable
 
     sealed class Applied : IStateMachine
     {
-        public ISnapshot? Snapshot => null;
+        /// <summary>Done once, while somebody who has looked at the snapshot stands still.</summary>
+        public Action? AfterNextLook;
 
-        public ValueTask<long> ApplyAsync(LogEntry entry, CancellationToken token) => ValueTask.FromResult(entry.Index);
+        ISnapshot? _snapshot;
+
+        public ISnapshot? Snapshot
+        {
+            get
+            {
+                var seen = _snapshot;
+                Interlocked.Exchange(ref AfterNextLook, null)?.Invoke();
+                return seen;
+            }
+        }
+
+        public ValueTask<long> ApplyAsync(LogEntry entry, CancellationToken token)
+        {
+            if (entry.IsSnapshot) _snapshot = new RaftSnapshot("", entry.Index, entry.Term, bytes: 0);
+            return ValueTask.FromResult(entry.Index);
+        }
 
         public ValueTask ReclaimGarbageAsync(long watermark, CancellationToken token) => ValueTask.CompletedTask;
     }

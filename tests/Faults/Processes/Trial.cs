@@ -102,28 +102,30 @@ sealed class Trial
             _clients.RunAsync(ClientCount, _ => !enough.IsCancellationRequested, Rate),
             _clients.RunBulkAsync(bulk.Objects, () => Changes < bulk.Changes && !enough.IsCancellationRequested));
         var watching = _watchers.RunAsync(watched.Token);
+        Operation<Transaction, Reply>[] last;
         try
         {
             await ProgressAsync();
             await harm();
             await ProgressAsync();
+            await enough.CancelAsync();
+            await traffic;
+            last = await _clients.ReadEverywhereAsync();
+            await Eventually.HoldsAsync(() => _watchers.Reached >= last[^1].Output!.Revision, "all watchers have seen the last revision");
         }
         catch
         {
             _output.WriteLine($"{Known()}\n{_watchers}");
-            await watched.CancelAsync();
+            foreach (var process in _cluster.All) process.Continue();
+            foreach (var verb in (string[])["state", "term", "last", "members", "has"]) _output.WriteLine($"{verb}: {await AllAsync(verb)}");
             throw;
         }
         finally
         {
             await enough.CancelAsync();
-            await traffic;
+            await watched.CancelAsync();
+            await Task.WhenAll(traffic, watching);
         }
-
-        var last = await _clients.ReadEverywhereAsync();
-        await Eventually.HoldsAsync(() => _watchers.Reached >= last[^1].Output!.Revision, "all watchers have seen the last revision", () => $"{_watchers}\n{Known()}");
-        await watched.CancelAsync();
-        await watching;
 
         var findings = Findings.Of(_clients.History, _watchers.Watches, last);
         var path = findings.AllRight ? null : Export(_clients.History);

@@ -22,6 +22,7 @@ class DurableWal : WriteAheadLog, IPersistentState
     readonly TruncationMark _truncation;
     readonly LaggingCheckpoint _checkpoint;
     readonly VoteFile _vote;
+    readonly SnapshotJump _jump;
 
     // What this member appends as a leader and what it takes as a follower: the term is looked at and the entry written as one.
     readonly SemaphoreSlim _appending = new(1, 1);
@@ -36,8 +37,15 @@ class DurableWal : WriteAheadLog, IPersistentState
 
     /// <param name="leastFree">With less room on its disk, in bytes, a follower takes nothing: an entry that does not fit fails the log, and with it this server.</param>
     public DurableWal(Options options, IStateMachine machine, long leastFree = 0)
-        : base(Recovered(options, machine), machine)
+        : this(new SnapshotJump(machine), Recovered(options, machine), leastFree)
     {
+    }
+
+    DurableWal(SnapshotJump jump, Options options, long leastFree)
+        : base(options, jump)
+    {
+        _jump = jump;
+        jump.Log = this;
         _files = FilesOf(options);
         _disk = new DriveInfo(options.Location);
         _leastFree = leastFree;
@@ -136,6 +144,14 @@ class DurableWal : WriteAheadLog, IPersistentState
         }
     }
 
+    /// <summary>A leader's snapshot. It waits for what is being applied, so as not to overtake it (<see cref="SnapshotJump"/>).</summary>
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, long startIndex, CancellationToken token)
+    {
+        _jump.KeepApplied();
+        await WaitForApplyAsync(LastCommittedEntryIndex, token);
+        await AppendAsync(entry, startIndex, token);
+    }
+
     /// <summary>What a leader sends.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
@@ -148,6 +164,7 @@ class DurableWal : WriteAheadLog, IPersistentState
         {
             Failpoints.Reach(Failpoint.Committing);
             if (endIndex > LastCommittedEntryIndex && endIndex <= LastEntryIndex) _checkpoint.Commit(endIndex);
+            _jump.KeepApplied();
             var count = await CommitAsync(endIndex, token);
             Failpoints.Reach(Failpoint.Committed);
             return count;
