@@ -186,7 +186,7 @@ public sealed class DurableWalTests : IDisposable
     {
         var machine = new Applied();
         await using var log = Open(_temp["log"], machine);
-        await AppendAsync(log, 1, Entries(term: 1, "a"));
+        await AppendAsync(log, 1, Entries(term: 1, [.. Enumerable.Repeat("a", 63)])); // to the end of a page: the next one will never be there
         var overtaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         machine.AfterNextLook = () =>
         {
