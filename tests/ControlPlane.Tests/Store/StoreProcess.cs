@@ -46,6 +46,9 @@ sealed class StoreProcess : IAsyncDisposable
     Task _reading = Task.CompletedTask;
     int _last;
 
+    // Its output has ended. One that is dying may still take a command then.
+    volatile bool _silent;
+
     public StoreProcess(params string[] arguments) => _arguments = arguments;
 
     /// <summary>The command that the next start is run by, as one that enters a network namespace; empty for none.</summary>
@@ -99,6 +102,7 @@ sealed class StoreProcess : IAsyncDisposable
         }
 
         foreach (var (name, value) in Variables) start.Environment[name] = value;
+        _silent = false;
         _process = Process.Start(start)!;
         _reading = Task.WhenAll(ReadAsync(_process), ReadErrorsAsync(_process));
         try
@@ -136,7 +140,7 @@ sealed class StoreProcess : IAsyncDisposable
         var answers = _answers.GetOrAdd(number, _ => Channel.CreateUnbounded<string>());
         try
         {
-            var process = _process ?? throw new IOException("not running");
+            if (_process is not { } process || _silent) throw new IOException("not running");
             var line = $"{number} {verb} {argument}\n";
             lock (_writing)
             {
@@ -182,6 +186,7 @@ sealed class StoreProcess : IAsyncDisposable
             if (_answers.TryGetValue(line[..space], out var answers)) answers.Writer.TryWrite(line[(space + 1)..]);
         }
 
+        _silent = true;
         foreach (var number in _answers.Keys)
         {
             if (_answers.TryRemove(number, out var answers)) answers.Writer.TryComplete();

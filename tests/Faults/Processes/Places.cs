@@ -100,11 +100,14 @@ sealed class Places(StoreProcesses cluster, Trial trial)
         await trial.HealAsync(behind);
     }
 
-    Task ReplaceAnotherAsync(StoreProcess leader) => _members.ReplaceAsync(Another(leader), async (verb, port) =>
-    {
-        await leader.AskAsync(verb, port);
-        await trial.HealAsync(leader);
-    });
+    Task ReplaceAnotherAsync(StoreProcess leader) => _members.ReplaceAsync(Another(leader), (verb, port) => Eventually.HoldsAsync(
+        async () =>
+        {
+            var answer = await leader.AskAsync(verb, port);
+            await trial.HealAsync(leader);
+            return answer == "ok";
+        },
+        $"{verb} {port}"));
 
     /// <summary>A member is away for so long that the others don't have the log any more that it lacks.</summary>
     async Task LeaveBehindAsync(StoreProcess victim)
