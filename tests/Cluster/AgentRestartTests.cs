@@ -1,3 +1,4 @@
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -49,6 +50,12 @@ public sealed class AgentRestartTests
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; n=0; while :; do n=$((n + 1)); echo line $n; sleep 0.2; done", labels: "{app: counter}", cpu: "1m"))));
         var pods = await PodView.ReadyAsync(cluster, "counter", Count);
         var before = host.FirstProcesses();
+        for (var left = Cases.Or(20) - 1; left > 0; left--)
+        {
+            await host.KillAsync();
+            cluster.Start(host);
+            await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("logs", "--tail", "1", "counter-0")).ExitCode == 0, "the agent's answer");
+        }
 
         await host.KillAsync();
         Assert.Equal(before, host.FirstProcesses());

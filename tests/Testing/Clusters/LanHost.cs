@@ -26,6 +26,9 @@ public sealed class LanHost
     /// <summary>The program of the next start; null for this tree's.</summary>
     public string? Orchd { get; set; }
 
+    /// <summary>Of its orchd; null before the first start.</summary>
+    public int? ProcessId => _orchd?.Id;
+
     public bool Runs => _orchd is { HasEnded: false };
 
     /// <summary>The outer end of its cable.</summary>
