@@ -285,10 +285,14 @@ sealed partial class AgentSession(
             if (!nodesNow.Equals(nodes)) await _outgoing.Writer.WriteAsync(new ServerMessage { Peers = nodesNow }, token);
             nodes = nodesNow;
             await store.ChangeAsync(state.Revision, change =>
-                change.Key.Kind == Node.KindName || ServerInfo.Is(change.Key) || references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
+                IsNewsOfAPeer(change) || ServerInfo.Is(change.Key) || references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
             await Task.Delay(Gathering, clock, token);
         }
     }
+
+    // Each new session changes its node: after a failover, all sessions would list all nodes for each of them.
+    static bool IsNewsOfAPeer(Change change) => change.Key.Kind == Node.KindName
+        && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp());
 
     // A node that stayed here would lose its lease, and with it its pods, while another server could renew it.
     static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases at the moment; another one may");
