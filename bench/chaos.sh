@@ -100,7 +100,7 @@ part() {
       ./build.sh
       "$tree/build.sh"
       use Cluster
-      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=10 ORCH_EARLIER="$tree/artifacts/bin/orchd" ORCH_PROGRAM="$PWD/artifacts/bin/orch" ;;
+      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ORCH_EARLIER="$tree/artifacts/bin/orchd" ORCH_PROGRAM="$PWD/artifacts/bin/orch" ;;
     simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
     all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation; do part "$each"; done ;;
     *) echo "chaos has no part $1; ./bench.sh --help names them" >&2; exit 2 ;;

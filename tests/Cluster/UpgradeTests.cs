@@ -1,3 +1,4 @@
+using System.Net;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
@@ -12,7 +13,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Servers_are_upgraded_and_taken_back_one_by_one_with_either_release_leading_and_no_write_request_or_container_is_lost()
     {
-        await using var cluster = await TestCluster.StartAsync(Earlier, 3, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync(Earlier, 3, ["--node-lease", "90"]); // longer than a start is waited for: no pod has a reason to move
         await cluster.ApplyAsync(Given.Site("staying", replicas: 3));
         await PodView.ReadyAsync(cluster, "staying", 3);
         foreach (var host in cluster.Hosts) await ServesAsync(host);
@@ -27,10 +28,11 @@ public sealed class UpgradeTests
                 var leader = await cluster.SomeLeaderAsync();
                 foreach (var host in cluster.Hosts.OrderBy(host => host == leader)) await UnderLoadAsync(ReplaceAsync(host, release), [.. cluster.Hosts.Except([host])]);
             }
+
+            Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");
         }
 
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
-        Assert.Equal(containers, cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order());
         Assert.All(cluster.Hosts, host => Assert.DoesNotContain("damaged", host.LogText(), StringComparison.Ordinal));
         Figures.Note("upgrades and back", Cases.Or(1));
 
@@ -43,17 +45,25 @@ public sealed class UpgradeTests
             await ServesAsync(host);
         }
 
+        Task UnderLoadAsync(Task work, LanHost[] others) => Task.WhenAll([work, .. others.Select(host => BrowseAsync(work, host)), WriteAsync(work, [.. others])]);
+
         // What one of the others has acknowledged, the second shows at once.
-        async Task UnderLoadAsync(Task work, LanHost[] others)
+        async Task WriteAsync(Task until, LanHost[] others)
         {
-            for (; !work.IsCompleted; Array.Reverse(others))
+            using var pace = new PeriodicTimer(TimeSpan.FromSeconds(1));
+            for (; !until.IsCompleted; Array.Reverse(others))
             {
                 (await cluster.TryApplyAsync($"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: written-{++written}}}}}", others[0])).Succeeded();
                 Assert.Equal(written, await CountAsync(others[1]));
-                Assert.Equal("200", await cluster.StatusOfPageAsync(others[0], "staying.example"));
+                await Task.WhenAny(until, pace.WaitForNextTickAsync().AsTask());
             }
+        }
 
-            await work;
+        async Task BrowseAsync(Task until, LanHost through)
+        {
+            using var client = new HttpClient(cluster.Lan.Outer.Handler(IPAddress.Parse(through.Address)));
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+            while (await pace.WaitForNextTickAsync() && !until.IsCompleted) Assert.NotEmpty(await client.GetStringAsync("http://staying.example/"));
         }
 
         async Task<int> CountAsync(LanHost host) => (await cluster.TryOrchAtAsync(host, "get", "configmaps")).Succeeded().Lines.Count(line => line.StartsWith("written-", StringComparison.Ordinal));
