@@ -60,6 +60,11 @@ output=$(mktemp)
 trap 'rm -f "$output"' EXIT
 for project in "${projects[@]}"; do
   [ -f "tests/$project/$project.csproj" ] || { echo "there is no test project $project" >&2; exit 2; }
+  unset ORCH_MEMBER
+  if [ "$project" = Faults ]; then
+    ORCH_MEMBER=$(native_member) || exit 1
+    export ORCH_MEMBER
+  fi
   timeout --kill-after=10 2400 dotnet test "tests/$project" --no-build -nologo --filter "$filter" --logger "console;verbosity=minimal" 2>&1 | tee "$output" | grep -v '^$'
   line=$(grep -E 'Failed: +[0-9]+, Passed: +[0-9]+' "$output" | tail -n 1)
   if [ -z "$line" ]; then

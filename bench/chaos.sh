@@ -33,20 +33,10 @@ touch "$ledger"
 total() { awk -F'|' -v name="$1" '$1 == name { sum += $2 } END { printf "%d", sum }' "$ledger"; }
 lacks() { [ "$(total "$1")" -lt "$(awk -F'|' -v name="$1" '$1 == name { print $4 }' <<<"$goals")" ]; }
 
-published() { # NAME PROJECT OPTION...: prints where it is
-  local at=$out/$1
-  shift
-  (
-    flock 9
-    [ -d "$at" ] || { dotnet publish "$@" -c Release -r linux-x64 -p:IsPublishable=true -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; }
-  ) 9>"$out/building" && echo "$at"
-}
-
 use() { # PROJECT: its tests are run from here on
   tests=$(published "$1-$(sources src tests)" "tests/$1")/$1.dll
   [[ $1 = Simulation || $1 = Cluster || -n ${ORCH_MEMBER:-} ]] && return
-  # Native: members live for seconds, and most of the time would go into starting and compiling them.
-  ORCH_MEMBER=$(published "member-$(sources src tests/ControlPlane.Tests)" tests/ControlPlane.Tests -p:NativeMember=true)/ControlPlane.Tests
+  ORCH_MEMBER=$(native_member)
   export ORCH_MEMBER
 }
 

@@ -3,4 +3,4 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dotnet build bench/Recovery -c Release -v quiet -nologo
-exec dotnet exec bench/Recovery/bin/Release/net10.0/Orchestrator.Recovery.dll "$PWD/artifacts/bench/failover.json" "${ROUNDS:-7}"
+exec dotnet exec bench/Recovery/bin/Release/net10.0/Orchestrator.Recovery.dll failover "$PWD/artifacts/bench/failover.json" "${ROUNDS:-7}"

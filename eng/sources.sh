@@ -13,3 +13,20 @@ tree_of() { # COMMIT
   tree=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator/$(git rev-parse --verify "$1^{commit}") &&
     mkdir -p "$tree" && git archive "$1" | tar -x -C "$tree" && echo "$tree"
 }
+
+# Builds a project of the tests once under each name, and prints where it is.
+published() { # NAME PROJECT OPTION...
+  local at=$PWD/artifacts/published/$1
+  shift
+  mkdir -p artifacts/published
+  (
+    flock 9
+    [ -d "$at" ] || { dotnet publish "$@" -c Release -r linux-x64 -p:IsPublishable=true -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; }
+  ) 9>artifacts/published/lock && echo "$at"
+}
+
+# Prints the program of a store's member for the fault tests. Theirs live for seconds: most of the time would go into starting and compiling them.
+native_member() {
+  local at
+  at=$(published "member-$(sources src/{Model,Contracts,ControlPlane} tests/{Testing,ControlPlane.Tests})" tests/ControlPlane.Tests -p:NativeMember=true) && echo "$at/ControlPlane.Tests"
+}

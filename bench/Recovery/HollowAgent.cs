@@ -1,0 +1,88 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Bench;
+
+/// <summary>What servers see of an agent without pods: a certificate and a connection of its own, a session, beats, and the real one's patience with a server.</summary>
+sealed class HollowAgent(Lan lan, int number, Credential credential)
+{
+    static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1), Silence = TimeSpan.FromSeconds(1.5), LongestWelcome = TimeSpan.FromSeconds(10), Retry = TimeSpan.FromMilliseconds(200);
+
+    volatile LanHost? _server;
+
+    /// <summary>Who has welcomed it; null between sessions.</summary>
+    public LanHost? Server => _server;
+
+    public static async Task<HollowAgent> JoinAsync(Lan lan, int number, GrpcChannel server, JoinToken token)
+    {
+        using var key = CredentialFiles.NewKey();
+        var reply = await new Joining.JoiningClient(server).JoinAsync(new JoinRequest
+        {
+            TokenId = token.Id,
+            Secret = token.Secret,
+            Role = "agent",
+            Name = $"hollow-{number}",
+            SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
+            ReachedAt = $"{Lan.OuterAddress}:1",
+        });
+        return new HollowAgent(lan, number, Credential.FromPem(reply.Certificate, key.ExportPkcs8PrivateKeyPem(), reply.Roots));
+    }
+
+    public static GrpcChannel Connect(Lan lan, LanHost server, Credential credential)
+    {
+        var handler = lan.Outer.Handler();
+        handler.SslOptions = credential.ForAsking(credential.IsServer);
+        handler.EnableMultipleHttp2Connections = true;
+        return GrpcChannel.ForAddress($"https://{server.Address}:6440", new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
+    }
+
+    public async Task RunAsync(CancellationToken token)
+    {
+        var welcome = LongestWelcome;
+        for (var turn = number; !token.IsCancellationRequested; turn++)
+        {
+            try
+            {
+                await SessionAsync(lan.Hosts[turn % lan.Hosts.Count], welcome, token);
+            }
+            catch (Exception ended) when (ended is RpcException or OperationCanceledException)
+            {
+                // The next server.
+            }
+
+            welcome = _server is not null ? Silence : welcome * 2 < LongestWelcome ? welcome * 2 : LongestWelcome;
+            _server = null;
+            await Task.Delay(Retry, CancellationToken.None);
+        }
+    }
+
+    async Task SessionAsync(LanHost server, TimeSpan welcome, CancellationToken token)
+    {
+        using var channel = Connect(lan, server, credential);
+        using var silent = CancellationTokenSource.CreateLinkedTokenSource(token);
+        silent.CancelAfter(welcome);
+        using var session = new Nodes.NodesClient(channel).Session(cancellationToken: silent.Token);
+        var name = credential.Identity.Name;
+        var node = new ResourceMessage { Kind = "Node", Name = name, Json = ByteString.CopyFromUtf8($$$"""{"apiVersion":"v1","kind":"Node","metadata":{"name":"{{{name}}}"}}""") };
+        await session.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = node, TakesChanges = true } }, silent.Token);
+        if (!await session.ResponseStream.MoveNext(silent.Token)) return;
+        _server = server;
+        await await Task.WhenAny(BeatAsync(), HearAsync());
+
+        async Task BeatAsync()
+        {
+            using var beats = new PeriodicTimer(BeatEvery);
+            for (var sequence = 1; await beats.WaitForNextTickAsync(token); sequence++) await session.RequestStream.WriteAsync(new AgentMessage { Beat = new Beat { Sequence = sequence } }, token);
+        }
+
+        async Task HearAsync()
+        {
+            do silent.CancelAfter(Silence);
+            while (await session.ResponseStream.MoveNext(silent.Token));
+        }
+    }
+}
