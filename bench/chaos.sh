@@ -83,7 +83,7 @@ part() {
       repeat 'histories under the nemesis' all_faults ;;
     failpoints) use Faults; repeat 'runs through all failpoints' run FailpointTests ;;
     members) use Faults; repeat 'changes of the members' run ReplacementTests ORCH_CASES=15 ;;
-    slow-disk) use Faults; repeat 'seconds beside a slow disk' run whose_disk_gets_slow ORCH_CASES=50 ;;
+    slow-disk) use Faults; repeat 'seconds beside a slow disk' run whose_disk_gets_slow ORCH_CASES=100 ;;
     restores) use Faults; repeat restores run RestoreTests ORCH_CASES=25 ;;
     upgrades)
       tree=$(tree_of "${EARLIER:?names the commit to upgrade from}")

@@ -85,6 +85,7 @@ static class ExternalProgram
 
     static async Task ReadAsync(StreamReader from, StringBuilder to, StringBuilder? alone, int most, CancellationToken cancel)
     {
+        using var pipe = from; // a process that is disposed of leaves it to the collector
         var buffer = new char[ReadBytes];
         for (int read; (read = await from.ReadAsync(buffer, cancel)) > 0;)
         {
