@@ -29,7 +29,7 @@ sealed class Trial
         (_cluster, _output) = (cluster, output);
         Seed = seed ?? Number("ORCH_SEED") ?? Random.Shared.Next();
         _members = [.. cluster.All.Select((process, i) => new ProcessMember($"member {i}", process))];
-        _clients = new Clients(_members, Seed);
+        _clients = new Clients(_members, Seed, staying: ClientCount / 2);
         _watchers = new Watchers(_members);
     }
 

@@ -8,7 +8,7 @@ namespace Orchestrator.Faults.Seeded;
 /// <summary>A checker that can't fail proves nothing: it finds every seeded bug, and none where there is none.</summary>
 public sealed class SeededBugTests(ITestOutputHelper output)
 {
-    const int Members = 3, ClientCount = 4, OperationsPerClient = 150;
+    const int Members = 3, ClientCount = 4, OperationsPerClient = 300;
 
     public static TheoryData<string> Names => [.. Bugs.All.Keys];
 

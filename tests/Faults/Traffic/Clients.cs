@@ -8,7 +8,8 @@ namespace Orchestrator.Faults.Traffic;
 /// Clients that read, write, compare and swap a few objects through any member, one operation at a time each, and write down what they asked and were
 /// answered.
 /// </summary>
-sealed class Clients(IReadOnlyList<IMember> members, int seed)
+/// <param name="staying">How many of them stay with a member while it answers, and so go on while another one hangs. Those that wander see more of what is stale.</param>
+sealed class Clients(IReadOnlyList<IMember> members, int seed, int staying = 0)
 {
     /// <summary>Of the names of all objects that are read.</summary>
     public const string Prefix = "k";
@@ -83,7 +84,7 @@ sealed class Clients(IReadOnlyList<IMember> members, int seed)
             if (pace is not null) await pace.WaitForNextTickAsync();
             var transaction = Next($"c{client}.{done}", random, seen);
             var reply = await AskAsync(client, transaction, asked => DoAsync(asked, member, random));
-            if (reply is null || client % 2 == 0) member = Any(random); // the others stay where they are answered, and go on while a member hangs
+            if (reply is null || client >= staying) member = Any(random);
             if (reply is not { Outcome: Outcome.Done }) continue;
             for (var i = 0; transaction.IsRead && i < reply.Values.Length; i++) seen[transaction.Steps[i].Key] = reply.Values[i];
         }
