@@ -39,7 +39,7 @@ static class Herd
         LanHost[] others = [.. ours.Lan.Hosts.Except([leader])];
         var before = others.ToDictionary(host => host, host => host.LogText().Length);
         await leader.KillAsync();
-        var back = ours.UntilAsync(() => AllAreAt(others));
+        var back = ours.UntilAsync(() => AllAreAt(others) || running.Exists(each => each.IsFaulted));
         await Task.Delay(Recovery);
         var reads = await Task.WhenAll(Enumerable.Range(0, Reads).Select(ReadAsync));
         var took = await back;

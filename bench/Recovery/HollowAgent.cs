@@ -49,7 +49,7 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
             {
                 await SessionAsync(lan.Hosts[turn % lan.Hosts.Count], welcome, token);
             }
-            catch (Exception ended) when (ended is RpcException or OperationCanceledException)
+            catch (Exception ended) when (ended is RpcException or OperationCanceledException or InvalidOperationException or IOException or HttpRequestException)
             {
                 // The next server.
             }
