@@ -12,7 +12,7 @@ public sealed class ChurnTests(ITestOutputHelper output)
     const int OfEachWay = 10;
 
     /// <summary>Connections come and go, and libraries are opened late; one left by each pod of any way would be more.</summary>
-    const int SpareDescriptors = 100;
+    const int SpareDescriptors = 30;
 
     /// <summary>What a pod does, and what its status has to say of its end; nothing for one that is deleted while it starts.</summary>
     static readonly Dictionary<string, (string Script, string? End)> Ways = new()
