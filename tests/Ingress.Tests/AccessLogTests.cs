@@ -73,7 +73,8 @@ public sealed class AccessLogTests : IDisposable
         using AccessLog log = new(_directory.FullName, TimeProvider.System, NullLogger<AccessLog>.Instance);
         await log.StartAsync(CancellationToken.None);
         await log.Use(static _ => Task.CompletedTask)(new DefaultHttpContext());
-        await Eventually.HoldsAsync(() => Lines(_directory.FullName).Count == 1, "the line is written");
+        // Only the new file is read: an old one may go between being listed and being opened.
+        await Eventually.HoldsAsync(() => Directory.GetFiles(_directory.FullName).Except(before).SelectMany(File.ReadLines).Any(static line => !line.StartsWith('#')), "the line is written");
         await log.StopAsync(CancellationToken.None);
         Assert.Equal(before[2..], _directory.GetFiles().Select(static file => file.FullName).Order(StringComparer.Ordinal).SkipLast(1));
     }
