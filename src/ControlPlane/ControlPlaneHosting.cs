@@ -45,6 +45,7 @@ public static class ControlPlaneHosting
             .AddSingleton<NodeSessions>()
             .AddSingleton<MajorityContact>()
             .AddSingleton<NodeCalls>()
+            .AddSingleton<SharedPeers>()
             .AddSingleton<ServerPeerService>() // or these two, which are called most, would be made anew for each call
             .AddSingleton<ClusterService>()
             .AddSingleton<HeardMetrics>()

@@ -36,6 +36,12 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>How long a node counts as alive after a beat.</summary>
     public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>With the usual lease it makes fifteen seconds, in which a whole cluster starts again.</summary>
+    public static TimeSpan UsualRestartGrace { get; } = TimeSpan.FromSeconds(12);
+
+    /// <summary>How much longer than its lease a node keeps its pods while its machine answers.</summary>
+    public TimeSpan RestartGrace { get; init; } = UsualRestartGrace;
+
     /// <summary>How long a certificate of a server, an agent or a user is good.</summary>
     public TimeSpan CertificateLife { get; init; } = TimeSpan.FromDays(90);
 

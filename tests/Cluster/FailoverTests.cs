@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -92,6 +94,40 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_host_keeps_its_pods_through_a_restart_of_orchd_that_outlasts_its_lease_but_only_while_it_answers()
+    {
+        await using var cluster = await TestCluster.StartAsync(options: ["--restart-grace", "600"]);
+        await cluster.ApplyAsync(Given.Site("awaited", replicas: 3));
+        var before = await PodView.ReadyAsync(cluster, "awaited", 3);
+        var host = cluster.Hosts.Single(each => each.Name == before[0].Node);
+        var processes = host.FirstProcesses();
+
+        await host.KillAsync();
+        await cluster.MissedAsync(host);
+        cluster.Start(host);
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the node's return");
+        Assert.Equal(Lives(before), Lives(await PodView.ReadyAsync(cluster, "awaited", 3)));
+        Assert.Equal(processes, host.FirstProcesses());
+
+        await host.KillAsync();
+        await cluster.MissedAsync(host);
+        await host.CutPowerAsync();
+        await ElsewhereAsync(cluster, "awaited", host);
+    }
+
+    [Fact]
+    public async Task A_host_that_answers_loses_its_pods_when_its_orchd_does_not_come_back()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.ApplyAsync(Given.Site("left", replicas: 3));
+        var pods = await PodView.ReadyAsync(cluster, "left", 3);
+        var host = cluster.Hosts.Single(each => each.Name == pods[0].Node);
+
+        await host.KillAsync();
+        await ElsewhereAsync(cluster, "left", host);
+    }
+
+    [Fact]
     public async Task At_no_revision_of_a_rollout_whose_leader_is_killed_are_there_more_pods_than_allowed_or_fewer_ready_than_needed()
     {
         const int Replicas = 6, Most = Replicas + 2, Least = Replicas - 1; // maxSurge and maxUnavailable are 25 %, the one rounded up, the other down
@@ -125,20 +161,27 @@ public sealed class FailoverTests
     [Fact]
     public async Task Every_orchd_killed_at_once_comes_back_with_what_was_acknowledged_and_no_container_has_noticed()
     {
-        await using var cluster = await TestCluster.StartAsync(options: TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync();
         await cluster.ApplyAsync(Given.Site("staying", replicas: 3));
         var before = await PodView.ReadyAsync(cluster, "staying", 3);
         await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(cluster.Hosts[0], "staying.example") == "200", "the page");
         var processes = cluster.Hosts.SelectMany(host => host.FirstProcesses()).ToList();
         Assert.Equal(3, processes.Count);
-        await cluster.OrchAsync("create", "configmap", "acknowledged", "--from-literal=a=b");
+        for (var round = 0; round < Cases.Or(3); round++)
+        {
+            await cluster.HoldsAsync(async () => (await cluster.TryApplyAsync(Given.Service($"acknowledged-{round}"))).ExitCode == 0, "a change before");
+            await Task.WhenAll(cluster.Hosts.Select(host => host.KillAsync()));
+            var clock = Stopwatch.StartNew();
+            foreach (var host in cluster.Hosts) cluster.Start(host);
 
-        await Task.WhenAll(cluster.Hosts.Select(host => host.KillAsync()));
-        foreach (var host in cluster.Hosts) cluster.Start(host);
+            foreach (var host in cluster.Hosts) await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "staying.example") == "200", $"the page through {host.Name}");
+            await cluster.HoldsAsync(async () => (await cluster.TryApplyAsync(Given.Service($"after-{round}"))).ExitCode == 0, "a change");
+            Figures.Note("from a cold start to pages and a write", clock.Elapsed.TotalSeconds);
+            await cluster.OrchAsync("get", "service", $"acknowledged-{round}");
+            foreach (var pod in before) await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("logs", pod.Name)).ExitCode == 0, $"the agent of {pod.Node}");
+            Figures.Note("cold starts");
+        }
 
-        foreach (var host in cluster.Hosts) await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "staying.example") == "200", $"the page through {host.Name}");
-        await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("create", "configmap", "after", "--from-literal=a=b")).ExitCode == 0, "a change");
-        await cluster.OrchAsync("get", "configmap", "acknowledged");
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the nodes");
         var after = await PodView.ReadyAsync(cluster, "staying", 3);
         Assert.Equal(before.Select(pod => (pod.Uid, pod.Restarts)).Order(), after.Select(pod => (pod.Uid, pod.Restarts)).Order());

@@ -1,15 +1,15 @@
 using Orchestrator.ControlPlane.Store;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.ControlPlane.Network;
 
 /// <summary>
 /// Waits until nobody sends anything new to a pod: it is ready in no slice, or only where a service names its pods to the end, and every living node and every connected ingress, whichever server feeds
-/// it, has applied that. A lost node is not waited for; one whose agent is away is, until its lease is over.
+/// it, has applied that. A lost node is not waited for; one whose agent is away is, for as long as its pods serve.
 /// </summary>
 sealed class Withdrawal(ClusterStore store, Spread spread, TimeProvider clock)
 {
@@ -29,7 +29,7 @@ sealed class Withdrawal(ClusterStore store, Spread spread, TimeProvider clock)
         while (true)
         {
             var applied = await spread.WaitAsync(state.Revision, token);
-            if (store.Current.All<Node>(Node.KindName).Where(node => node.Status.Conditions.IsTrue(NodeConditions.Ready)).All(node => applied.Contains(node.Name))) return;
+            if (store.Current.All<Node>(Node.KindName).Where(NodeHealth.Serves).All(node => applied.Contains(node.Name))) return;
             await Task.Delay(Pause, clock, token);
         }
     }

@@ -6,7 +6,6 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -25,7 +24,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// hears of its pods and of the other nodes.
 /// </summary>
 sealed partial class AgentSession(
-    ClusterStore store, NodeSessions sessions, NodeCalls calls, HeardMetrics metrics, ControlPlaneOptions options, TimeProvider clock, ILogger<AgentSession> log)
+    ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, ControlPlaneOptions options, TimeProvider clock, ILogger<AgentSession> log)
 {
     /// <summary>Messages waiting to be sent; an agent that does not read them is hung up on.</summary>
     const int Window = 256;
@@ -126,8 +125,7 @@ sealed partial class AgentSession(
             switch (message.MessageCase)
             {
                 case AgentMessage.MessageOneofCase.Beat:
-                    if (await BeatAsync(session, token))
-                        await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = message.Beat.Sequence } }, token);
+                    await AnswerAsync(session, message.Beat, token);
                     await _heard.Writer.WriteAsync((message, now), token);
                     break;
                 case AgentMessage.MessageOneofCase.Report:
@@ -151,24 +149,6 @@ sealed partial class AgentSession(
             if (message.Report is not { } report) continue;
             await Task.WhenAll(report.Pods.Chunk(PodsTogether).Select(together => TakeAsync(session, together, token)));
             await _outgoing.Writer.WriteAsync(new ServerMessage { Reported = new Reported { Sequence = report.Sequence } }, token);
-        }
-    }
-
-    /// <summary>True when the lease was renewed; without that the agent gets no answer, and its own clock tells it when the lease is over.</summary>
-    async Task<bool> BeatAsync(NodeSession session, CancellationToken token)
-    {
-        switch (await sessions.BeatAsync(session.Node, session.Epoch, token))
-        {
-            case BeatAnswer.Renewed:
-                return true;
-            case BeatAnswer.Superseded:
-                Superseded(session.Node, session.Epoch);
-                throw new RpcException(new Status(StatusCode.Aborted, $"node {session.Node} has opened a newer session"));
-            case BeatAnswer.Unavailable:
-                LeaseUnavailable(session.Node);
-                return sessions.CanRenew ? false : throw NoLeases();
-            default:
-                throw new System.Diagnostics.UnreachableException();
         }
     }
 
@@ -281,18 +261,14 @@ sealed partial class AgentSession(
                 await _outgoing.Writer.WriteAsync(new ServerMessage { Pods = pods }, token);
             }
 
-            var nodesNow = PeersOf(state);
-            if (!nodesNow.Equals(nodes)) await _outgoing.Writer.WriteAsync(new ServerMessage { Peers = nodesNow }, token);
+            var nodesNow = peers.Of(state);
+            if (!ReferenceEquals(nodesNow, nodes)) await _outgoing.Writer.WriteAsync(new ServerMessage { Peers = nodesNow }, token);
             nodes = nodesNow;
             await store.ChangeAsync(state.Revision, change =>
-                IsNewsOfAPeer(change) || ServerInfo.Is(change.Key) || references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
+                SharedPeers.IsNews(change) || references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
             await Task.Delay(Gathering, clock, token);
         }
     }
-
-    // Each new session changes its node: after a failover, all sessions would list all nodes for each of them.
-    static bool IsNewsOfAPeer(Change change) => change.Key.Kind == Node.KindName
-        && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp());
 
     // A node that stayed here would lose its lease, and with it its pods, while another server could renew it.
     static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases at the moment; another one may");
@@ -308,19 +284,6 @@ sealed partial class AgentSession(
         var contents = new Contents();
         contents.Contents_.AddRange(references.Select(state.Find).OfType<Resource>().OrderBy(each => each.Key.ToString(), StringComparer.Ordinal).Select(each => each.ToMessage()));
         return contents;
-    }
-
-    Peers PeersOf(ClusterState state)
-    {
-        var peers = new Peers { ClusterCidr = options.ClusterCidr.ToString(), Ipv6Prefix = options.Ipv6Prefix?.ToString() ?? "", TunnelsAll = options.TunnelsAll };
-        peers.Nodes.AddRange(state.All<Node>(Node.KindName).Select(node => new PeerNode
-        {
-            Name = node.Name,
-            Address = node.Status.InternalIp() ?? "",
-            PodCidr = node.Spec.PodCidr ?? "",
-        }));
-        peers.Servers.AddRange(ServerInfo.All(state).Select(server => server.Api));
-        return peers;
     }
 
     [LoggerMessage(EventIds.NodePressed, LogLevel.Warning, "Node {Node} is pressed by {Pressures}")]

@@ -1,6 +1,7 @@
-using System.Collections.Concurrent;
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
@@ -14,7 +15,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// </summary>
 sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, ControlPlaneOptions options, TimeProvider clock, ILogger<NodeMonitor> log)
 {
-    /// <summary>How often every node is looked at: a lost node is noticed at most this much after its lease has run out.</summary>
+    /// <summary>How often a node is looked at whose lease is near its end: a lost node is noticed at most this much after its lease has run out.</summary>
     static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
@@ -23,47 +24,49 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     /// </summary>
     TimeSpan Settling => options.NodeLease / 2;
 
-    /// <summary>Since when each node's lease is seen to be over.</summary>
-    readonly ConcurrentDictionary<string, long> _lost = new(StringComparer.Ordinal);
+    /// <summary>The silence after which a node's machine is knocked at.</summary>
+    TimeSpan Suspicious => options.NodeLease - SilentMachine.Patience - Period;
 
-    readonly ConcurrentDictionary<string, LastSign?> _signs = new(StringComparer.Ordinal);
-
-    /// <summary>Said once each, though tried again and again.</summary>
-    readonly ConcurrentDictionary<string, string> _notJudged = new(StringComparer.Ordinal);
+    TimeSpan Now => clock.GetElapsedTime(0);
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
-        _lost.Clear();
-        var (began, looked) = (clock.GetTimestamp(), clock.GetTimestamp());
+        var (began, looked) = (Now, Now);
         using var timer = new PeriodicTimer(Period, clock);
-        Dictionary<string, Task> judging = new(StringComparer.Ordinal); // a session that does not answer holds up no other node
+        Dictionary<string, Watched> nodes = new(StringComparer.Ordinal);
         try
         {
             do
             {
                 // This server stood still, and all leases with it: it begins like a new leader.
-                if (clock.GetElapsedTime(looked) > Settling) began = clock.GetTimestamp();
-                var settling = clock.GetElapsedTime(began) < Settling;
-                if (settling) _signs.Clear();
-                foreach (var (name, _) in judging.Where(each => each.Value.IsCompleted)) judging.Remove(name);
-                foreach (var node in store.Current.All<Node>(Node.KindName).Where(node => !judging.ContainsKey(node.Name)))
-                    judging[node.Name] = JudgeAsync(node.Name, settling, writer, token);
-                looked = clock.GetTimestamp();
+                if (Now - looked > Settling) began = Now;
+                var state = store.Current;
+                var servers = ServerInfo.All(state).Select(server => server.Name).ToHashSet(StringComparer.Ordinal);
+                foreach (var (name, _) in nodes.Where(each => each.Value.Judging.IsCompleted && state.Find<Node>(Node.KindName, "", each.Key) is null)) nodes.Remove(name);
+                foreach (var node in state.All<Node>(Node.KindName))
+                {
+                    if (!nodes.TryGetValue(node.Name, out var watched)) nodes[node.Name] = watched = new Watched(node.Name);
+                    if (!watched.Judging.IsCompleted) continue; // a session that does not answer holds up no other node
+                    watched.IsServer = servers.Contains(node.Name);
+                    if (watched.IsServer || !node.IsReady() || Now >= watched.Due) watched.Judging = JudgeAsync(watched, Now - began < Settling, writer, token);
+                }
+
+                looked = Now;
             }
             while (await timer.WaitForNextTickAsync(token));
         }
         finally
         {
-            await Task.WhenAll(judging.Values);
+            await Task.WhenAll(nodes.Values.Select(node => node.Judging));
         }
     }
 
-    async Task JudgeAsync(string name, bool settling, LeaderWriter writer, CancellationToken token)
+    async Task JudgeAsync(Watched watched, bool settling, LeaderWriter writer, CancellationToken token)
     {
         try
         {
-            await JudgeOneAsync(name, settling, writer, token);
-            _notJudged.TryRemove(name, out _);
+            if (await ObserveAsync(watched, settling, token) is { } lease) await ActAsync(watched.Name, lease, writer, token);
+            watched.HasFailed = false;
         }
         catch (StoreUnavailableException)
         {
@@ -71,22 +74,40 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         }
         catch (Exception e) when (!token.IsCancellationRequested)
         {
-            if (_notJudged.TryAdd(name, e.Message)) NotJudged(name, e); // whatever is odd about one node or its pods, the others are looked after
+            if (!watched.HasFailed) NotJudged(watched.Name, e); // whatever is odd about one node or its pods, the others are looked after
+            watched.HasFailed = true;
         }
     }
 
-    async Task JudgeOneAsync(string name, bool settling, LeaderWriter writer, CancellationToken token)
+    /// <returns>Null when nothing can be concluded.</returns>
+    async Task<LeaseObservation?> ObserveAsync(Watched watched, bool settling, CancellationToken token)
     {
-        var asked = clock.GetElapsedTime(0);
-        var lease = await sessions.ObserveAsync(name, token);
-        var now = clock.GetElapsedTime(0);
-        var sign = _signs[name] = LastSign.After(_signs.GetValueOrDefault(name), lease, asked, now);
-        if (lease is { Expired: false }) _lost.TryRemove(name, out _);
-        if (settling && lease is { Expired: true }) return;
-        if (lease is { Expired: true }) lease = lease with { Lost = clock.GetElapsedTime(_lost.GetOrAdd(name, clock.GetTimestamp())) };
+        var asked = Now;
+        var lease = await sessions.ObserveAsync(watched.Name, token);
+        var now = Now;
+        watched.Sign = LastSign.After(settling ? null : watched.Sign, lease, asked, now);
+        var suspect = lease?.Expired == true || lease?.Silent >= Suspicious || (watched.IsServer && lease is not { Epoch: > 0 });
+        watched.Machine = suspect ? KnockAt(watched, token) : null;
+        if (lease is null || (settling && lease.Expired)) return null;
+        watched.Due = asked + Suspicious - lease.Silent;
+        watched.Lost = lease.Expired ? watched.Lost ?? now : null;
+        lease = lease with { Lost = now - (watched.Lost ?? now) };
 
         // What must run at most once goes on waiting for the session's own word: its time is counted above.
-        if (lease is not null && sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(name)) lease = lease with { Expired = true };
+        if (watched.Sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(watched.Name)) lease = lease with { Expired = true };
+        return lease with { IsAwaited = lease.Expired && lease.Lost < options.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
+    }
+
+    /// <summary>At the port that was reached when the machine joined. Not at one that is lost already.</summary>
+    SilentMachine? KnockAt(Watched watched, CancellationToken token)
+    {
+        if (store.Current.Find<Node>(Node.KindName, "", watched.Name) is not { } node || !NodeHealth.Serves(node) || !IPAddress.TryParse(node.Status.InternalIp(), out var address)) return null;
+        watched.Machine?.KnockAgain();
+        return watched.Machine ?? new SilentMachine(new IPEndPoint(address, options.ApiAddress.Port), token);
+    }
+
+    async Task ActAsync(string name, LeaseObservation lease, LeaderWriter writer, CancellationToken token)
+    {
         var state = store.Current;
         if (state.Find<Node>(Node.KindName, "", name) is not { } node) return;
         if (lease is { Expired: true, Epoch: > 0 } && lease.Epoch < node.Status.SessionEpoch)
@@ -99,6 +120,30 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow());
         if (plan.IsEmpty) return;
         if (await writer.WriteAsync(plan.Operations, "NodeMonitor", token) is Applied) Judged(plan.Because);
+    }
+
+    /// <summary>What is kept of a node from one look to the next.</summary>
+    sealed class Watched(string name)
+    {
+        public string Name => name;
+
+        /// <summary>Its session may be lost with it: it is looked at in every round, so that its last sign is known.</summary>
+        public bool IsServer { get; set; }
+
+        public Task Judging { get; set; } = Task.CompletedTask;
+
+        /// <summary>Before this its lease can't be near its end.</summary>
+        public TimeSpan Due { get; set; }
+
+        /// <summary>Since when its lease is seen to be over.</summary>
+        public TimeSpan? Lost { get; set; }
+
+        public LastSign? Sign { get; set; }
+
+        public SilentMachine? Machine { get; set; }
+
+        /// <summary>That is said once, though tried again and again.</summary>
+        public bool HasFailed { get; set; }
     }
 
     [LoggerMessage(EventIds.NodeJudged, LogLevel.Information, "{Because}")]

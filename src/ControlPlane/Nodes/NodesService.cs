@@ -12,13 +12,13 @@ using Orchestrator.Reconcile.Evictions;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The API for node agents.</summary>
-sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
+sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
     : Contracts.Nodes.NodesBase
 {
     public override async Task Session(
         IAsyncStreamReader<AgentMessage> requestStream, IServerStreamWriter<ServerMessage> responseStream, ServerCallContext context)
     {
-        var session = new AgentSession(store, sessions, calls, metrics, options, clock, logs.CreateLogger<AgentSession>());
+        var session = new AgentSession(store, sessions, calls, peers, metrics, options, clock, logs.CreateLogger<AgentSession>());
         await session.RunAsync(context.Caller().Name, requestStream, responseStream, context.CancellationToken);
     }
 

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Api;
+using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model.Nodes;
@@ -104,22 +105,10 @@ sealed partial class JoiningService(
     async Task CheckReachedAsync(JoinRequest request, Purpose role, CancellationToken token)
     {
         if (!IPEndPoint.TryParse(request.ReachedAt, out var address)) throw RpcErrors.Invalid($"\"{request.ReachedAt}\" is no address:port");
-        using var time = CancellationTokenSource.CreateLinkedTokenSource(token);
-        time.CancelAfter(ReachTimeout);
-        using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(address, time.Token);
-        }
-        catch (SocketException refused) when (role != Purpose.Server && refused.SocketErrorCode == SocketError.ConnectionRefused)
-        {
-            // A firewall that says no is reached; only servers need to be connected to.
-        }
-        catch (Exception refused) when (refused is SocketException || (refused is OperationCanceledException && !token.IsCancellationRequested))
-        {
-            throw new RpcException(new Status(StatusCode.FailedPrecondition,
-                $"server {options.ServerName} does not reach {address}: {(refused is SocketException error ? error.SocketErrorCode : "no answer")}; give --advertise an address that the others reach, and open that port in firewalls"));
-        }
+        var outcome = await Knock.AtAsync(address, ReachTimeout, token);
+        if (role == Purpose.Server ? outcome == SocketError.Success : outcome.IsAnswer()) return; // a firewall that says no is reached; only servers need to be connected to
+        throw new RpcException(new Status(StatusCode.FailedPrecondition,
+            $"server {options.ServerName} does not reach {address}: {(outcome == SocketError.TimedOut ? "no answer" : outcome)}; give --advertise an address that the others reach, and open that port in firewalls"));
     }
 
     static RpcException Denied(string why) => new(new Status(StatusCode.PermissionDenied, why));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orchestrator.ControlPlane;
 using Orchestrator.Daemon.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
@@ -22,12 +23,13 @@ static class ServerCommand
         var learner = new Option<bool>("--learner") { Description = "take a copy of the data and neither vote nor follow until `orch cluster promote`" };
         var life = new Option<double>("--certificate-hours") { Description = "how long the certificates are good that this server signs", DefaultValueFactory = _ => MaxCertificateHours };
         var lease = new Option<double>("--node-lease") { Description = "seconds without a sign after which a node counts as lost; the same on all servers", DefaultValueFactory = _ => 3 };
+        var grace = new Option<double>("--restart-grace") { Description = "seconds beyond its lease for which a node keeps its pods while its machine answers, as when orchd restarts there; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
         var election = new Option<int>("--election-timeout") { Description = "milliseconds without a sign of the leader after which another one is elected; more for slow disks or long ways; the same on all servers", DefaultValueFactory = _ => MinElectionMilliseconds };
         var addresses = new AddressOptions();
         // By the words that Calico has for it, "vxlanMode".
         var vxlan = new Option<string>("--vxlan-mode") { Description = "cross-subnet: pods reach those of nodes on the same link by plain routes, and others by VXLAN; always: all by VXLAN, for clouds that drop packets with pods' addresses; the same on all servers", DefaultValueFactory = _ => "cross-subnet" };
         vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
-        var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, election, vxlan };
+        var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, grace, election, vxlan };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var history = new HistoryOptions();
@@ -41,9 +43,11 @@ static class ServerCommand
             if (hours is not (> 0 and <= MaxCertificateHours)) throw new StartException($"--certificate-hours {hours}: more than 0 and at most {MaxCertificateHours}, which is 90 days");
             var seconds = parsed.GetValue(lease);
             if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds)) throw new StartException($"--node-lease {seconds}: {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents give a sign every second");
+            var longer = parsed.GetValue(grace);
+            if (longer is not (>= 0 and <= MaxLeaseSeconds)) throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
             var milliseconds = parsed.GetValue(election);
             if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds)) throw new StartException($"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds");
-            settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds) };
+            settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer) };
             settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours) };
             if (parsed.GetValue(ingress)) settings = shared.WithIngress(parsed, settings);
             return OrchdHost.RunAsync(settings, token);

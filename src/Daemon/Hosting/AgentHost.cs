@@ -2,9 +2,10 @@ using Orchestrator.NodeAgent;
 
 namespace Orchestrator.Daemon.Hosting;
 
-/// <summary>Runs the node agent beside whatever else this process does. Its end leaves the containers running.</summary>
-sealed class AgentHost(NodeAgentOptions options, IServiceProvider services) : BackgroundService
+/// <summary>Runs the node agent beside whatever else this process does. It may be started ahead of the rest; its end leaves the containers running.</summary>
+sealed class AgentHost(NodeAgentOptions options, ILoggerFactory logs) : BackgroundService
 {
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        new NodeAgentService(options, services.GetRequiredService<ILogger<NodeAgentService>>()).RunAsync(stoppingToken);
+    public override Task StartAsync(CancellationToken cancellationToken) => ExecuteTask is null ? base.StartAsync(cancellationToken) : Task.CompletedTask;
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => new NodeAgentService(options, logs.CreateLogger<NodeAgentService>()).RunAsync(stoppingToken);
 }

@@ -28,11 +28,12 @@ static partial class OrchdHost
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
+        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         using var peers = new PeerClients(membership.Files);
         var gate = new Gate(membership.Files, logs);
-        var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, logs, token) : null;
+        var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, agent, logs, token) : null;
         Announce(log, settings);
-        await using var app = Build(settings, membership, gate, store, peers, log);
+        await using var app = Build(settings, membership, gate, store, peers, agent, log);
         await app.StartAsync(token);
         log.Information("{Name} is up", settings.Name);
         if (membership.Founded) await JoinCommands.PrintAsync(settings, app.Services.GetRequiredService<ClusterAuthority>(), token);
@@ -61,7 +62,7 @@ static partial class OrchdHost
         await app.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    static WebApplication Build(ServerSettings settings, Membership membership, Gate gate, ClusterStore? store, PeerClients peers, Serilog.ILogger log)
+    static WebApplication Build(ServerSettings settings, Membership membership, Gate gate, ClusterStore? store, PeerClients peers, AgentHost? agent, Serilog.ILogger log)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
@@ -92,6 +93,7 @@ static partial class OrchdHost
             {
                 Version = Version.Text,
                 NodeLease = settings.NodeLease,
+                RestartGrace = settings.RestartGrace,
                 ClusterCidr = settings.ClusterCidr,
                 Ipv6Prefix = settings.Ipv6Prefix,
                 TunnelsAll = settings.TunnelsAll,
@@ -104,7 +106,7 @@ static partial class OrchdHost
 
         builder.Services.AddHostedService(_ => new CertificateRenewal(membership, settings.CertificateLife, TimeProvider.System, log));
         builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, store));
-        if (settings.Agent) builder.Services.AddHostedService(services => new AgentHost(AgentOptions(settings, membership), services));
+        if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
         if (settings.Ingress is { } ingress)
             builder.Services.AddIngress(new IngressOptions(settings.Name, ingress, membership.Servers)
             {
@@ -122,10 +124,11 @@ static partial class OrchdHost
         return app;
     }
 
-    static async Task<ClusterStore> OpenStoreAsync(ServerSettings settings, Membership membership, Gate gate, PeerClients peers, SerilogLoggerFactory logs, CancellationToken token)
+    static async Task<ClusterStore> OpenStoreAsync(ServerSettings settings, Membership membership, Gate gate, PeerClients peers, AgentHost? agent, SerilogLoggerFactory logs, CancellationToken token)
     {
         var options = StoreSettings.Of(settings, new ServerTls(gate, "Raft"), membership.HasJoined);
         if (ClusterStore.IsNew(options)) options = await membership.EnterStoreAsync(settings, options, peers, token);
+        else if (agent is not null) await agent.StartAsync(CancellationToken.None); // pods of before don't wait for a store that has much to read, or is rebuilt: any other server renews their lease
         var others = membership.Servers.Where(server => server != settings.ApiOf(settings.Advertise)).ToList();
         try
         {

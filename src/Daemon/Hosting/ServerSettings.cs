@@ -102,6 +102,9 @@ sealed record ServerSettings
     /// <summary>How long a node counts as alive after a sign of it.</summary>
     public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <inheritdoc cref="ControlPlaneOptions.RestartGrace"/>
+    public TimeSpan RestartGrace { get; init; } = ControlPlaneOptions.UsualRestartGrace;
+
     /// <summary>The range of all pods' addresses.</summary>
     public IPNetwork ClusterCidr { get; init; } = ControlPlaneOptions.UsualClusterCidr;
 

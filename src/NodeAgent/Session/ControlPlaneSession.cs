@@ -110,7 +110,7 @@ sealed partial class ControlPlaneSession(
     async Task SendAsync(IClientStreamWriter<AgentMessage> stream, CancellationToken cancel)
     {
         using PeriodicTimer beats = new(BeatEvery, time);
-        var beat = beats.WaitForNextTickAsync(cancel).AsTask();
+        var beat = Task.CompletedTask; // the fences have stood since the last session
         long sent = 0;
         var next = NextAsync(sent, RestPerPod, cancel);
         for (long sequence = 1; ;)

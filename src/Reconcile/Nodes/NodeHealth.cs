@@ -12,48 +12,51 @@ namespace Orchestrator.Reconcile.Nodes;
 /// <param name="Expired">True when the node has not renewed it in time.</param>
 /// <param name="Lost">For how long that has been seen, by a monotonic clock: nobody can set it forward, and with it what must not run twice.</param>
 /// <param name="Silent">Since the lease was last renewed.</param>
-public sealed record LeaseObservation(long Epoch, bool Expired, TimeSpan Lost = default, TimeSpan Silent = default);
+/// <param name="IsAwaited">The node's machine answers, and its agent may yet come back from a restart.</param>
+public sealed record LeaseObservation(long Epoch, bool Expired, TimeSpan Lost = default, TimeSpan Silent = default, bool IsAwaited = false);
 
 /// <summary>
 /// Tells living nodes from lost ones. The pods of a lost one are let go, so that their owners replace them; those that tolerate the loss, as a DaemonSet's do, stay its own for as long, and serve
-/// nobody until it is back.
+/// nobody until it is back. Between the two stands a node whose agent is awaited: it gets no new pods, and those that it has serve on.
 /// </summary>
 public static class NodeHealth
 {
     /// <summary>Why a node, and a pod that stays on it, is not ready.</summary>
     const string Lost = "NodeLost";
 
+    const string Silent = "AgentSilent";
+
+    /// <summary>Whether the pods of a node are counted on.</summary>
+    public static bool Serves(Node node) => node.IsReady() || node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == Silent;
+
     /// <param name="lease">Null when nobody could be asked: then nothing is concluded.</param>
     public static Plan Judge(ClusterState state, Node node, LeaseObservation? lease, DateTimeOffset now)
     {
         if (lease is null || (!lease.Expired && lease.Epoch != node.Status.SessionEpoch)) return Plan.Nothing;
-        var condition = lease.Expired
-            ? new Condition
-            {
-                Type = NodeConditions.Ready,
-                Status = ConditionStatus.Unknown,
-                Reason = Lost,
-                Message = "the node's agent has stopped renewing its lease",
-                LastTransitionTime = now,
-            }
-            : new Condition
-            {
-                Type = NodeConditions.Ready,
-                Status = ConditionStatus.True,
-                Reason = "AgentReady",
-                Message = "the node's agent renews its lease",
-                LastTransitionTime = now,
-            };
+        var awaited = lease.IsAwaited && Serves(node);
+        var (status, reason, message) = (lease.Expired, awaited) switch
+        {
+            (false, _) => (ConditionStatus.True, "AgentReady", "the node's agent renews its lease"),
+            (true, true) => (ConditionStatus.Unknown, Silent, "the node's agent has stopped renewing its lease, but its machine answers: its pods stay for the time of a restart"),
+            (true, false) => (ConditionStatus.Unknown, Lost, "the node's agent has stopped renewing its lease"),
+        };
+        var condition = new Condition { Type = NodeConditions.Ready, Status = status, Reason = reason, Message = message, LastTransitionTime = now };
         var present = node.Status.Conditions.Find(NodeConditions.Ready);
         var operations = new List<Operation>();
-        if (present?.Status != condition.Status)
+        if (present?.Status != status || (present.Reason == Silent && !awaited))
         {
             operations.Add(new UpdateStatus(node with { Status = node.Status with { Conditions = node.Status.Conditions.With(condition) } }));
             if (!lease.Expired) operations.AddRange(Back(state, node, now));
         }
 
-        if (lease.Expired) operations.AddRange(Left(state, node, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
-        if (lease.Expired && IsFenced(node, present, lease.Lost)) operations.AddRange(Freed(state, node));
+        if (lease.Expired)
+        {
+            var fenced = IsFenced(node, present, lease.Lost);
+            var leaving = PodsOf(state, node).Where(pod => !awaited || (fenced && RunsAtMostOnce(pod))); // what the fence has ended is not worth waiting for
+            operations.AddRange(Left(leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
+            if (fenced) operations.AddRange(Freed(state, node));
+        }
+
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations, $"{node.Name}: {present?.Status.ToString() ?? "new"} -> {condition.Status} ({condition.Reason})");
     }
 
@@ -63,13 +66,15 @@ public static class NodeHealth
 
     /// <summary>Only a StatefulSet waits for a name to be free: other pods are replaced under new ones already.</summary>
     static IEnumerable<Operation> Freed(ClusterState state, Node node) => PodsOf(state, node)
-        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && pod.Metadata.Controller()?.Kind == StatefulSet.KindName)
+        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && RunsAtMostOnce(pod))
         .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
 
+    static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
+
     /// <param name="since">When the node was lost.</param>
-    static IEnumerable<Operation> Left(ClusterState state, Node node, DateTimeOffset since, DateTimeOffset now)
+    static IEnumerable<Operation> Left(IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)
     {
-        foreach (var pod in PodsOf(state, node).Where(pod => !pod.IsBeingDeleted() && !pod.IsTerminal()))
+        foreach (var pod in pods.Where(pod => !pod.IsBeingDeleted() && !pod.IsTerminal()))
         {
             if (Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
             else if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now);

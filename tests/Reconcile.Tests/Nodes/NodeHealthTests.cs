@@ -11,6 +11,10 @@ namespace Orchestrator.Reconcile.Tests.Nodes;
 /// <summary>What becomes of a lost node's pods.</summary>
 public sealed class NodeHealthTests
 {
+    const int Fence = 7;
+
+    static readonly LeaseObservation Awaited = new(1, Expired: true, IsAwaited: true);
+
     static readonly Toleration Unreachable = new() { Key = "node.kubernetes.io/unreachable", Operator = TolerationOperator.Exists, Effect = TaintEffect.NoExecute };
 
     [Fact]
@@ -62,12 +66,42 @@ public sealed class NodeHealthTests
         Assert.False(Only(Judged(Judged(Given.State(Lost(), crashing), expired: true), expired: false)).IsReady());
     }
 
+    [Fact]
+    public void The_pods_of_a_node_whose_agent_is_awaited_serve_on_until_it_no_longer_is()
+    {
+        var state = Judged(Living(Pod()), Awaited);
+        Assert.False(Only(state, "n1").IsReady());
+        Assert.True(NodeHealth.Serves(Only(state, "n1")));
+        Assert.True(Only(state).IsReady() && !Only(state).IsBeingDeleted());
+        Assert.Same(state, Judged(state, Awaited with { Lost = TimeSpan.FromSeconds(Fence) }));
+
+        state = Judged(state, expired: true);
+        Assert.False(NodeHealth.Serves(Only(state, "n1")));
+        Assert.True(Only(state).IsBeingDeleted());
+        Assert.Same(state, Judged(state, Awaited)); // a machine that answers again brings nothing back
+    }
+
+    [Fact]
+    public void A_numbered_pod_is_waited_for_only_until_its_fence_has_ended_it()
+    {
+        var numbered = Pod() with { Metadata = Pod().Metadata with { OwnerReferences = [new OwnerReference { ApiVersion = "apps/v1", Kind = StatefulSet.KindName, Name = "db", Uid = "db", Controller = true }] } };
+        var state = Judged(Judged(Living(numbered), Awaited), Awaited with { Lost = TimeSpan.FromSeconds(Fence - 1) });
+        Assert.False(Only(state).IsBeingDeleted());
+
+        var fenced = Awaited with { Lost = TimeSpan.FromSeconds(Fence) };
+        Assert.Empty(Judged(Judged(state, fenced), fenced).All<Pod>(Model.Pods.Pod.KindName));
+    }
+
+    static ClusterState Living(Pod pod) => Judged(Given.State(Lost(), pod), expired: false);
+
     static bool Leaves(int after, params IReadOnlyList<Toleration> tolerations) =>
         NodeHealth.Judge(Given.State(Lost(), Pod(tolerations)), Lost(), new LeaseObservation(1, Expired: true), Given.Now.AddSeconds(after)).Operations.OfType<Delete>().Any();
 
-    static ClusterState Judged(ClusterState state, bool expired)
+    static ClusterState Judged(ClusterState state, bool expired) => Judged(state, new LeaseObservation(1, expired));
+
+    static ClusterState Judged(ClusterState state, LeaseObservation lease)
     {
-        var plan = NodeHealth.Judge(state, Only(state, "n1"), new LeaseObservation(1, expired), Given.Now);
+        var plan = NodeHealth.Judge(state, Only(state, "n1"), lease, Given.Now);
         return plan.IsEmpty ? state : StateMachine.Apply(state, new Command($"judged-{state.Revision}", Given.Now, "test") { Operations = plan.Operations }).Next;
     }
 
@@ -84,6 +118,6 @@ public sealed class NodeHealthTests
     static Node Lost() => new()
     {
         Metadata = new ObjectMeta { Name = "n1", Uid = "n1" },
-        Status = new NodeStatus { SessionEpoch = 1, Conditions = [new Condition { Type = NodeConditions.Ready, Status = ConditionStatus.Unknown, LastTransitionTime = Given.Now }] },
+        Status = new NodeStatus { SessionEpoch = 1, FenceSeconds = Fence, Conditions = [new Condition { Type = NodeConditions.Ready, Status = ConditionStatus.Unknown, LastTransitionTime = Given.Now }] },
     };
 }

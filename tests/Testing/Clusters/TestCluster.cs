@@ -85,6 +85,10 @@ public sealed class TestCluster : IAsyncDisposable
 
     public async Task<int> ReadyNodesAsync() => (await TryOrchAsync("get", "nodes", "--no-headers")).Lines.Count(line => line.Contains(" Ready ", StringComparison.Ordinal));
 
+    /// <summary>Waits until another server knows a host's node not to be ready.</summary>
+    public Task MissedAsync(LanHost host) => HoldsAsync(
+        async () => (await TryOrchAtAsync(Hosts.First(other => other != host), "get", "node", host.Name)).Output.Contains("NotReady", StringComparison.Ordinal), $"{host.Name} to be missed");
+
     /// <summary>The host whose server leads; null while none does.</summary>
     public async Task<LanHost?> LeaderAsync()
     {

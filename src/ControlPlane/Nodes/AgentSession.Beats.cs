@@ -1,0 +1,60 @@
+using Grpc.Core;
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Store;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ControlPlane.Nodes;
+
+/// <summary>
+/// Beats. An agent leaves a server that says nothing. When a server is lost, the grains that it had answer nobody for some seconds: their agents are told to stay
+/// where they are, or they would all go from server to server, and keep those out that really need a new session.
+/// </summary>
+sealed partial class AgentSession
+{
+    /// <summary>After so many beats in vain the fault may be this server's after all: a lost silo's grains have moved by then.</summary>
+    const int MostInVain = 4;
+
+    static readonly TimeSpan SlowRenewal = TimeSpan.FromMilliseconds(100);
+
+    int _inVain;
+
+    async Task AnswerAsync(NodeSession session, Beat beat, CancellationToken token)
+    {
+        var renewing = RenewAsync(session, beat, token);
+        await Task.WhenAny(renewing, Task.Delay(SlowRenewal, clock, token));
+        if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain) await ReassureAsync(token);
+        _inVain = await renewing ? 0 : _inVain + 1;
+    }
+
+    /// <summary>True when the lease was renewed; without that the beat gets no answer, and the agent's own clock tells it when the lease is over.</summary>
+    async Task<bool> RenewAsync(NodeSession session, Beat beat, CancellationToken token)
+    {
+        switch (await sessions.BeatAsync(session.Node, session.Epoch, token))
+        {
+            case BeatAnswer.Renewed:
+                await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence } }, token);
+                return true;
+            case BeatAnswer.Superseded:
+                Superseded(session.Node, session.Epoch);
+                throw new RpcException(new Status(StatusCode.Aborted, $"node {session.Node} has opened a newer session"));
+            case BeatAnswer.Unavailable:
+                if (_inVain == 0) LeaseUnavailable(session.Node);
+                return sessions.CanRenew ? false : throw NoLeases();
+            default:
+                throw new System.Diagnostics.UnreachableException();
+        }
+    }
+
+    async Task ReassureAsync(CancellationToken token)
+    {
+        try
+        {
+            await store.ReadAsync(token);
+            await _outgoing.Writer.WriteAsync(new ServerMessage { Renewing = new Renewing() }, token);
+        }
+        catch (StoreUnavailableException)
+        {
+            // This server may be the one that is cut off, and the agent does well to leave it.
+        }
+    }
+}
