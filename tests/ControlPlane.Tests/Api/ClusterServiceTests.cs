@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
@@ -27,11 +26,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
 
     async Task OpenAsync(int historyRevisions)
     {
-        ImmutableArray<StoreMember> members = [new(ScriptedLog.Here, new Uri("http://127.0.0.1:1"))];
-        var options = new StoreOptions("/nowhere", ScriptedLog.Here, members) { HistoryRevisions = historyRevisions, OperationTimeout = TimeSpan.FromSeconds(5) };
-        _store = await ClusterStore.OpenAsync(
-            options, _ => throw new InvalidOperationException("there is no other server"), TimeProvider.System, () => Guid.NewGuid().ToString(),
-            state => Task.FromResult<IStateLog>(new ScriptedLog(state)));
+        _store = await ScriptedLog.OpenStoreAsync(historyRevisions);
         _api = new ClusterService(_store, null!, null!, new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1")), TimeProvider.System); // no node is called or measured here
     }
 
