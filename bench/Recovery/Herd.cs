@@ -9,7 +9,7 @@ namespace Orchestrator.Bench;
 /// <summary>The leader is killed under many agents and five times as many watches, and its share of them comes to the other servers at once.</summary>
 static class Herd
 {
-    const int WatchesAnAgent = 5, Reads = 200;
+    const int WatchesAnAgent = 5, Reads = 200, Together = 10;
 
     /// <summary>After this the API has to be quick again.</summary>
     static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
@@ -30,7 +30,7 @@ static class Herd
         {
             agents.Add(await HollowAgent.JoinAsync(ours.Lan, number, channels[ours.Lan.Hosts[0]], token));
             running.AddRange([agents[^1].RunAsync(over.Token), .. Enumerable.Range(number * WatchesAnAgent, WatchesAnAgent).Select(WatchAsync)]);
-            await ours.UntilAsync(() => agents[^1].Server is not null);
+            if (number % Together == 0) await ours.UntilAsync(() => agents[^1].Server is not null);
         }
 
         await Task.Delay(Recovery); // until it has come to rest
@@ -38,6 +38,7 @@ static class Herd
         var leader = await ours.Cluster.SomeLeaderAsync();
         LanHost[] others = [.. ours.Lan.Hosts.Except([leader])];
         var before = others.ToDictionary(host => host, host => host.LogText().Length);
+        Console.WriteLine($"{count} agents are there; {leader.Name} is killed");
         await leader.KillAsync();
         var back = ours.UntilAsync(() => AllAreAt(others) || running.Exists(each => each.IsFaulted));
         await Task.Delay(Recovery);
@@ -52,8 +53,12 @@ static class Herd
             new Result($"leader killed -> {count} agents and {watchedAt.Length} watches are back", took.TotalSeconds, "s", null, Recovery.TotalSeconds),
             new Result("a read ten seconds after it, p99", reads.Order().ElementAt(Reads * 99 / 100), "ms", null, 1_000),
             new Result("new leaders", said.Count(line => line.Contains(" leads from ", StringComparison.Ordinal)), "leaders", null, 1),
-            new Result("living nodes taken for lost", said.Count(line => line.Contains("NodeLost", StringComparison.Ordinal) && !line.Contains($" {leader.Name}:", StringComparison.Ordinal)), "nodes", null, 0),
+            new Result("living nodes that were not ready for a while", Judged("AgentSilent"), "nodes"),
+            new Result("living nodes taken for lost", Judged("NodeLost"), "nodes", null, 0),
+            new Result("sessions opened", said.Count(line => line.Contains(" has opened session ", StringComparison.Ordinal)), "sessions"),
         ];
+
+        int Judged(string reason) => said.Count(line => line.Contains(reason, StringComparison.Ordinal) && !line.Contains($" {leader.Name}:", StringComparison.Ordinal));
 
         bool AllAreAt(IReadOnlyList<LanHost> servers) => agents.Select(agent => agent.Server).Concat(watchedAt).All(servers.Contains);
 

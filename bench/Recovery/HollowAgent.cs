@@ -67,7 +67,7 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
         silent.CancelAfter(welcome);
         using var session = new Nodes.NodesClient(channel).Session(cancellationToken: silent.Token);
         var name = credential.Identity.Name;
-        var node = new ResourceMessage { Kind = "Node", Name = name, Json = ByteString.CopyFromUtf8($$$"""{"apiVersion":"v1","kind":"Node","metadata":{"name":"{{{name}}}"}}""") };
+        var node = new ResourceMessage { Kind = "Node", Name = name, Json = ByteString.CopyFromUtf8($$$"""{"apiVersion":"v1","kind":"Node","metadata":{"name":"{{{name}}}"},"status":{"addresses":[{"type":"InternalIP","address":"{{{Lan.OuterAddress}}}"}]}}""") };
         await session.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = node, TakesChanges = true } }, silent.Token);
         if (!await session.ResponseStream.MoveNext(silent.Token)) return;
         _server = server;
@@ -76,7 +76,9 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
         async Task BeatAsync()
         {
             using var beats = new PeriodicTimer(BeatEvery);
-            for (var sequence = 1; await beats.WaitForNextTickAsync(token); sequence++) await session.RequestStream.WriteAsync(new AgentMessage { Beat = new Beat { Sequence = sequence } }, token);
+            var sequence = 0;
+            do await session.RequestStream.WriteAsync(new AgentMessage { Beat = new Beat { Sequence = ++sequence } }, token);
+            while (await beats.WaitForNextTickAsync(token));
         }
 
         async Task HearAsync()
