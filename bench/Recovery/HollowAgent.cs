@@ -10,8 +10,9 @@ namespace Orchestrator.Bench;
 /// <summary>What servers see of an agent without pods: a certificate and a connection of its own, a session, beats, and the real one's patience with a server.</summary>
 sealed class HollowAgent(Lan lan, int number, Credential credential)
 {
-    static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1), Silence = TimeSpan.FromSeconds(1.5), LongestWelcome = TimeSpan.FromSeconds(10), Retry = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(200);
 
+    readonly SessionPatience _patience = new();
     volatile LanHost? _server;
 
     /// <summary>Who has welcomed it; null between sessions.</summary>
@@ -42,29 +43,27 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
 
     public async Task RunAsync(CancellationToken token)
     {
-        var welcome = LongestWelcome;
         for (var turn = number; !token.IsCancellationRequested; turn++)
         {
             try
             {
-                await SessionAsync(lan.Hosts[turn % lan.Hosts.Count], welcome, token);
+                await SessionAsync(lan.Hosts[turn % lan.Hosts.Count], token);
             }
             catch (Exception ended) when (ended is RpcException or OperationCanceledException or InvalidOperationException or IOException or HttpRequestException)
             {
-                // The next server.
+                if (ended is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }) _patience.RanOut();
             }
 
-            welcome = _server is not null ? Silence : welcome * 2 < LongestWelcome ? welcome * 2 : LongestWelcome;
             _server = null;
             await Task.Delay(Retry, CancellationToken.None);
         }
     }
 
-    async Task SessionAsync(LanHost server, TimeSpan welcome, CancellationToken token)
+    async Task SessionAsync(LanHost server, CancellationToken token)
     {
         using var channel = Connect(lan, server, credential);
         using var silent = CancellationTokenSource.CreateLinkedTokenSource(token);
-        silent.CancelAfter(welcome);
+        silent.CancelAfter(_patience.Silence);
         using var session = new Nodes.NodesClient(channel).Session(cancellationToken: silent.Token);
         var name = credential.Identity.Name;
         var node = new ResourceMessage { Kind = "Node", Name = name, Json = ByteString.CopyFromUtf8($$$"""{"apiVersion":"v1","kind":"Node","metadata":{"name":"{{{name}}}"},"status":{"addresses":[{"type":"InternalIP","address":"{{{Lan.OuterAddress}}}"}]}}""") };
@@ -75,7 +74,7 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
 
         async Task BeatAsync()
         {
-            using var beats = new PeriodicTimer(BeatEvery);
+            using var beats = new PeriodicTimer(SessionPatience.BeatEvery);
             var sequence = 0;
             do await session.RequestStream.WriteAsync(new AgentMessage { Beat = new Beat { Sequence = ++sequence } }, token);
             while (await beats.WaitForNextTickAsync(token));
@@ -83,7 +82,11 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
 
         async Task HearAsync()
         {
-            do silent.CancelAfter(Silence);
+            do
+            {
+                _patience.Heard(session.ResponseStream.Current);
+                silent.CancelAfter(_patience.Silence);
+            }
             while (await session.ResponseStream.MoveNext(silent.Token));
         }
     }

@@ -52,7 +52,7 @@ sealed partial class AgentSession(
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        var loops = new[] { SendAsync(outgoing, over.Token), FollowAsync(session.Node, incoming.Current.Hello.TakesChanges, over.Token), ReceiveAsync(session, incoming, over.Token), TakeAsync(session, over.Token) };
+        var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), FollowAsync(session.Node, incoming.Current.Hello.TakesChanges, over.Token), ReceiveAsync(session, incoming, over.Token), TakeAsync(session, over.Token) };
         try
         {
             await await Task.WhenAny(loops);
@@ -239,12 +239,11 @@ sealed partial class AgentSession(
         }
     }
 
-    /// <summary>Tells the agent what its pods and its peers are, now and after every change.</summary>
+    /// <summary>Tells the agent what its pods are, now and after every change.</summary>
     async Task FollowAsync(string node, bool takesChanges, CancellationToken token)
     {
         var told = new ToldPods(takesChanges);
         Contents? contents = null;
-        Peers? nodes = null;
         while (true)
         {
             var state = store.Current;
@@ -261,11 +260,7 @@ sealed partial class AgentSession(
                 await _outgoing.Writer.WriteAsync(new ServerMessage { Pods = pods }, token);
             }
 
-            var nodesNow = peers.Of(state);
-            if (!ReferenceEquals(nodesNow, nodes)) await _outgoing.Writer.WriteAsync(new ServerMessage { Peers = nodesNow }, token);
-            nodes = nodesNow;
-            await store.ChangeAsync(state.Revision, change =>
-                SharedPeers.IsNews(change) || references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
+            await store.ChangeAsync(state.Revision, change => references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
             await Task.Delay(Gathering, clock, token);
         }
     }

@@ -14,6 +14,9 @@ sealed class MajorityContact(ClusterStore store, TimeProvider clock)
     /// </summary>
     static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
 
+    /// <summary>How long an answer is as good as a new one: a round of the log for every beat of every node would keep the servers busy.</summary>
+    static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(100);
+
     readonly Lock _lock = new();
     Task<bool> _asking = Task.FromResult(false);
     long? _answered;
@@ -24,12 +27,12 @@ sealed class MajorityContact(ClusterStore store, TimeProvider clock)
     {
         lock (_lock)
         {
-            if (_asking.IsCompleted) _asking = AskAsync();
-            return Counts ? Task.FromResult(true) : _asking.WaitAsync(token);
+            if (_asking.IsCompleted && !IsYounger(Fresh)) _asking = AskAsync();
+            return IsYounger(Lasts) ? Task.FromResult(true) : _asking.WaitAsync(token);
         }
     }
 
-    bool Counts => _answered is { } at && clock.GetElapsedTime(at) < Lasts;
+    bool IsYounger(TimeSpan than) => _answered is { } at && clock.GetElapsedTime(at) < than;
 
     async Task<bool> AskAsync()
     {
@@ -43,7 +46,7 @@ sealed class MajorityContact(ClusterStore store, TimeProvider clock)
                 lock (_lock)
                 {
                     _answered = asked;
-                    if (Counts) return true; // what was asked before an election may be too old
+                    if (IsYounger(Lasts)) return true; // what was asked before an election may be too old
                 }
             }
         }

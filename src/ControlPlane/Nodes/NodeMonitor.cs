@@ -103,7 +103,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     {
         if (store.Current.Find<Node>(Node.KindName, "", watched.Name) is not { } node || !NodeHealth.Serves(node) || !IPAddress.TryParse(node.Status.InternalIp(), out var address)) return null;
         watched.Machine?.KnockAgain();
-        return watched.Machine ?? new SilentMachine(new IPEndPoint(address, options.ApiAddress.Port), token);
+        return watched.Machine ?? new SilentMachine(new IPEndPoint(address, options.ApiAddress.Port), clock, token);
     }
 
     async Task ActAsync(string name, LeaseObservation lease, LeaderWriter writer, CancellationToken token)

@@ -1,23 +1,41 @@
+using System.Threading.Channels;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>What every agent is told of all nodes and servers, listed once for all sessions of this server.</summary>
-sealed class SharedPeers(ControlPlaneOptions options)
+sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimeProvider clock)
 {
+    /// <summary>Every node hears of every node, so changes are gathered for a time that grows alike: 0.1 s among a hundred nodes, 10 s among a thousand.</summary>
+    static readonly TimeSpan GatheringAPair = TimeSpan.FromMicroseconds(10);
+
     readonly Lock _lock = new();
     Peers _peers = new();
     long _revision = -1;
 
+    /// <summary>Tells one agent, now and after every change.</summary>
+    public async Task FollowAsync(ChannelWriter<ServerMessage> agent, CancellationToken token)
+    {
+        for (Peers? told = null; ;)
+        {
+            var state = store.Current;
+            var peers = Of(state);
+            if (!ReferenceEquals(peers, told)) await agent.WriteAsync(new ServerMessage { Peers = told = peers }, token);
+            await Task.Delay(GatheringAPair * peers.Nodes.Count * peers.Nodes.Count, clock, token);
+            await store.ChangeAsync(state.Revision, IsNews, token);
+        }
+    }
+
     /// <summary>Each new session changes its node, and none of this.</summary>
-    public static bool IsNews(Change change) => ServerInfo.Is(change.Key) || (change.Key.Kind == Node.KindName
+    static bool IsNews(Change change) => ServerInfo.Is(change.Key) || (change.Key.Kind == Node.KindName
         && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp()));
 
     /// <summary>As of this state or a later one. It is the same object for as long as it says the same, and nobody may change it.</summary>
-    public Peers Of(ClusterState state)
+    Peers Of(ClusterState state)
     {
         lock (_lock)
         {

@@ -4,18 +4,21 @@ using System.Net.Sockets;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The machine of a node whose lease is running out. The knocks begin before its end, so that a dead one is not waited for after it.</summary>
-sealed class SilentMachine(IPEndPoint address, CancellationToken token)
+sealed class SilentMachine(IPEndPoint address, TimeProvider clock, CancellationToken token)
 {
-    /// <summary>How long a knock waits for its answer.</summary>
+    /// <summary>How long a knock waits for its answer, and the least time from one to the next.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     Task<SocketError> _newest = Knock.AtAsync(address, Patience, token);
     Task<SocketError>? _ended;
+    long _knocked = clock.GetTimestamp();
 
-    /// <summary>Knocks again, unless the last knock still waits.</summary>
+    /// <summary>Knocks again, if that is due.</summary>
     public void KnockAgain()
     {
-        if (_newest.IsCompleted) (_ended, _newest) = (_newest, Knock.AtAsync(address, Patience, token));
+        if (!_newest.IsCompleted) return;
+        _ended = _newest;
+        if (clock.GetElapsedTime(_knocked) >= Patience) (_newest, _knocked) = (Knock.AtAsync(address, Patience, token), clock.GetTimestamp());
     }
 
     /// <summary>By the last knock that has ended; only the first is waited for.</summary>

@@ -20,11 +20,9 @@ sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
     Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, TimeProvider time, ILogger log)
 {
-    static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
     const int BeatsPerMetrics = 5;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
     static readonly TimeSpan RestPerPod = TimeSpan.FromMilliseconds(25), LongestRest = TimeSpan.FromMilliseconds(200);
-    static readonly TimeSpan WelcomeTimeout = TimeSpan.FromSeconds(10);
     internal static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     // A dead server and the pause after it must cost less than a lease, or a living node is lost with the server it happened to try.
     static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(1);
@@ -34,17 +32,9 @@ sealed partial class ControlPlaneSession(
     // Logs and images travel on streams of their own in small frames; this bounds the list of all pods.
     const int MessageBytes = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// How long a server may say nothing. It answers every beat, so it is as good as gone then; and what is left of the lease has to be enough to
-    /// find another one, or a living node is lost with the server that it happened to use.
-    /// </summary>
-    internal static TimeSpan Silence(TimeSpan lease) => lease / 2 > BeatEvery * 1.5 ? lease / 2 : BeatEvery * 1.5;
-
+    readonly SessionPatience _patience = new();
     bool _welcomed;
     TimeSpan _retry = FirstRetry;
-
-    /// <summary>How long a welcome may take: at first so little that the lease lasts for another server, and more with each try in vain, for a cluster that is slow as a whole.</summary>
-    TimeSpan _welcome = WelcomeTimeout;
 
     /// <summary>Carries out what was told. Disks and the kernel may take their time for it, and the lease must be renewed meanwhile, also by the sessions after this one.</summary>
     Task _carryingOut = Task.CompletedTask;
@@ -65,6 +55,7 @@ sealed partial class ControlPlaneSession(
             }
             catch (Exception e)
             {
+                if (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }) _patience.RanOut();
                 LogSessionEnded(log, server, e is RpcException rpc ? rpc.Status.Detail : e.Message);
             }
 
@@ -78,14 +69,13 @@ sealed partial class ControlPlaneSession(
         using var connection = Open(server);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         using var call = connection.Client.Session(cancellationToken: ending.Token);
-        ending.CancelAfter(_welcome);
-        _welcome = _welcome * 2 < WelcomeTimeout ? _welcome * 2 : WelcomeTimeout;
+        ending.CancelAfter(_patience.Silence);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = MachineFacts.Describe(options).ToMessage(), TakesChanges = true, Starts = !_welcomed } }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not welcome this node");
         _welcomed = true;
         _retry = FirstRetry; // however this session ends, the lease runs on
-        _welcome = Silence(TimeSpan.FromSeconds(welcome.LeaseSeconds));
+        _patience.Heard(call.ResponseStream.Current);
         LogWelcome(log, welcome.Server, welcome.SessionEpoch);
         lease.Begin();
         // The new session's server knows nothing of what was told to another that may not have passed it on.
@@ -109,7 +99,7 @@ sealed partial class ControlPlaneSession(
 
     async Task SendAsync(IClientStreamWriter<AgentMessage> stream, CancellationToken cancel)
     {
-        using PeriodicTimer beats = new(BeatEvery, time);
+        using PeriodicTimer beats = new(SessionPatience.BeatEvery, time);
         var beat = Task.CompletedTask; // the fences have stood since the last session
         long sent = 0;
         var next = NextAsync(sent, RestPerPod, cancel);
@@ -155,11 +145,12 @@ sealed partial class ControlPlaneSession(
         _carryingOut = AfterAsync(_carryingOut);
         while (true)
         {
-            ending.CancelAfter(Silence(leaseLength));
+            ending.CancelAfter(_patience.Silence);
             if (!await stream.MoveNext(session))
                 throw new IOException("the server ended the session");
             if (_carryingOut.IsFaulted) await _carryingOut;
             var message = stream.Current;
+            _patience.Heard(message);
             switch (message.MessageCase)
             {
                 case ServerMessage.MessageOneofCase.Reported:

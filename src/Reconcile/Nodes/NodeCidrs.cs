@@ -16,6 +16,7 @@ public static class NodeCidrs
     {
         var nodes = state.All<Node>(Node.KindName).ToList();
         var taken = nodes.Select(node => node.Spec.PodCidr).OfType<string>().ToHashSet(StringComparer.Ordinal);
+        using var untaken = Ranges(cluster).Where(range => !taken.Contains(range)).GetEnumerator();
         var operations = new List<Operation>();
         var because = new List<string>();
         foreach (var node in nodes)
@@ -26,13 +27,13 @@ public static class NodeCidrs
                 continue;
             }
 
-            if (Ranges(cluster).FirstOrDefault(range => !taken.Contains(range)) is not { } free)
+            if (!untaken.MoveNext())
             {
                 because.Add($"no range is left in {cluster} for node {node.Name}");
                 continue;
             }
 
-            taken.Add(free);
+            var free = untaken.Current;
             operations.Add(new Update(node with { Spec = node.Spec with { PodCidr = free, PodCidrs = BothOf(free) } }));
             because.Add($"{node.Name} gets {free}");
         }
