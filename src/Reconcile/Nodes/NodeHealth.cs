@@ -52,7 +52,7 @@ public static class NodeHealth
         if (lease.Expired)
         {
             var fenced = IsFenced(node, present, lease.Lost);
-            var leaving = PodsOf(state, node).Where(pod => !awaited || (fenced && RunsAtMostOnce(pod))); // what the fence has ended is not worth waiting for
+            var leaving = PodsOf(state, node).Where(pod => !awaited || (RunsAtMostOnce(pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
             operations.AddRange(Left(leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
             if (fenced) operations.AddRange(Freed(state, node));
         }
@@ -70,6 +70,8 @@ public static class NodeHealth
         .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
 
     static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
+
+    static bool IsUntouchedReplica(Pod pod) => pod.Status is { Phase: PodPhase.Pending, StartTime: null } && pod.Metadata.Controller()?.Kind == ReplicaSet.KindName;
 
     /// <param name="since">When the node was lost.</param>
     static IEnumerable<Operation> Left(IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)

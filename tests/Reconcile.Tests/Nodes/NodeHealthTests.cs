@@ -84,13 +84,22 @@ public sealed class NodeHealthTests
     [Fact]
     public void A_numbered_pod_is_waited_for_only_until_its_fence_has_ended_it()
     {
-        var numbered = Pod() with { Metadata = Pod().Metadata with { OwnerReferences = [new OwnerReference { ApiVersion = "apps/v1", Kind = StatefulSet.KindName, Name = "db", Uid = "db", Controller = true }] } };
-        var state = Judged(Judged(Living(numbered), Awaited), Awaited with { Lost = TimeSpan.FromSeconds(Fence - 1) });
+        var state = Judged(Judged(Living(PodOf(StatefulSet.KindName)), Awaited), Awaited with { Lost = TimeSpan.FromSeconds(Fence - 1) });
         Assert.False(Only(state).IsBeingDeleted());
 
         var fenced = Awaited with { Lost = TimeSpan.FromSeconds(Fence) };
         Assert.Empty(Judged(Judged(state, fenced), fenced).All<Pod>(Model.Pods.Pod.KindName));
     }
+
+    [Fact]
+    public void A_replica_that_the_awaited_agent_has_not_begun_is_replaced_at_once()
+    {
+        Assert.False(Only(Judged(Living(PodOf(ReplicaSet.KindName)), Awaited)).IsBeingDeleted());
+        Assert.True(Only(Judged(Living(PodOf(ReplicaSet.KindName) with { Status = new PodStatus() }), Awaited)).IsBeingDeleted());
+    }
+
+    static Pod PodOf(string kind) =>
+        Pod() with { Metadata = Pod().Metadata with { OwnerReferences = [new OwnerReference { ApiVersion = "apps/v1", Kind = kind, Name = "owner", Uid = "owner", Controller = true }] } };
 
     static ClusterState Living(Pod pod) => Judged(Given.State(Lost(), pod), expired: false);
 
