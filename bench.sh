@@ -20,8 +20,9 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
-            the store's fault tests for hours, every answer checked; broken off, it goes on where it was   (root; EARLIER=COMMIT mixes releases)
-            kills (the default), crashes, power, nemesis, failpoints, members, slow-disk, restores, upgrades, simulation, or all
+            the fault tests for hours, every answer checked; broken off, it goes on where it was   (root; EARLIER=COMMIT mixes releases)
+            of the store: kills (the default), crashes, power, nemesis, failpoints, members, slow-disk, restores, upgrades, simulation
+            of workloads: replicas, agents, churn, cold-starts; or all
   packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10)
   all       all of them but the races and the chaos (the default)
 TEXT

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The store's fault tests, again and again until each has its count. What has passed is kept in a ledger of these sources (or in LEDGER), so a run can be broken off
+# The fault tests, again and again until each has its count. What has passed is kept in a ledger of these sources (or in LEDGER), so a run can be broken off
 # and taken up again, and several can go side by side. EARLIER names the commit that this tree is mixed with.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -21,6 +21,11 @@ from a backup of 10,000 objects to the next write|max|s|60
 upgrades and back|sum||50
 seeds of the simulation|sum||100000
 simulated days|sum||365
+kills of containers, daemons and hosts|sum||10000
+kills of orchd beside 50 containers|sum||1000
+pods that came and went|sum||20000
+cold starts|sum||100
+from a cold start to pages and a write|max|s|15
 operations checked|sum||
 watched changes checked|sum||'
 
@@ -34,6 +39,10 @@ total() { awk -F'|' -v name="$1" '$1 == name { sum += $2 } END { printf "%d", su
 lacks() { [ "$(total "$1")" -lt "$(awk -F'|' -v name="$1" '$1 == name { print $4 }' <<<"$goals")" ]; }
 
 use() { # PROJECT: its tests are run from here on
+  if [ "$1" = Cluster ]; then
+    ./build.sh
+    export ORCH_PROGRAM=$PWD/artifacts/bin/orch
+  fi
   tests=$(published "$1-$(sources src tests)" "tests/$1")/$1.dll
   [[ $1 = Simulation || $1 = Cluster || -n ${ORCH_MEMBER:-} ]] && return
   ORCH_MEMBER=$(native_member)
@@ -87,12 +96,15 @@ part() {
     restores) use Faults; repeat restores run RestoreTests ORCH_CASES=25 ;;
     upgrades)
       tree=$(tree_of "${EARLIER:?names the commit to upgrade from}")
-      ./build.sh
       "$tree/build.sh"
       use Cluster
-      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ORCH_EARLIER="$tree/artifacts/bin/orchd" ORCH_PROGRAM="$PWD/artifacts/bin/orch" ;;
+      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ORCH_EARLIER="$tree/artifacts/bin/orchd" ;;
     simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
-    all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation; do part "$each"; done ;;
+    replicas) use Cluster; repeat 'kills of containers, daemons and hosts' run ChaosTests ;;
+    agents) use Cluster; repeat 'kills of orchd beside 50 containers' run Fifty_containers ORCH_CASES=50 ;;
+    churn) use Cluster; repeat 'pods that came and went' run Each_end_is_told ORCH_CASES=5000 ;;
+    cold-starts) use Cluster; repeat 'cold starts' run Every_orchd_killed ORCH_CASES=20 ;;
+    all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation replicas agents churn cold-starts; do part "$each"; done ;;
     *) echo "chaos has no part $1; ./bench.sh --help names them" >&2; exit 2 ;;
   esac
 }

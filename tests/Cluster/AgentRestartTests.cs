@@ -44,7 +44,7 @@ public sealed class AgentRestartTests
     public async Task Fifty_containers_lose_no_line_and_no_end_when_orchd_is_killed_and_are_known_again_within_seconds()
     {
         const int Count = 50;
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync(hosts: 1);
         var host = cluster.Hosts[0];
         // Each counts until it is asked to stop, and ends with the last digit of its number.
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; n=0; while :; do n=$((n + 1)); echo line $n; sleep 0.2; done", labels: "{app: counter}", cpu: "1m"))));
@@ -79,5 +79,7 @@ public sealed class AgentRestartTests
             Assert.Equal(Enumerable.Range(1, lines.Count).Select(n => $"line {n}"), lines);
             Assert.NotEmpty(lines);
         }
+
+        Figures.Note("kills of orchd beside 50 containers", Cases.Or(20));
     }
 }

@@ -1,37 +1,50 @@
 using System.Globalization;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
 
 /// <summary>
-/// Hosts, servers, containers and cables fail one after the other, as a seed says. Each time the cluster comes back to exactly what it should run; and a witness outside of it sees that no
-/// numbered pod of a StatefulSet ever runs twice. ORCH_CASES says how many failures; ORCH_SEED repeats a run.
+/// Hosts, servers and cables fail one after the other, and containers with them, as a seed says. Each time the cluster comes back to exactly what it should run; and a witness outside of it sees that no
+/// numbered pod of a StatefulSet ever runs twice. ORCH_CASES says how many failures, of all kinds; ORCH_SEED repeats a run.
 /// </summary>
 public sealed class ChaosTests
 {
-    const int Replicas = 4, Numbered = 3;
+    const int Replicas = 9, Numbered = 3;
+
+    /// <summary>Containers that are killed with each failure of a host.</summary>
+    const int Along = 9;
 
     static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task Whatever_fails_the_cluster_comes_back_to_what_it_should_run_and_nothing_ever_runs_twice_that_must_not()
     {
-        var failures = int.Parse(Environment.GetEnvironmentVariable("ORCH_CASES") ?? "8", CultureInfo.InvariantCulture);
         var seed = int.Parse(Environment.GetEnvironmentVariable("ORCH_SEED") ?? Random.Shared.Next(1_000_000).ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
         var random = new Random(seed);
-        await using var cluster = await TestCluster.StartAsync(options: ["--node-lease", "6"]);
+        await using var cluster = await TestCluster.StartAsync();
         await cluster.OrchAsync("image", "import", await TestImage.Backend.ArchiveAsync());
         var witness = Directory.CreateDirectory(Path.Combine(cluster.Lan.Directory, "witness")).FullName;
         await cluster.ApplyAsync(Given.Site("many", Replicas));
         await cluster.ApplyAsync(Witnessed(witness));
         List<string> told = [];
         await SettledAsync("the beginning");
-        for (var number = 0; number < failures; number++)
+        for (var failures = 0; failures < Cases.Or(200);)
         {
-            var host = cluster.Hosts[random.Next(cluster.Hosts.Count)];
-            var what = $"seed {seed}, failure {number + 1}: {await FailAsync(random.Next(6), host)}";
+            int[] containers = [.. cluster.Hosts.SelectMany(each => each.FirstProcesses()).Select(first => first.Process)];
+            random.Shuffle(containers);
+            var killed = containers.Take(Along).ToList();
+            foreach (var container in killed) Signals.Send(container, RunningProgram.Kill);
+            failures += killed.Count + 1;
+            var what = $"seed {seed}, failure {failures}: {await FailAsync(random.Next(5), cluster.Hosts[random.Next(cluster.Hosts.Count)])}";
             told.Add(what);
             await SettledAsync(what);
+            Figures.Note("kills of containers, daemons and hosts", killed.Count + 1);
+
+            // New pods for those that were started again, whose back-off would soon be minutes.
+            await cluster.HoldsAsync(
+                async () => (await PodsAsync()).Where(pod => pod.Restarts > 0).Select(pod => pod.Name).ToList() is not [_, ..] worn || (await cluster.TryOrchAsync(["delete", "pods", .. worn])).ExitCode == 0, "the deletions");
+            await SettledAsync($"{what}, and new pods");
         }
 
         // It has seen every start, and would have seen a double.
@@ -53,16 +66,16 @@ public sealed class ChaosTests
                     return $"{leader.Name}, which led, killed until another one did";
                 case 2:
                     await host.CutPowerAsync();
-                    await LostAsync(host);
+                    await cluster.MissedAsync(host);
                     await cluster.Lan.ConnectAsync(host, connected: true);
                     cluster.Start(host);
                     return $"{host.Name} without power until it was missed";
                 case 3:
                     await cluster.Lan.ConnectAsync(host, connected: false);
-                    await LostAsync(host);
+                    await cluster.MissedAsync(host);
                     await cluster.Lan.ConnectAsync(host, connected: true);
                     return $"{host.Name} cut off until it was missed";
-                case 4:
+                default:
                     for (var turn = 0; turn < 5; turn++)
                     {
                         await cluster.Lan.ConnectAsync(host, connected: false);
@@ -70,16 +83,8 @@ public sealed class ChaosTests
                     }
 
                     return $"{host.Name} cut off five times for a moment";
-                default:
-                    var containers = host.Containers();
-                    if (containers.Count > 0) Signals.Send(containers[random.Next(containers.Count)], RunningProgram.Kill);
-                    return $"a container of {host.Name} killed";
             }
         }
-
-        Task LostAsync(LanHost host) => cluster.HoldsAsync(async () =>
-            (await cluster.TryOrchAtAsync(cluster.Hosts.First(other => other != host), "get", "nodes", "--no-headers")).Lines.Any(line => line.StartsWith($"{host.Name} ", StringComparison.Ordinal) && line.Contains("NotReady", StringComparison.Ordinal)),
-            $"{host.Name} to be missed");
 
         async Task SettledAsync(string after)
         {
@@ -94,6 +99,8 @@ public sealed class ChaosTests
             Assert.False(File.Exists(doubles), File.Exists(doubles) ? $"after {after}: {File.ReadAllText(doubles)}" : "");
         }
 
+        async Task<List<PodView>> PodsAsync() => [.. await PodView.OfAppAsync(cluster, "many"), .. await PodView.OfAppAsync(cluster, "single")];
+
         // Exactly what there should be, seen by orch and by the cgroups of the hosts.
         async Task<string?> TroubleAsync()
         {
@@ -102,7 +109,7 @@ public sealed class ChaosTests
             // A node whose orchd has just been started again is still ready by its old lease.
             foreach (var host in cluster.Hosts)
                 if ((await cluster.TryOrchAtAsync(host, "get", "nodes")).ExitCode != 0) return $"{host.Name} does not answer";
-            var pods = (await PodView.OfAppAsync(cluster, "many")).Concat(await PodView.OfAppAsync(cluster, "single")).ToList();
+            var pods = await PodsAsync();
             if (pods.Count != Replicas + Numbered || !pods.All(pod => pod.Ready && !pod.GoesAway)) return $"pods: {string.Join(", ", pods)}";
             foreach (var pod in pods)
             {

@@ -48,6 +48,7 @@ public sealed class ChurnTests(ITestOutputHelper output)
             await cluster.OrchAsync("delete", "pods", "-l", "app");
             IReadOnlyList<string> left = [];
             await Eventually.HoldsAsync(async () => (left = await LeftAsync(host, uids)).Count == 0, "nothing to be left", () => $"{string.Join('\n', left)}\n{host.LogTail()}");
+            Figures.Note("pods that came and went", uids.Count);
             descriptors ??= Descriptors();
             output.WriteLine($"{made + uids.Count} pods: {Descriptors()} descriptors, {File.ReadLines($"/proc/{host.ProcessId}/status").First(line => line.StartsWith("RssAnon", StringComparison.Ordinal))}");
         }
@@ -55,6 +56,25 @@ public sealed class ChurnTests(ITestOutputHelper output)
         await cluster.HoldsAsync(() => Task.FromResult(Descriptors() <= descriptors + SpareDescriptors), "as few descriptors as after the first pods");
 
         int Descriptors() => Directory.GetFileSystemEntries($"/proc/{host.ProcessId}/fd").Length;
+    }
+
+    [Fact]
+    public async Task A_fork_bomb_is_stopped_at_its_limit_keeps_no_pod_from_starting_and_leaves_nothing()
+    {
+        const int Limit = 4096;
+        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        var host = cluster.Hosts[0];
+        // It doubles twelve times, to twice the limit: were there none, this machine would live.
+        await cluster.ApplyAsync(Given.Pod("bomb", "f() { if [ $1 -gt 0 ]; then f $(($1 - 1)) & f $(($1 - 1)) & fi; exec sleep 1000; }; f 12", labels: "{app: bomb}"));
+        var bomb = (await PodView.ReadyAsync(cluster, "bomb", 1)).Single();
+        await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("logs", "--tail", "5", "bomb")).Output.Contains("can't fork", StringComparison.Ordinal), "a fork to be refused");
+
+        await cluster.ApplyAsync(Given.Site("beside", replicas: 1));
+        await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "beside.example") == "200", "the page of a new pod");
+        Assert.InRange(host.Containers(bomb.Uid).Count, 1, Limit);
+
+        await cluster.OrchAsync("delete", "pod/bomb", "deployment/beside");
+        await cluster.HoldsAsync(async () => (await LeftAsync(host, [bomb.Uid])).Count == 0, "nothing to be left");
     }
 
     static string Pod(string way, int number, string script) => Given.Pod($"{way}-{number}", script, cpu: "1m", labels: $"{{app: {way}}}") + "\n        limits: {memory: 8Mi}";
