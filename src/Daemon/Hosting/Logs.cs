@@ -22,6 +22,7 @@ static class Logs
             .MinimumLevel.Override("DotNext", settings.Verbose ? LogEventLevel.Debug : LogEventLevel.Error)
             .MinimumLevel.Override("Yarp", LogEventLevel.Error)
             .MinimumLevel.Override("Polly", LogEventLevel.Warning)
+            .Filter.ByExcluding(said => !settings.Verbose && HangUps.IsOne(said))
             .Enrich.WithProperty("Host", settings.Name);
         // The service manager says so to what writes into the journal: systemd.exec(5).
         var toJournal = Environment.GetEnvironmentVariable("JOURNAL_STREAM") is { Length: > 0 } && Console.IsErrorRedirected;

@@ -1,0 +1,21 @@
+using System.Net.Sockets;
+using Serilog.Events;
+
+namespace Orchestrator.Daemon.Hosting;
+
+/// <summary>What libraries log as an error, with its stack, when a caller has left before its answer. Nothing is wrong with this server then, and whoever may call it could fill its log.</summary>
+static class HangUps
+{
+    /// <summary>Source: grpc-dotnet, HttpContextStreamWriter, which has no exception of its own for it.</summary>
+    const string CallIsOver = "Can't write the message because the request is complete.";
+
+    public static bool IsOne(LogEvent said) => said.Exception switch
+    {
+        InvalidOperationException { Message: CallIsOver } => IsFrom(said, "Grpc."),
+        IOException { InnerException: SocketException } => IsFrom(said, "DotNext."), // a member that has waited long enough, or has ended
+        _ => false,
+    };
+
+    static bool IsFrom(LogEvent said, string library) =>
+        said.Properties.GetValueOrDefault(Serilog.Core.Constants.SourceContextPropertyName) is ScalarValue { Value: string source } && source.StartsWith(library, StringComparison.Ordinal);
+}
