@@ -15,7 +15,7 @@ if (all.FirstOrDefault(each => args.Length > 0 && each.Name == args[0]) is not {
     return 2;
 }
 
-await using var cluster = await LoadedCluster.StartAsync();
+await using var cluster = await LoadedCluster.StartAsync(chosen.Options);
 using var running = new CancellationTokenSource();
 using var loading = new CancellationTokenSource();
 var meanwhile = Task.CompletedTask;

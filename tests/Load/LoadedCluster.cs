@@ -15,9 +15,6 @@ public sealed class LoadedCluster : IAsyncDisposable
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The hosts share the processors of one machine with each other and the load: there, also a living one may be silent for the three seconds of an ordinary lease.</summary>
-    static readonly string[] Patient = ["--node-lease", "10"];
-
     static readonly string[] Odd = [" WRN ", " ERR ", " leads ", "NodeLost"];
 
     readonly List<GrpcChannel> _channels = [];
@@ -41,7 +38,7 @@ public sealed class LoadedCluster : IAsyncDisposable
 
     public TestCluster Cluster { get; }
 
-    public static async Task<LoadedCluster> StartAsync() => new(await TestCluster.StartAsync(Hosts, Patient));
+    public static async Task<LoadedCluster> StartAsync(IReadOnlyList<string> options) => new(await TestCluster.StartAsync(Hosts, options));
 
     /// <summary>The API of one server or another, each in turn.</summary>
     public Contracts.Cluster.ClusterClient Api(long number) => new(_channels[(int)(number % _channels.Count)]);

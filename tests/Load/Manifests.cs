@@ -67,6 +67,46 @@ static class Manifests
         spec: {selector: {app: {{{name}}}}, clusterIP: {{{address}}}, ports: [{port: 80, targetPort: 8080}]}
         """;
 
+    /// <summary>A namespace with a Job of two pods that read a ConfigMap and a Secret, and a service of them.</summary>
+    public static string Errand(string name) => $$$"""
+        apiVersion: v1
+        kind: Namespace
+        metadata: {name: {{{name}}}}
+        ---
+        apiVersion: v1
+        kind: ConfigMap
+        metadata: {name: errand, namespace: {{{name}}}}
+        data: {what: {{{name}}}}
+        ---
+        apiVersion: v1
+        kind: Secret
+        metadata: {name: errand, namespace: {{{name}}}}
+        stringData: {WORD: {{{name}}}}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: errand, namespace: {{{name}}}}
+        spec: {selector: {app: errand}, ports: [{port: 80}]}
+        ---
+        apiVersion: batch/v1
+        kind: Job
+        metadata: {name: errand, namespace: {{{name}}}}
+        spec:
+          completions: 2
+          parallelism: 2
+          template:
+            metadata: {labels: {app: errand}}
+            spec:
+              restartPolicy: Never
+              containers:
+                - name: main
+                  image: hello:1
+                  command: [sh, -c, "grep $WORD /config/what"]
+                  envFrom: [{secretRef: {name: errand}}]
+                  volumeMounts: [{name: config, mountPath: /config}]
+              volumes: [{name: config, configMap: {name: errand}}]
+        """;
+
     /// <summary>An Ingress that leads a host of its own to a site, as JSON.</summary>
     public static byte[] Route(string name, string site) => Encoding.UTF8.GetBytes($$$"""
         {"apiVersion":"networking.k8s.io/v1","kind":"Ingress","metadata":{"name":"{{{name}}}","namespace":"default"},

@@ -7,7 +7,7 @@ using Orchestrator.Load.Scenarios;
 
 var output = new Option<DirectoryInfo>("--output") { Description = "where the reports go", DefaultValueFactory = _ => new DirectoryInfo("artifacts/load") };
 var results = new Option<FileInfo>("--results") { Description = "the file for the figures of all that ran, as JSON", Required = true };
-var soak = new Option<int>("--soak-minutes") { Description = "how long ingress-soak takes", DefaultValueFactory = _ => 2 };
+var soak = new Option<int>("--soak-minutes") { Description = "how long soak and ingress-soak take", DefaultValueFactory = _ => 2 };
 var hitless = new Option<double>("--hitless-minutes") { Description = "how long hitless takes: 8.4 minutes are 100,000 requests", DefaultValueFactory = _ => 8.4 };
 var churn = new Option<double>("--churn-minutes") { Description = "how long pod-churn takes: thousands of pods in ten", DefaultValueFactory = _ => 10 };
 var chosen = new Option<string[]>("--scenario") { Description = "only this one; may be given several times", DefaultValueFactory = _ => [] };
@@ -36,6 +36,7 @@ root.SetAction(async (parsed, token) =>
             new Result($"{scenario.Name}: p50", recording.Percentile(50), "ms"),
             new Result($"{scenario.Name}: p99", recording.Percentile(99), "ms", Goal: scenario.Threshold.P99),
             new Result($"{scenario.Name}: longest", recording.Longest, "ms"),
+            .. recording.Findings.Select(finding => new Result($"{scenario.Name}: {finding.Name}", finding.Value, finding.Unit, Goal: finding.Most)),
         ]);
     }
 

@@ -42,7 +42,8 @@ public static class HtmlReport
     {
         var latencies = string.Concat(Percents.Select(percent => $"<tr><td>{(percent < 100 ? $"p{Number(percent)}" : "longest")}</td><td>{Number(percent < 100 ? recording.Percentile(percent) : recording.Longest)} ms</td></tr>"));
         var statuses = string.Concat(recording.Statuses.OrderByDescending(status => status.Value).Take(20).Select(status => $"<tr><td>{WebUtility.HtmlEncode(status.Key)}</td><td>{status.Value}</td></tr>"));
-        return $"<table><tr><th>requests</th><th>{recording.Count}</th></tr><tr><td>failed</td><td>{recording.Failed}</td></tr>{latencies}</table><table><tr><th>outcome</th><th>count</th></tr>{statuses}</table>";
+        var findings = string.Concat(recording.Findings.Select(finding => $"<tr class=\"{(finding.IsMet ? "" : "missed")}\"><td>{WebUtility.HtmlEncode(finding.Name)}</td><td>{Number(finding.Value)} {finding.Unit}</td></tr>"));
+        return $"<table><tr><th>requests</th><th>{recording.Count}</th></tr><tr><td>failed</td><td>{recording.Failed}</td></tr>{latencies}{findings}</table><table><tr><th>outcome</th><th>count</th></tr>{statuses}</table>";
     }
 
     static string Latencies(Recording recording) => Drawn(plot =>

@@ -6,16 +6,18 @@ namespace Orchestrator.Load.Running;
 public sealed class Recording
 {
     const long LongestMicroseconds = 120_000_000;
-    const int Digits = 3;
+    
+    /// <summary>Of the whole and of each second: with three, the seconds of a day would take 12 GB.</summary>
+    const int Digits = 3, DigitsOfSecond = 2;
 
     readonly Lock _access = new();
-    readonly LongHistogram _all = New();
+    readonly LongHistogram _all = new(LongestMicroseconds, Digits);
     readonly List<Second> _seconds = [];
     readonly SortedDictionary<string, long> _statuses = new(StringComparer.Ordinal);
 
     public sealed class Second
     {
-        internal LongHistogram Latencies { get; } = New();
+        internal IntHistogram Latencies { get; } = new(LongestMicroseconds, DigitsOfSecond);
 
         public long Ok { get; internal set; }
 
@@ -39,7 +41,9 @@ public sealed class Recording
     /// <summary>In milliseconds.</summary>
     public double Longest => Count == 0 ? 0 : _all.GetMaxValue() / 1000.0;
 
-    /// <summary>What the hosts complained of meanwhile, and who led, in the order of time; empty when no request failed.</summary>
+    public IReadOnlyList<Finding> Findings { get; internal set; } = [];
+
+    /// <summary>What the hosts complained of meanwhile, and who led, in the order of time; empty when nothing went wrong.</summary>
     public IReadOnlyList<string> Complaints { get; internal set; } = [];
 
     /// <param name="arrival">When it was to arrive, from the beginning of the run.</param>
@@ -58,6 +62,4 @@ public sealed class Recording
             _statuses[outcome.Status] = _statuses.GetValueOrDefault(outcome.Status) + 1;
         }
     }
-
-    static LongHistogram New() => new(LongestMicroseconds, Digits);
 }

@@ -15,6 +15,9 @@ public abstract class Scenario
 
     public abstract Threshold Threshold { get; }
 
+    /// <summary>For every orchd. The hosts share the processors of one machine with each other and the load: there, also a living one may be silent for the three seconds of an ordinary lease.</summary>
+    public virtual IReadOnlyList<string> Options => ["--node-lease", "10"];
+
     /// <summary>Puts into the cluster what the steps need. Removed with the cluster.</summary>
     public virtual Task PrepareAsync(LoadedCluster cluster, CancellationToken token) => Task.CompletedTask;
 
@@ -25,14 +28,17 @@ public abstract class Scenario
     /// <summary>What is done to the cluster while the requests come in, until the token says that they have.</summary>
     public virtual Task MeanwhileAsync(LoadedCluster cluster, CancellationToken token) => Task.CompletedTask;
 
+    /// <summary>What else is to be said of the cluster after the last request.</summary>
+    public virtual IReadOnlyList<Finding> Findings(LoadedCluster cluster) => [];
+
     /// <summary>Ends what the scenario has started beside the cluster.</summary>
     public virtual ValueTask CleanAsync() => ValueTask.CompletedTask;
 
-    /// <param name="soak">How long ingress-soak takes.</param>
+    /// <param name="soak">How long soak and ingress-soak take.</param>
     /// <param name="hitless">And hitless.</param>
     /// <param name="churn">And pod-churn.</param>
     public static IReadOnlyList<Scenario> All(TimeSpan soak, TimeSpan hitless, TimeSpan churn) =>
-        [new ApplyStorm(), new Reads(), new WatchFanOut(), new IngressSteady(), new IngressSpike(), new IngressSoak(soak), new RouteChanges(), new RolloutUnderLoad(), new NodeChurn(), new PodChurn(churn), new CaRotation(), new Hitless(hitless)];
+        [new ApplyStorm(), new Reads(), new WatchFanOut(), new IngressSteady(), new IngressSpike(), new IngressSoak(soak), new RouteChanges(), new RolloutUnderLoad(), new NodeChurn(), new PodChurn(churn), new CaRotation(), new Hitless(hitless), new Soak(soak)];
 }
 
 /// <summary>What a run has to keep to; else it has failed.</summary>
@@ -40,5 +46,5 @@ public abstract class Scenario
 /// <param name="P99">In milliseconds, from the moment that a request was to arrive, or of what its outcome says that it took.</param>
 public sealed record Threshold(double FailedShare, double P99)
 {
-    public bool IsMet(Recording recording) => recording.Count > 0 && recording.Failed <= FailedShare * recording.Count && recording.Percentile(99) <= P99;
+    public bool IsMet(Recording recording) => recording.Count > 0 && recording.Failed <= FailedShare * recording.Count && recording.Percentile(99) <= P99 && recording.Findings.All(finding => finding.IsMet);
 }
