@@ -14,6 +14,9 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// </summary>
 sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs) : BackgroundService
 {
+    /// <summary>Grains whose places a silo remembers; there is one for each node. Orleans makes room for a million at once, twice: 18 MB that each full collection goes through.</summary>
+    const int KnownGrains = 10_000;
+
     /// <summary>The pause before a failed silo is built anew, and between two looks at those that keep it out.</summary>
     static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
 
@@ -130,6 +133,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
             })
             .Configure<SiloConnectionOptions>(connections => connections.Secure(new ServerTls(gate, "node sessions")))
             .Configure<SiloOptions>(self => self.SiloName = options.ServerName)
+            .Configure<GrainDirectoryOptions>(directory => directory.CacheSize = KnownGrains)
             .Configure<ClusterMembershipOptions>(membership =>
             {
                 // A silo that is killed, or stands still, is out after about two seconds; a lease survives that, because a new grain starts with a whole one. A connection
