@@ -20,8 +20,8 @@ sealed class Soak(TimeSpan length) : Scenario
     /// <summary>From the third quarter of the run to the last.</summary>
     const double MostGrowthPercent = 5;
 
-    /// <summary>Before this, code is still being compiled and what is kept of the past fills up: growth is told, but says nothing.</summary>
-    static readonly TimeSpan Settled = TimeSpan.FromMinutes(20);
+    /// <summary>A server has its log in memory until the next snapshot, here some forty minutes: in a shorter run than this, growth is told, but says nothing.</summary>
+    static readonly TimeSpan Settled = TimeSpan.FromHours(8);
 
     static readonly TimeSpan BetweenTurns = TimeSpan.FromSeconds(5);
 
