@@ -12,6 +12,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   store     three members beside three of Debian's etcd: writes, linearizable reads, watches, memory   (root; ROUNDS=3)
   failover-store  leader killed, hung, cut off: until the next acknowledged write   (root; ROUNDS=50)
   failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7)
+  losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
   ingress   the ingress beside nginx and haproxy: HTTP/1.1, TLS, HTTP/2, idle and slow connections   (root; ROUNDS=3)
   service   connections and throughput through a service's address beside the direct one; 10,000 services, one change   (root; ROUNDS=5)
@@ -34,10 +35,12 @@ races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; 
 store() { need etcd-server iproute2 util-linux; need_dotnet; ./build.sh; bench/store.sh; }
 failover_store() { need nftables iproute2 util-linux; need_dotnet; ./build.sh; bench/failover-store.sh; }
 failover() { need docker.io iproute2 nftables curl busybox-static skopeo umoci util-linux; need_dotnet; ./build.sh; bench/failover.sh; }
-herd() {
+recovery() { # NAME COUNT
   need iproute2 nftables curl busybox-static util-linux; need_dotnet; ./build.sh
-  dotnet run --project bench/Recovery -c Release -- herd "$PWD/artifacts/bench/herd.json" "${AGENTS:-200}"
+  dotnet run --project bench/Recovery -c Release -- "$1" "$PWD/artifacts/bench/$1.json" "$2"
 }
+losses() { recovery losses "${ROUNDS:-100}"; }
+herd() { recovery herd "${AGENTS:-200}"; }
 ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; ./build.sh; bench/edge.sh; }
 service() { need nginx-light wrk nftables iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
 load() {
@@ -55,6 +58,7 @@ case "${1:-all}" in
   store) store ;;
   failover-store) failover_store ;;
   failover) failover ;;
+  losses) losses ;;
   herd) herd ;;
   ingress) ingress ;;
   service) service ;;
@@ -63,7 +67,7 @@ case "${1:-all}" in
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; herd; ingress; service; load; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; ingress; service; load; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac

@@ -19,7 +19,8 @@ abstract class Candidate : IAsyncDisposable
     public abstract Lan Lan { get; }
 
     /// <summary>Makes a service of so many containers, on one host or anywhere.</summary>
-    public abstract Task DeployAsync(string service, int replicas, LanHost? on = null);
+    /// <param name="reachable">Whether each has to have an address that the other hosts' containers reach.</param>
+    public abstract Task DeployAsync(string service, int replicas, LanHost? on = null, bool reachable = false);
 
     public abstract Task ScaleAsync(string service, int replicas);
 
@@ -35,6 +36,9 @@ abstract class Candidate : IAsyncDisposable
 
     /// <summary>All three hosts take containers, and which of them leads.</summary>
     public abstract Task<LanHost> ReadyAsync();
+
+    /// <summary>Ends when the leader says of a host that it is not ready.</summary>
+    public abstract Task MissedAsync(LanHost host, LanHost leader);
 
     /// <summary>The processes that stay with containers while they run, of all hosts.</summary>
     public abstract IReadOnlyList<int> Shims();

@@ -14,7 +14,8 @@ sealed class Ours(TestCluster cluster) : Candidate
 
     public static async Task<Ours> StartAsync() => new(await TestCluster.StartAsync());
 
-    public override Task DeployAsync(string service, int replicas, LanHost? on = null) => cluster.ApplyAsync(Manifest(service, replicas, on));
+    /// <summary>Pods are always reachable.</summary>
+    public override Task DeployAsync(string service, int replicas, LanHost? on = null, bool reachable = false) => cluster.ApplyAsync(Manifest(service, replicas, on));
 
     public override Task ScaleAsync(string service, int replicas) => cluster.OrchAsync("scale", $"deployment/{service}", "--replicas", replicas.ToString(CultureInfo.InvariantCulture));
 
@@ -25,6 +26,9 @@ sealed class Ours(TestCluster cluster) : Candidate
         while (await cluster.ReadyNodesAsync() < cluster.Hosts.Count) await Task.Delay(100);
         return await cluster.SomeLeaderAsync();
     }
+
+    public override async Task MissedAsync(LanHost host, LanHost leader) =>
+        (await cluster.TryOrchAtAsync(leader, "wait", $"node/{host.Name}", "--for", "condition=Ready=Unknown", "--timeout", "3m")).Succeeded();
 
     public override IReadOnlyList<int> Shims() => [.. cluster.Hosts.SelectMany(host => Leftovers.ProcessesNaming($"{host.RunDirectory}/pods/"))];
 

@@ -1,16 +1,16 @@
 using System.Globalization;
 using Orchestrator.Bench;
 
-if (args is not [("failover" or "herd") and var name, var file, var text] || !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
+if (args is not [("failover" or "losses" or "herd") and var name, var file, var text] || !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
 {
-    Console.Error.WriteLine("usage: failover FILE ROUNDS | herd FILE AGENTS");
+    Console.Error.WriteLine("usage: failover FILE ROUNDS | losses FILE ROUNDS | herd FILE AGENTS");
     return 2;
 }
 
 await using var ours = await Ours.StartAsync();
-if (name == "herd")
+if (name != "failover")
 {
-    Result.Write(await Herd.MeasureAsync(ours, count), file);
+    Result.Write(await (name == "herd" ? Herd.MeasureAsync(ours, count) : Losses.MeasureAsync([ours], count)), file);
     return 0;
 }
 

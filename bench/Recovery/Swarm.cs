@@ -6,6 +6,9 @@ namespace Orchestrator.Bench;
 /// <summary>Three of Debian's dockerd, each a manager that also works, in a mount namespace of its own each.</summary>
 sealed class Swarm : Candidate
 {
+    /// <summary>The cheapest network across hosts that it has: one link a container, no way out, no virtual address.</summary>
+    const string Overlay = "pods";
+
     static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
 
     readonly Dictionary<LanHost, RunningProgram> _daemons = [];
@@ -29,6 +32,7 @@ sealed class Swarm : Candidate
             var token = (await DockerAsync(first, "swarm", "join-token", "-q", "manager")).Output.Trim();
             foreach (var host in swarm.Lan.Hosts.Skip(1)) await DockerAsync(host, "swarm", "join", "--token", token, "--advertise-addr", host.Address, $"{first.Address}:2377");
             foreach (var host in swarm.Lan.Hosts) swarm._byId[(await DockerAsync(host, "info", "--format", "{{.Swarm.NodeID}}")).Output.Trim()] = host;
+            await DockerAsync(first, "network", "create", "--driver", "overlay", "--internal", Overlay);
             return swarm;
         }
         catch
@@ -38,10 +42,11 @@ sealed class Swarm : Candidate
         }
     }
 
-    public override async Task DeployAsync(string service, int replicas, LanHost? on = null)
+    public override async Task DeployAsync(string service, int replicas, LanHost? on = null, bool reachable = false)
     {
-        string[] where = on is null ? [] : ["--constraint", $"node.id=={_byId.Single(each => each.Value == on).Key}"];
-        await AskAsync(["service", "create", "--detach", "--name", service, "--replicas", Number(replicas), "--no-resolve-image", .. where, TestImage.Hello.Name, .. Command(service)]);
+        string[] where = on is null ? [] : ["--constraint", $"node.id=={IdOf(on)}"];
+        string[] network = reachable ? ["--network", Overlay, "--endpoint-mode", "dnsrr"] : [];
+        await AskAsync(["service", "create", "--detach", "--name", service, "--replicas", Number(replicas), "--no-resolve-image", .. where, .. network, TestImage.Hello.Name, .. Command(service)]);
     }
 
     public override Task ScaleAsync(string service, int replicas) => AskAsync(["service", "scale", "--detach", $"{service}={Number(replicas)}"]);
@@ -61,6 +66,11 @@ sealed class Swarm : Candidate
 
             await Task.Delay(200);
         }
+    }
+
+    public override async Task MissedAsync(LanHost host, LanHost leader)
+    {
+        while ((await TryDockerAsync(leader, "node", "inspect", "--format", "{{.Status.State}}", IdOf(host))).Output.Trim() != "down") await Task.Delay(200);
     }
 
     public override IReadOnlyList<int> Shims() => [.. Leftovers.ProcessesNaming("containerd-shim").Where(process => Leftovers.ProcessesNaming(Lan.Directory).Contains(process))];
@@ -105,6 +115,8 @@ sealed class Swarm : Candidate
 
         last?.Succeeded();
     }
+
+    string IdOf(LanHost host) => _byId.Single(each => each.Value == host).Key;
 
     static async Task<ShellResult> DockerAsync(LanHost host, params string[] command) => (await TryDockerAsync(host, command)).Succeeded();
 
