@@ -11,6 +11,9 @@ static class StoreBench
 
     const int ReadKeys = 100;
 
+    /// <summary>So many times as many rounds for one writer: the 99th percentile of a round is twenty writes, and mostly tells how the disk was just then.</summary>
+    const int OfOneWriter = 5;
+
     static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
 
     public static async Task<List<Result>> RunAsync(string orchd, string directory, int rounds)
@@ -35,7 +38,7 @@ static class StoreBench
         var results = new List<Result>();
         foreach (var clients in (int[])[1, 64, 256, 1024])
         {
-            var (mine, other) = await CompareAsync(rounds, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"put-{clients}-{client}"), Different(value, i)));
+            var (mine, other) = await CompareAsync(clients == 1 ? rounds * OfOneWriter : rounds, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"put-{clients}-{client}"), Different(value, i)));
             results.AddRange(Both($"writes, {clients} clients", mine, other));
             if (clients == 1) results.Add(new Result("writes, 1 client: p99, ours/etcd", mine.High / other.High, "ratio", 1, 1));
             if (clients == 256) results.Add(new Result("writes, 256 clients: etcd/ours, of writes a second", other.PerSecond / mine.PerSecond, "ratio", 1, 0.5));
