@@ -6,7 +6,7 @@ namespace Orchestrator.Load.Running;
 public sealed class Recording
 {
     const long LongestMicroseconds = 120_000_000;
-    
+
     /// <summary>Of the whole and of each second: with three, the seconds of a day would take 12 GB.</summary>
     const int Digits = 3, DigitsOfSecond = 2;
 
