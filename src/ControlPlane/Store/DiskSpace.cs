@@ -1,7 +1,7 @@
 namespace Orchestrator.ControlPlane.Store;
 
 /// <summary>
-/// How much room the disk of the log has. A log that runs into a full disk has failed until it is opened anew; so writes are refused before.
+/// How much room the disk of the log has. Writes are refused before it is full, so that deletions and the snapshot that shortens the log still fit.
 /// </summary>
 sealed class DiskSpace(string directory, string server, long minFreeBytes, TimeProvider clock)
 {

@@ -41,6 +41,7 @@ public interface IStateLog : IAsyncDisposable
     /// </summary>
     /// <param name="meaning">What the entry says, already read: handed to Apply on this member, and to no other.</param>
     /// <exception cref="NotLeaderException">This member does not lead; the entry is in no log.</exception>
+    /// <exception cref="DiskFullException">There is no room for it here; the entry is in no log.</exception>
     /// <exception cref="OutcomeUnknownException">The entry may or may not be applied, now or later.</exception>
     Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token);
 

@@ -27,8 +27,7 @@ sealed class RaftMember : IAsyncDisposable
     }
 
     /// <param name="opened">Called when the log is there, before the cluster is.</param>
-    /// <param name="leastFree">Less room on the disk, in bytes, and it takes nothing as a follower.</param>
-    public static async Task<RaftMember> OpenAsync(StoreOptions options, Tally? tally = null, Action<DurableWal, RaftMachine>? opened = null, long leastFree = 0)
+    public static async Task<RaftMember> OpenAsync(StoreOptions options, Tally? tally = null, Action<DurableWal, RaftMachine>? opened = null)
     {
         var broken = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         tally ??= new Tally();
@@ -39,7 +38,7 @@ sealed class RaftMember : IAsyncDisposable
 
         DurableWal Open(DotNext.Net.Cluster.Consensus.Raft.StateMachine.WriteAheadLog.Options wal, DotNext.Net.Cluster.Consensus.Raft.StateMachine.IStateMachine machine)
         {
-            DurableWal log = new(wal, machine, leastFree);
+            DurableWal log = new(wal, machine);
             opened?.Invoke(log, (RaftMachine)machine);
             return log;
         }

@@ -168,29 +168,29 @@ public sealed class RaftStateLogTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_disk_fails_the_log_but_not_the_process_and_nothing_acknowledged_is_lost()
+    public async Task A_file_that_cannot_be_written_fails_the_log_but_not_the_process_and_nothing_acknowledged_is_lost()
     {
-        using var disk = new SmallDisk(_temp["disk"], megabytes: 8);
-        var options = RaftMember.Alone(Path.Combine(disk.Path, "one")) with { LogChunkBytes = 1 << 20 };
+        var options = RaftMember.Alone(_temp["one"]) with { LogChunkBytes = 1 << 20 };
         var acknowledged = 0;
+        FileSystemInfo broken;
         await using (var member = await RaftMember.OpenAsync(options))
         {
             var leadership = await member.Log.WaitForLeadershipAsync(None);
-            var full = await Assert.ThrowsAnyAsync<StoreUnavailableException>(async () =>
+            broken = File.CreateSymbolicLink(LogFiles.Of(options).DataOf(3 << 20), "/dev/full");
+            await Assert.ThrowsAsync<OutcomeUnknownException>(async () =>
             {
                 for (; acknowledged < 1000; acknowledged++) await member.WriteAsync(new string('x', 64 * 1024));
             });
-            Assert.IsType<OutcomeUnknownException>(full);
             Assert.IsAssignableFrom<IOException>(await member.Log.Failed.WaitAsync(TimeSpan.FromSeconds(10)));
             Assert.True(leadership.Lost.IsCancellationRequested);
             await Assert.ThrowsAsync<LogFailedException>(() => member.WriteAsync("more"));
             Assert.Equal(acknowledged, member.Tally.Entries.Count);
         }
 
-        disk.Resize(megabytes: 64);
+        broken.Delete();
         await using var again = await RaftMember.OpenAsync(options);
         await again.Log.WaitForLeadershipAsync(None);
-        Assert.InRange(again.Tally.Entries.Count, acknowledged, acknowledged + 1); // the unknown one may be there
+        Assert.Equal(acknowledged, again.Tally.Entries.Count);
         await again.WriteAsync("more");
     }
 

@@ -17,6 +17,13 @@ sealed class SmallDisk : IDisposable
 
     public void Resize(int megabytes) => Run("mount", "-o", $"remount,size={megabytes}m", Path);
 
+    /// <summary>Leaves not a byte, from one moment to the next.</summary>
+    public void Fill()
+    {
+        var disk = new DriveInfo(Path);
+        Run("mount", "-o", $"remount,size={disk.TotalSize - disk.TotalFreeSpace}", Path);
+    }
+
     public void Dispose() => Run("umount", "--lazy", Path);
 
     static void Run(string program, params string[] arguments)

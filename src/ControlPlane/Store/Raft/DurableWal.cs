@@ -8,7 +8,7 @@ namespace Orchestrator.ControlPlane.Store.Raft;
 /// <summary>
 /// The library's write-ahead log with what it lacks. A follower flushes entries before it acknowledges them, keeps what it has when a request comes a
 /// second time, and is left as it was by one that breaks off midway; a leader can't append under a term that is over, and goes on behind a snapshot that
-/// a member has; and a follower's full disk is not the end of it. Pinned to 6.12.0; the crash
+/// a member has; and a full disk is not the end of it. Pinned to 6.12.0; the crash
 /// schedule and the tests of each of these guard it. Source: Ongaro, "Consensus: Bridging Theory and Practice", figure 3.1.
 /// </summary>
 class DurableWal : WriteAheadLog, IPersistentState
@@ -17,8 +17,7 @@ class DurableWal : WriteAheadLog, IPersistentState
     const int BatchBytes = 4 * 1024 * 1024;
 
     readonly LogFiles _files;
-    readonly DriveInfo _disk;
-    readonly long _leastFree;
+    readonly LogReserve _reserve;
     readonly TruncationMark _truncation;
     readonly LaggingCheckpoint _checkpoint;
     readonly VoteFile _vote;
@@ -35,20 +34,18 @@ class DurableWal : WriteAheadLog, IPersistentState
     // Something of a leader's is written and not known to be flushed. It may be acknowledged later by a request that brings nothing.
     volatile bool _unflushed;
 
-    /// <param name="leastFree">With less room on its disk, in bytes, a follower takes nothing: an entry that does not fit fails the log, and with it this server.</param>
-    public DurableWal(Options options, IStateMachine machine, long leastFree = 0)
-        : this(new SnapshotJump(machine), Recovered(options, machine), leastFree)
+    public DurableWal(Options options, IStateMachine machine)
+        : this(new SnapshotJump(machine), Recovered(options, machine))
     {
     }
 
-    DurableWal(SnapshotJump jump, Options options, long leastFree)
+    DurableWal(SnapshotJump jump, Options options)
         : base(options, jump)
     {
         _jump = jump;
         jump.Log = this;
         _files = FilesOf(options);
-        _disk = new DriveInfo(options.Location);
-        _leastFree = leastFree;
+        _reserve = new LogReserve(this, _files);
         _truncation = new TruncationMark(_files);
         _checkpoint = new LaggingCheckpoint(this, _files.Checkpoint);
         _vote = new VoteFile(_files.Vote);
@@ -100,7 +97,6 @@ class DurableWal : WriteAheadLog, IPersistentState
                     bytes += batch[^1].Content.Length;
                 }
 
-                if (_leastFree > 0 && _disk.AvailableFreeSpace < _leastFree) throw new IOException($"{_files.Directory} has less than {_leastFree >> 20} MiB left: entries of the leader are refused until there is room");
                 Failpoints.Reach(Failpoint.Receiving);
                 await WriteAsync(batch, index);
                 index += batch.Count;
@@ -133,6 +129,7 @@ class DurableWal : WriteAheadLog, IPersistentState
             // entry's term is over, and the log would go backwards.
             if (entry.Term != _vote.Current.Term) throw new StaleTermException();
             if (_unflushed) await SettleAsync(token); // a mark that the follower left would take what the leader adds off the log
+            ReserveAsLeader(entry.Length ?? 0);
             Failpoints.Reach(Failpoint.Appending);
             var index = await AppendAsync(entry, token);
             Failpoints.Reach(Failpoint.Appended);
@@ -200,6 +197,18 @@ class DurableWal : WriteAheadLog, IPersistentState
         return options;
     }
 
+    void ReserveAsLeader(long length)
+    {
+        try
+        {
+            _reserve.Make(LastEntryIndex + 1, [length], leading: true);
+        }
+        catch (IOException cause)
+        {
+            throw new DiskFullException($"The leader's disk has no room for its log ({cause.Message}): nothing is written until there is room. Reads go on.");
+        }
+    }
+
     async ValueTask<bool> ContainsAsync(long index, long term, CancellationToken token)
     {
         if (index > LastEntryIndex) return false;
@@ -212,6 +221,7 @@ class DurableWal : WriteAheadLog, IPersistentState
         await _appending.WaitAsync();
         try
         {
+            _reserve.Make(index, [.. batch.Select(entry => entry.Content.Length)], leading: false);
             _unflushed = true;
             var truncates = index <= LastEntryIndex;
             if (truncates)

@@ -7,11 +7,16 @@ namespace Orchestrator.ControlPlane.Store.Raft;
 /// <summary>The files of the library's log, as DotNext.Net.Cluster 6.12.0 writes them: to find an entry, and to end the log before it is opened.</summary>
 sealed class LogFiles(string directory, int chunkBytes)
 {
-    // The metadata of an entry are 64 bytes in pages of 4 KiB, a file each: term, length, address, flags, and the XxHash3 of the entry's data and of what
-    // stands before it.
-    const int EntryBytes = 64, PageBytes = 4096, EntriesInFile = PageBytes / EntryBytes, LengthAt = 8, AddressAt = 16, HashAt = 32, HashBytes = 8;
+    /// <summary>The metadata of entries are in pages, a file each.</summary>
+    public const int PageBytes = 4096, EntriesInFile = PageBytes / EntryBytes;
+
+    // The metadata of an entry: term, length, address, flags, and the XxHash3 of the entry's data and of what stands before it.
+    const int EntryBytes = 64, LengthAt = 8, AddressAt = 16, HashAt = 32, HashBytes = 8;
 
     public string Directory { get; } = directory;
+
+    /// <summary>The size of a file of data.</summary>
+    public int ChunkBytes => chunkBytes;
 
     /// <summary>Where the log notes its end.</summary>
     public string Checkpoint { get; } = Path.Combine(directory, "checkpoint");
@@ -97,9 +102,12 @@ sealed class LogFiles(string directory, int chunkBytes)
         return at >= 0 && File.Exists(DataOf(at)) ? (DataOf(at), at % chunkBytes) : (metadata, offset);
     }
 
-    string MetadataOf(long index) => PageOf("metadata", index / EntriesInFile);
+    /// <summary>Where the data of the next entry begin: what fits into one file is not parted.</summary>
+    public long AddressOf(long length, long after) => chunkBytes - (after % chunkBytes) is var left && left < length && length <= chunkBytes ? after + left : after;
 
-    string DataOf(long address) => PageOf("data", address / chunkBytes);
+    public string MetadataOf(long index) => PageOf("metadata", index / EntriesInFile);
+
+    public string DataOf(long address) => PageOf("data", address / chunkBytes);
 
     string PageOf(string kind, long number) => Path.Combine(Directory, kind, number.ToString(CultureInfo.InvariantCulture));
 

@@ -19,9 +19,6 @@ public sealed partial class RaftStateLog : IStateLog
     /// <summary>An election has this share of its shortest timeout for its votes, and the rest to begin and to end.</summary>
     const double SlowVoteShare = 0.75;
 
-    /// <summary>Of what a leader keeps back a follower needs this part: it refuses only what would not fit, since others wait for it.</summary>
-    const int FollowerPart = 4;
-
     /// <summary>How long the transfer of a whole snapshot may take, whose parts have a time of their own: 10 GB at 40 MB/s.</summary>
     static readonly TimeSpan TransferTimeout = TimeSpan.FromMinutes(4);
 
@@ -108,7 +105,7 @@ public sealed partial class RaftStateLog : IStateLog
     /// <exception cref="CorruptMemberException">Its vote or its list of members is damaged.</exception>
     public static Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, CancellationToken token) =>
-        OpenAsync(options, state, logs, (wal, machine) => new DurableWal(wal, machine, options.MinFreeBytes / FollowerPart), EndProcess, token);
+        OpenAsync(options, state, logs, (wal, machine) => new DurableWal(wal, machine), EndProcess, token);
 
     internal static async Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, WalFactory openWal, Action<Exception> broken, CancellationToken token)
