@@ -12,7 +12,7 @@ abstract class Candidate : IAsyncDisposable
     /// <summary>Often enough that it says nothing of the result.</summary>
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
 
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    protected static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     public abstract string Name { get; }
 

@@ -70,7 +70,8 @@ sealed class Swarm : Candidate
 
     public override async Task MissedAsync(LanHost host, LanHost leader)
     {
-        while ((await TryDockerAsync(leader, "node", "inspect", "--format", "{{.Status.State}}", IdOf(host))).Output.Trim() != "down") await Task.Delay(200);
+        using var patience = new CancellationTokenSource(Patience);
+        while ((await TryDockerAsync(leader, "node", "inspect", "--format", "{{.Status.State}}", IdOf(host))).Output.Trim() != "down") await Task.Delay(200, patience.Token);
     }
 
     public override IReadOnlyList<int> Shims() => [.. Leftovers.ProcessesNaming("containerd-shim").Where(process => Leftovers.ProcessesNaming(Lan.Directory).Contains(process))];

@@ -90,7 +90,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
         {
             // A server that ends amid a message is not always told of by an RpcException.
             token.ThrowIfCancellationRequested();
-            Lost(server, lost is RpcException { Status.Detail: var detail } ? detail : lost.Message);
+            Lost(server, lost.Reason());
         }
     }
 

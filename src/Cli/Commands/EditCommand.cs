@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
@@ -72,7 +73,7 @@ static class EditCommand
         }
         catch (Exception failure) when (failure is CliException or RpcException { StatusCode: not StatusCode.Cancelled })
         {
-            throw new CliException($"{(failure as RpcException)?.Status.Detail ?? failure.Message}; what was written is in {file}");
+            throw new CliException($"{failure.Reason()}; what was written is in {file}");
         }
     }
 

@@ -91,7 +91,7 @@ static class PortForwardCommand
                 }
                 catch (Exception failure) when (failure is RpcException or CliException or IOException)
                 {
-                    await Console.Error.WriteLineAsync($"error: {(failure as RpcException)?.Status.Detail ?? failure.Message}");
+                    await Console.Error.WriteLineAsync($"error: {failure.Reason()}");
                     client.Client.LingerState = new LingerOption(true, 0); // the client hears a reset, not a proper end
                 }
                 catch (OperationCanceledException)

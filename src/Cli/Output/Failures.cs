@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Output;
 
@@ -19,7 +20,7 @@ static class Failures
             }
             catch (Exception failure) when (failure is (CliException and not NoServerException) or RpcException { StatusCode: not StatusCode.Cancelled })
             {
-                var message = (failure as RpcException)?.Status.Detail ?? failure.Message;
+                var message = failure.Reason();
                 if (said.Add(message)) await Console.Error.WriteLineAsync($"error: {message}");
             }
         }

@@ -56,7 +56,7 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
         }
         catch (Exception failure) when (failure is RpcException or StoreUnavailableException or IOException or InvalidOperationException || (failure is OperationCanceledException && !token.IsCancellationRequested))
         {
-            Stays(each.Volume.Name, each.Node, (failure as RpcException)?.Status.Detail ?? failure.Message);
+            Stays(each.Volume.Name, each.Node, failure.Reason());
             return false;
         }
     }

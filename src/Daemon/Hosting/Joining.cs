@@ -142,7 +142,7 @@ static class Joining
             if (cause is AuthenticationException) return "it speaks no TLS 1.3, or is not who it should be";
         }
 
-        return failure.Status.Detail.Length > 0 ? failure.Status.Detail : failure.StatusCode.ToString();
+        return failure.Reason();
     }
 
     static string InWords(TimeSpan span) => span.TotalDays >= 1 ? $"{span.TotalDays:0.#} days" : span.TotalHours >= 1 ? $"{span.TotalHours:0.#} hours" : $"{span.TotalMinutes:0} minutes";

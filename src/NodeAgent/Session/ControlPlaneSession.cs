@@ -56,7 +56,7 @@ sealed partial class ControlPlaneSession(
             catch (Exception e)
             {
                 if (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }) _patience.RanOut();
-                LogSessionEnded(log, server, e is RpcException rpc ? rpc.Status.Detail : e.Message);
+                LogSessionEnded(log, server, e.Reason());
             }
 
             await Task.Delay(_retry, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

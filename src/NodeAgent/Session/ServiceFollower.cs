@@ -67,7 +67,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
             catch (Exception e) when (e is RpcException or IOException or System.Text.Json.JsonException or TimeoutException or OperationCanceledException)
             {
                 if (cancel.IsCancellationRequested) return;
-                LogTrouble(log, e is RpcException rpc ? rpc.Status.Detail : e.Message);
+                LogTrouble(log, e.Reason());
             }
 
             await Task.Delay(Pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
