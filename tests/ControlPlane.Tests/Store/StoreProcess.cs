@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading.Channels;
 using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 
@@ -203,12 +203,6 @@ sealed class StoreProcess : IAsyncDisposable
 
     void Signal(int signal)
     {
-        if (_process is { HasExited: false } process && Kill(process.Id, signal) != 0)
-        {
-            throw new IOException($"kill({process.Id}, {signal}): errno {Marshal.GetLastPInvokeError()}");
-        }
+        if (_process is { HasExited: false } process) Signals.Send(process.Id, signal); // one that was struck may end between the two
     }
-
-    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
-    static extern int Kill(int process, int signal);
 }
