@@ -18,22 +18,25 @@ public sealed partial class ClusterStore
         var started = Stopwatch.GetTimestamp();
         using var time = CancellationTokenSource.CreateLinkedTokenSource(token);
         time.CancelAfter(_options.OperationTimeout);
+        long? index = null;
         try
         {
-            var index = await _barrierAnywhere.NextAsync().WaitAsync(time.Token);
+            index = await _barrierAnywhere.NextAsync().WaitAsync(time.Token);
             Failpoints.Reach(Failpoint.ReadCatchingUp);
-            await _log.WaitForAppliedAsync(index, time.Token);
+            await _log.WaitForAppliedAsync(index.Value, time.Token);
             return Current;
         }
         catch (OperationCanceledException late) when (!token.IsCancellationRequested)
         {
-            throw new NoLeaderException(Stopwatch.GetElapsedTime(started), late);
+            throw new NoLeaderException(Stopwatch.GetElapsedTime(started), late, index is null ? WhoLeads() : $"it has applied {_log.AppliedIndex} of the leader's {index} entries");
         }
     }
 
     /// <summary>For the leader's Peer service: confirms an index here, or refuses.</summary>
     /// <exception cref="NotLeaderException">This server does not lead.</exception>
     internal Task<long> ReadIndexHereAsync(CancellationToken token) => _barrierHere.NextAsync().WaitAsync(token);
+
+    string WhoLeads() => _log.Leader is { } leader ? $"it takes {leader} for the leader of term {_log.Term}" : $"it hears of none in term {_log.Term}";
 
     async Task<long> ReadIndexAtOnceAsync()
     {

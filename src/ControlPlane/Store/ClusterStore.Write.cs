@@ -76,7 +76,7 @@ public sealed partial class ClusterStore
         }
         catch (OperationCanceledException late) when (!token.IsCancellationRequested)
         {
-            throw new NoLeaderException(Stopwatch.GetElapsedTime(started), late);
+            throw new NoLeaderException(Stopwatch.GetElapsedTime(started), late, WhoLeads());
         }
     }
 

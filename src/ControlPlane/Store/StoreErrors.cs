@@ -18,9 +18,10 @@ public sealed class NotLeaderException(IPEndPoint? leader, Exception? cause = nu
 }
 
 /// <summary>No member could be found that leads, within the time allowed. Nothing was written.</summary>
-public sealed class NoLeaderException(TimeSpan waited, Exception? cause = null)
+/// <param name="known">How far this server got, for whoever has to find out why; null when nothing is known.</param>
+public sealed class NoLeaderException(TimeSpan waited, Exception? cause = null, string? known = null)
     : StoreUnavailableException(
-        $"The cluster has no leader that can be reached from this server (tried for {waited.TotalSeconds:0.0} s).", cause);
+        $"The cluster has no leader that can be reached from this server (tried for {waited.TotalSeconds:0.0} s{(known is null ? "" : $"; {known}")}).", cause);
 
 /// <summary>
 /// The answer to a write did not arrive: it may have been applied, or may yet be. Repeat it with the same request id.
