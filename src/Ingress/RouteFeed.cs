@@ -49,13 +49,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
 
     async Task FollowAsync(Uri server, CancellationToken token)
     {
-        var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectTimeout = TimeSpan.FromSeconds(1),
-            KeepAlivePingDelay = TimeSpan.FromSeconds(2),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(2),
-        };
+        var handler = GrpcHandler.Create(connectTimeout: TimeSpan.FromSeconds(1), silence: TimeSpan.FromSeconds(2));
         options.ConfigureConnections?.Invoke(handler);
         using var channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MostTableBytes });
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);

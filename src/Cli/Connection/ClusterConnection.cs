@@ -143,14 +143,7 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
 
     SocketsHttpHandler Handler()
     {
-        var handler = new SocketsHttpHandler
-        {
-            ConnectTimeout = ConnectTimeout,
-            UseProxy = false,
-            KeepAlivePingDelay = Silence,
-            KeepAlivePingTimeout = Silence,
-            EnableMultipleHttp2Connections = true, // a server takes a hundred calls on each, and more logs may be followed
-        };
+        var handler = GrpcHandler.Create(ConnectTimeout, Silence);
         if (credential is not null) handler.SslOptions = credential.ForAsking(credential.IsServer);
         return handler;
     }

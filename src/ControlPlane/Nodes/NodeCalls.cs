@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using System.Threading.Channels;
 using Grpc.Core;
 using Orchestrator.Contracts;
@@ -178,7 +177,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
 
     // Only then: what has arrived may have been done.
     static bool HasNotArrived(RpcException refused) =>
-        refused.Trailers.Get(NoSession) is not null || refused.Status.DebugException is SocketException or TimeoutException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
+        refused.Trailers.Get(NoSession) is not null || refused.Status.DebugException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
     sealed class Pending(string node)
     {

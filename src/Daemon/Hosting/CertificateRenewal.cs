@@ -82,7 +82,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
             }
             catch (RpcException refused) when (!token.IsCancellationRequested)
             {
-                refusals.Add($"{server.Authority}: {refused.Status.Detail}");
+                refusals.Add($"{server.Authority}: {refused.Reason()}");
             }
             catch (IOException full)
             {
@@ -126,7 +126,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
             }
             catch (RpcException silent) when (!stopping.IsCancellationRequested)
             {
-                log.Debug("no news of the CA from {Server}: {Why}", servers[i % servers.Length].Authority, silent.Status.Detail);
+                log.Debug("no news of the CA from {Server}: {Why}", servers[i % servers.Length].Authority, silent.Reason());
             }
             catch (RpcException)
             {
@@ -166,7 +166,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
 
     GrpcChannel Channel(Uri server)
     {
-        var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), KeepAlivePingDelay = PingDelay, KeepAlivePingTimeout = PingDelay };
+        var handler = GrpcHandler.Create(TimeSpan.FromSeconds(1), PingDelay);
         membership.Files.Secure(handler);
         return GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
     }

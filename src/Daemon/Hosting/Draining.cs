@@ -47,7 +47,7 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
     {
         foreach (var server in membership.Servers)
         {
-            using var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1) };
+            using var handler = GrpcHandler.Create(TimeSpan.FromSeconds(1));
             membership.Files.Secure(handler);
             using var channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler });
             try
@@ -56,7 +56,7 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
             }
             catch (RpcException refused)
             {
-                log.Debug("{Server} does not drain this node: {Why}", server.Authority, refused.Status.Detail);
+                log.Debug("{Server} does not drain this node: {Why}", server.Authority, refused.Reason());
             }
         }
 

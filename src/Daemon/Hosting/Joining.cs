@@ -112,16 +112,12 @@ static class Joining
         return reply;
     }
 
-    static GrpcChannel Channel(Uri address, Func<X509Certificate2?, bool> judge) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
+    static GrpcChannel Channel(Uri address, Func<X509Certificate2?, bool> judge)
     {
-        HttpHandler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectTimeout = AskTimeout, // TLS included, for the first time in this process: seconds on a slow machine
-            SslOptions = new SslClientAuthenticationOptions { EnabledSslProtocols = SslProtocols.Tls13, RemoteCertificateValidationCallback = (_, shown, _, _) => judge(shown as X509Certificate2) },
-        },
-        DisposeHttpClient = true,
-    });
+        var handler = GrpcHandler.Create(AskTimeout); // TLS for the first time in this process takes seconds on a slow machine
+        handler.SslOptions = new SslClientAuthenticationOptions { EnabledSslProtocols = SslProtocols.Tls13, RemoteCertificateValidationCallback = (_, shown, _, _) => judge(shown as X509Certificate2) };
+        return GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
+    }
 
     /// <exception cref="StartException">It is no address.</exception>
     public static Uri AddressOf(string text) => Uri.TryCreate($"https://{text}", UriKind.Absolute, out var address) && address.Host.Length > 0 && address.AbsolutePath == "/"

@@ -125,7 +125,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             }
             catch (RpcException refused) when (!token.IsCancellationRequested)
             {
-                silent.Add($"{server.Authority}: {refused.Status.Detail}");
+                silent.Add($"{server.Authority}: {refused.Reason()}");
             }
             catch (NoLeaderException late)
             {

@@ -251,14 +251,7 @@ sealed partial class ControlPlaneSession(
 
     ServerConnection Open(Uri server)
     {
-        SocketsHttpHandler handler = new()
-        {
-            ConnectTimeout = ConnectTimeout,
-            EnableMultipleHttp2Connections = true,
-            KeepAlivePingDelay = CallSilence,
-            KeepAlivePingTimeout = CallSilence,
-            UseProxy = false,
-        };
+        var handler = GrpcHandler.Create(ConnectTimeout, CallSilence);
         options.ConfigureConnections?.Invoke(handler);
         return new ServerConnection(GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MessageBytes }));
     }
