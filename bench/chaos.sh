@@ -24,6 +24,7 @@ simulated days|sum||365
 kills of containers, daemons and hosts|sum||10000
 kills of orchd beside 50 containers|sum||1000
 pods that came and went|sum||20000
+growth of an agent in memory|max|%|5
 cold starts|sum||100
 from a cold start to pages and a write|max|s|15
 operations checked|sum||

@@ -27,9 +27,10 @@ public sealed class ChurnTests(ITestOutputHelper output)
     [Fact]
     public async Task Each_end_is_told_as_it_was_and_nothing_is_left_of_a_thousand_pods()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
-        var host = cluster.Hosts[0];
+        await using var cluster = await TestCluster.StartApartAsync();
+        var host = cluster.Hosts[1];
         int? descriptors = null;
+        List<long> resident = [];
         for (var made = 0; made < Cases.Or(1_000); made += OfEachWay * Ways.Count)
         {
             await cluster.ApplyAsync(string.Join("\n---\n", from i in Enumerable.Range(0, OfEachWay) from way in Ways select Pod(way.Key, i, way.Value.Script)));
@@ -50,12 +51,18 @@ public sealed class ChurnTests(ITestOutputHelper output)
             await Eventually.HoldsAsync(async () => (left = await LeftAsync(host, uids)).Count == 0, "nothing to be left", () => $"{string.Join('\n', left)}\n{host.LogTail()}");
             Figures.Note("pods that came and went", uids.Count);
             descriptors ??= Descriptors();
-            output.WriteLine($"{made + uids.Count} pods: {Descriptors()} descriptors, {File.ReadLines($"/proc/{host.ProcessId}/status").First(line => line.StartsWith("RssAnon", StringComparison.Ordinal))}");
+            resident.Add(ResidentKiB(host));
+            output.WriteLine($"{made + uids.Count} pods: the agent has {Descriptors()} descriptors and {resident[^1]} KiB, the server {ResidentKiB(cluster.Hosts[0])} KiB");
         }
+
+        // The last quarter against the second: in the first, code is still compiled.
+        if (resident.Count >= 4) Figures.Note("growth of an agent in memory", 100 * (Quarter(3) / Quarter(1) - 1));
 
         await cluster.HoldsAsync(() => Task.FromResult(Descriptors() <= descriptors + SpareDescriptors), "as few descriptors as after the first pods");
 
         int Descriptors() => Directory.GetFileSystemEntries($"/proc/{host.ProcessId}/fd").Length;
+
+        double Quarter(int number) => resident[(resident.Count * number / 4)..(resident.Count * (number + 1) / 4)].Average();
     }
 
     [Fact]
@@ -76,6 +83,9 @@ public sealed class ChurnTests(ITestOutputHelper output)
         await cluster.OrchAsync("delete", "pod/bomb", "deployment/beside");
         await cluster.HoldsAsync(async () => (await LeftAsync(host, [bomb.Uid])).Count == 0, "nothing to be left");
     }
+
+    static long ResidentKiB(LanHost host) =>
+        long.Parse(File.ReadLines($"/proc/{host.ProcessId}/status").First(line => line.StartsWith("VmRSS:", StringComparison.Ordinal))["VmRSS:".Length..^"kB".Length], CultureInfo.InvariantCulture);
 
     static string Pod(string way, int number, string script) => Given.Pod($"{way}-{number}", script, cpu: "1m", labels: $"{{app: {way}}}") + "\n        limits: {memory: 8Mi}";
 

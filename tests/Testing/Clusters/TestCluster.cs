@@ -24,19 +24,34 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> StartAsync(int hosts = 3, params IReadOnlyList<string> options) => StartAsync(Programs.Orchd, hosts, options);
 
     /// <summary>The same with the orchd of another release.</summary>
-    public static async Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options)
+    public static Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options) => StartAsync(hosts, options, async cluster =>
+    {
+        foreach (var host in cluster.Hosts) host.Orchd = orchd;
+        cluster.Start(cluster.Hosts[0]);
+        await cluster._joined.FollowAsync(cluster.Hosts[0]);
+        foreach (var host in cluster.Hosts.Skip(1)) cluster.Start(host);
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == hosts, $"{hosts} ready nodes");
+
+        // Servers join one after the other: before all vote, fewer may be lost.
+        await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "status")).Output.Contains($"{hosts} of {hosts} servers", StringComparison.Ordinal), $"{hosts} servers that vote");
+    });
+
+    /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
+    public static Task<TestCluster> StartApartAsync() => StartAsync(hosts: 2, Patient, async cluster =>
+    {
+        var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
+        server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. Patient]);
+        await cluster._joined.FollowAsync(server);
+        node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 1, "a ready node");
+    });
+
+    static async Task<TestCluster> StartAsync(int hosts, IReadOnlyList<string> options, Func<TestCluster, Task> start)
     {
         var cluster = new TestCluster(await Lan.MakeAsync(hosts), options);
         try
         {
-            foreach (var host in cluster.Hosts) host.Orchd = orchd;
-            cluster.Start(cluster.Hosts[0]);
-            await cluster._joined.FollowAsync(cluster.Hosts[0]);
-            foreach (var host in cluster.Hosts.Skip(1)) cluster.Start(host);
-            await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == hosts, $"{hosts} ready nodes");
-
-            // Servers join one after the other: before all vote, fewer may be lost.
-            await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "status")).Output.Contains($"{hosts} of {hosts} servers", StringComparison.Ordinal), $"{hosts} servers that vote");
+            await start(cluster);
             var image = await TestImage.Hello.ArchiveAsync();
             await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("image", "import", image)).ExitCode == 0, "the image on all nodes");
             return cluster;
