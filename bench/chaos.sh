@@ -103,7 +103,7 @@ part() {
     simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
     replicas) use Cluster; repeat 'kills of containers, daemons and hosts' run ChaosTests ;;
     agents) use Cluster; repeat 'kills of orchd beside 50 containers' run Fifty_containers ORCH_CASES=50 ;;
-    churn) use Cluster; repeat 'pods that came and went' run Each_end_is_told ORCH_CASES=5000 ;;
+    churn) use Cluster; repeat 'pods that came and went' run Each_end_is_told ORCH_CASES=20000 ;;
     cold-starts) use Cluster; repeat 'cold starts' run Every_orchd_killed ORCH_CASES=20 ;;
     all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation replicas agents churn cold-starts; do part "$each"; done ;;
     *) echo "chaos has no part $1; ./bench.sh --help names them" >&2; exit 2 ;;
