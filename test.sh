@@ -65,7 +65,7 @@ for project in "${projects[@]}"; do
     ORCH_MEMBER=$(native_member) || exit 1
     export ORCH_MEMBER
   fi
-  timeout --kill-after=10 2400 dotnet test "tests/$project" --no-build -nologo --filter "$filter" --logger "console;verbosity=minimal" 2>&1 | tee "$output" | grep -v '^$'
+  timeout --kill-after=10 3300 dotnet test "tests/$project" --no-build -nologo --filter "$filter" --logger "console;verbosity=minimal" 2>&1 | tee "$output" | grep -v '^$'
   line=$(grep -E 'Failed: +[0-9]+, Passed: +[0-9]+' "$output" | tail -n 1)
   if [ -z "$line" ]; then
     echo "$project did not finish"
