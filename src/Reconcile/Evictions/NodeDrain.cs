@@ -20,7 +20,7 @@ public static class NodeDrain
     {
         List<Operation> operations = [];
         if (state.Find<Node>(Node.KindName, "", name) is { Spec.Unschedulable: false } node) operations.Add(new Update(Cordoned(node)));
-        var left = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && !pod.IsTerminal() && pod.Metadata.Controller() is { Kind: not DaemonSet.KindName }).OrderBy(pod => pod.Key).ToList();
+        var left = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && NeedsItsNode(pod) && pod.Metadata.Controller() is { Kind: not DaemonSet.KindName }).OrderBy(pod => pod.Key).ToList();
         operations.AddRange(left.Where(pod => !pod.IsBeingDeleted() && !Eviction.IsAsked(pod)).Select(pod => new Update(Eviction.Ask(pod, now))));
         return (operations, left);
     }
@@ -28,6 +28,9 @@ public static class NodeDrain
     /// <summary>What a start takes back.</summary>
     public static IReadOnlyList<Operation> Undo(ClusterState state, string name) =>
         state.Find<Node>(Node.KindName, "", name) is { } node && node.Metadata.Annotations.ContainsKey(Annotation) ? [new Update(Uncordoned(node))] : [];
+
+    // A deleted pod is reported as ended before its node has cleared it away. Only the node can do that, and a StatefulSet waits for the name.
+    static bool NeedsItsNode(Pod pod) => !pod.IsTerminal() || pod.IsBeingDeleted();
 
     static Node Cordoned(Node node) => node with
     {

@@ -33,6 +33,15 @@ public sealed class NodeDrainTests
     }
 
     [Fact]
+    public void A_deleted_pod_whose_containers_have_ended_is_waited_for_until_it_is_gone()
+    {
+        var ended = Pod("db", "StatefulSet", phase: PodPhase.Succeeded);
+        var (operations, left) = NodeDrain.Decide(State(Machine(cordoned: true), ended with { Metadata = ended.Metadata with { DeletionTimestamp = Now } }), "n1", Now);
+        Assert.Empty(operations);
+        Assert.Equal("db", Assert.Single(left).Name);
+    }
+
+    [Fact]
     public void A_start_takes_back_what_the_stop_did_and_nothing_that_a_person_did()
     {
         var drained = (Node)Assert.IsType<Update>(NodeDrain.Decide(State(Machine()), "n1", Now).Operations[0]).Resource;
