@@ -61,7 +61,7 @@ trap 'rm -f "$output"' EXIT
 for project in "${projects[@]}"; do
   [ -f "tests/$project/$project.csproj" ] || { echo "there is no test project $project" >&2; exit 2; }
   unset ORCH_MEMBER
-  if [ "$project" = Faults ]; then
+  if [[ $project = Faults || $project = ControlPlane.Tests ]]; then
     ORCH_MEMBER=$(native_member) || exit 1
     export ORCH_MEMBER
   fi

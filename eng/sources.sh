@@ -25,7 +25,7 @@ published() { # NAME PROJECT OPTION...
   ) 9>artifacts/published/lock && echo "$at"
 }
 
-# Prints the program of a store's member for the fault tests. Theirs live for seconds: most of the time would go into starting and compiling them.
+# Prints the program of a store's member for the tests that kill them. Theirs live for seconds: most of the time would go into starting and compiling them.
 native_member() {
   local at
   at=$(published "member-$(sources src/{Model,Contracts,ControlPlane} tests/{Testing,ControlPlane.Tests})" tests/ControlPlane.Tests -p:NativeMember=true) && echo "$at/ControlPlane.Tests"

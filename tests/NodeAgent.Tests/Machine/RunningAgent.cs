@@ -6,6 +6,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Tests.Images;
 using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.NodeAgent.Tests.Machine;
 
@@ -50,7 +51,7 @@ sealed class RunningAgent : IAsyncDisposable
             DataDirectory = directory["data"],
             RunDirectory = directory["run"],
             Servers = [control.Address],
-            RuntimeProgram = await Orun.PathAsync(),
+            RuntimeProgram = Programs.Orun,
             CgroupRoot = "/orch-test-" + Guid.NewGuid().ToString("N")[..8],
             NetworkNamespace = host.Path,
         };

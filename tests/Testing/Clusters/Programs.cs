@@ -7,6 +7,8 @@ public static class Programs
 
     public static string Orchd { get; } = Built("orchd");
 
+    public static string Orun { get; } = Built("orun");
+
     static string Built(string name)
     {
         var path = RepoRoot.Below("artifacts", "bin", name);
