@@ -38,9 +38,9 @@ public sealed class StreamTests(SharedCluster shared)
     public async Task A_command_with_a_terminal_sees_its_size_and_its_changes_and_ends_with_its_user()
     {
         await RunningAsync("typed", "exec sleep 1000");
-        var orch = string.Join(' ', Cluster.OrchCommand(["exec", "-it", "typed", "--", "sh", "-c", "\"tty; trap 'stty size; exit 5' WINCH; stty size; while true; do sleep 0.1; done\""]));
-        // The size changes once the first one was seen; the kernel tells orch, which is in the foreground. Only its width: stty would set a height with a call of its own, and that is a second change.
-        var typing = $"stty cols 101 rows 31; {orch} < /dev/tty & child=$!; while ! grep -q '31 101' typescript; do sleep 0.1; done; stty cols 77; wait $child; echo ended $?";
+        var orch = string.Join(' ', Cluster.OrchCommand(["exec", "-it", "typed", "--", "sh", "-c", "\"tty; trap 'stty size | grep 22.77 && exit 5' WINCH; stty size; while true; do sleep 0.1; done\""]));
+        // The size changes once the first one was seen; the kernel tells orch, which is in the foreground. stty sets width and height one after the other, so the command waits for both.
+        var typing = $"stty cols 101 rows 31; {orch} < /dev/tty & child=$!; while ! grep -q '31 101' typescript; do sleep 0.1; done; stty cols 77 rows 22; wait $child; echo ended $?";
         var directory = Directory.CreateTempSubdirectory("orch-typed-").FullName;
         try
         {
@@ -48,7 +48,7 @@ public sealed class StreamTests(SharedCluster shared)
             var result = await Shell.TryAsync("sh", "-c", $"cd {directory} && script -qefc 'sh typing.sh' typescript < /dev/null");
             Assert.Contains("/dev/pts/", result.Output, StringComparison.Ordinal);
             Assert.Contains("31 101", result.Output, StringComparison.Ordinal);
-            Assert.Contains("31 77", result.Output, StringComparison.Ordinal);
+            Assert.Contains("22 77", result.Output, StringComparison.Ordinal);
             Assert.Contains("ended 5", result.Output, StringComparison.Ordinal);
         }
         finally
