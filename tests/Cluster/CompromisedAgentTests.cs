@@ -66,11 +66,11 @@ public sealed class CompromisedAgentTests(JoiningServer cluster) : IClassFixture
         Assert.DoesNotContain(Convert.ToBase64String(Encoding.ASCII.GetBytes(Secret)), bytes, StringComparison.Ordinal);
         Assert.DoesNotContain("theirs", bytes, StringComparison.Ordinal);
 
-        foreach (var removed in (bool[])[false, true])
+        // Often, and right behind the hello: the refusal then comes while the server is still telling.
+        foreach (var removed in Enumerable.Range(0, 200).Select(int.IsOddInteger))
         {
             using var liar = new Nodes.NodesClient(channel).Session();
             await liar.RequestStream.WriteAsync(Hello(cluster.Member.Name));
-            Assert.True(await liar.ResponseStream.MoveNext(default));
             var lie = new PodReport { Namespace = "default", Name = "theirs", Uid = uid, Status = ByteString.CopyFromUtf8("""{"phase":"Failed"}"""), Removed = removed };
             await liar.RequestStream.WriteAsync(new AgentMessage { Report = new Report { Sequence = 1, Pods = { lie } } });
             var refused = await Assert.ThrowsAsync<RpcException>(async () =>

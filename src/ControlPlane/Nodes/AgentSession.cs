@@ -35,6 +35,9 @@ sealed partial class AgentSession(
     /// <summary>How long changes are gathered before the agent hears of them.</summary>
     static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>How long a session that is over waits for an agent to read what is being sent.</summary>
+    static readonly TimeSpan LastWrite = TimeSpan.FromSeconds(5);
+
     readonly ClockSkew _skew = new();
     readonly Channel<ServerMessage> _outgoing = Channel.CreateBounded<ServerMessage>(Window);
 
@@ -114,7 +117,10 @@ sealed partial class AgentSession(
 
     async Task SendAsync(IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
     {
-        await foreach (var message in _outgoing.Reader.ReadAllAsync(token)) await outgoing.WriteAsync(message, token);
+        // A write that is called off resets the stream, and the agent would not hear why its session is over.
+        using var givenUp = new CancellationTokenSource();
+        await using var ending = token.Register(() => givenUp.CancelAfter(LastWrite));
+        await foreach (var message in _outgoing.Reader.ReadAllAsync(token)) await outgoing.WriteAsync(message, givenUp.Token);
     }
 
     async Task ReceiveAsync(NodeSession session, IAsyncStreamReader<AgentMessage> incoming, CancellationToken token)
