@@ -106,16 +106,7 @@ public sealed class FullDiskTests : IDisposable
         await leader.WriteAsync("before");
         await AllHaveAsync(trio, entries: 1);
         disk.Fill();
-        var third = trio.Members.Single(member => member != leader && member != follower);
-        for (var i = 1; i < Entries; i++)
-        {
-            var before = leader.Log.AppliedIndex;
-            await leader.WriteAsync($"entry-{i}");
-
-            // Its disk is slower than the one in memory. Sixteen rounds behind when that fails, it would not count, and the leader would step down.
-            await third.Log.WaitForAppliedAsync(before, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(10));
-        }
-
+        for (var i = 1; i < Entries; i++) await leader.WriteAsync($"entry-{i}");
         Assert.False(follower.Log.Failed.IsCompleted);
         Assert.InRange(follower.Tally.Entries.Count, 1, Entries - 1);
 

@@ -52,14 +52,7 @@ public sealed class QuorumTests : IAsyncLifetime, IDisposable
 
     async Task<RaftMember> OpenAsync(Func<Stream, Stream> accept, int electionSeconds = 20)
     {
-        _members.Add(await RaftMember.OpenAsync(new StoreOptions(_temp[$"member-{_members.Count}"], _endpoints[_members.Count], RaftMember.Members(_endpoints))
-        {
-            ElectionTimeoutLower = TimeSpan.FromSeconds(electionSeconds),
-            ElectionTimeoutUpper = TimeSpan.FromSeconds(electionSeconds + 1),
-            VoteTimeout = TimeSpan.FromSeconds(1),
-            RequestTimeout = TimeSpan.FromSeconds(2),
-            Tls = new RaftTls((stream, _) => Task.FromResult(accept(stream)), (stream, _) => Task.FromResult(stream)),
-        }));
+        _members.Add(await RaftMember.OpenAsync(RaftMember.Among(_endpoints, _members.Count, _temp, accept, electionSeconds)));
         return _members[^1];
     }
 

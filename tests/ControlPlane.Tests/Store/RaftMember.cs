@@ -26,6 +26,18 @@ sealed class RaftMember : IAsyncDisposable
         return new StoreOptions(directory, endpoint, Members([endpoint]));
     }
 
+    /// <summary>One of several, with an election timeout that says who leads.</summary>
+    /// <param name="accept">Stands between it and each connection that it accepts.</param>
+    public static StoreOptions Among(IPEndPoint[] endpoints, int number, TempDirectory temp, Func<Stream, Stream> accept, int electionSeconds) =>
+        new(temp[$"member-{number}"], endpoints[number], Members(endpoints))
+        {
+            ElectionTimeoutLower = TimeSpan.FromSeconds(electionSeconds),
+            ElectionTimeoutUpper = TimeSpan.FromSeconds(electionSeconds + 1),
+            VoteTimeout = TimeSpan.FromSeconds(1),
+            RequestTimeout = TimeSpan.FromSeconds(2),
+            Tls = new RaftTls((stream, _) => Task.FromResult(accept(stream)), (stream, _) => Task.FromResult(stream)),
+        };
+
     /// <param name="opened">Called when the log is there, before the cluster is.</param>
     public static async Task<RaftMember> OpenAsync(StoreOptions options, Tally? tally = null, Action<DurableWal, RaftMachine>? opened = null)
     {

@@ -152,7 +152,9 @@ class DurableWal : WriteAheadLog, IPersistentState
     /// <summary>What a leader sends.</summary>
     ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        ReadAsync(new SnapshotAnswer<TResult>(reader, _vote.Current.Term, endIndex), startIndex, endIndex, token);
+        WaitingRounds.PassedOver is TResult passedOver && WaitingRounds.AnyFor(reader)
+            ? ValueTask.FromResult(passedOver)
+            : ReadAsync(new SnapshotAnswer<TResult>(reader, _vote.Current.Term, endIndex), startIndex, endIndex, token);
 
     async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {

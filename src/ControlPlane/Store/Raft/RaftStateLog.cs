@@ -304,6 +304,7 @@ public sealed partial class RaftStateLog : IStateLog
             LowerElectionTimeout = (int)options.ElectionTimeoutLower.TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutUpper.TotalMilliseconds,
             HeartbeatThreshold = HeartbeatShare,
+            MaxReplicationLag = WaitingRounds.Most,
             RequestTimeout = TransferTimeout, // the transport breaks off long before what is not a snapshot
             ConnectTimeout = options.VoteTimeout,
             LoggerFactory = logs,
