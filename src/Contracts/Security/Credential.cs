@@ -57,11 +57,7 @@ public sealed class Credential
     {
         why = "no certificate was shown";
         if (certificate is null) return null;
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(roots);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck; // removal is asked of the cluster's state, by membership
-        chain.ChainPolicy.DisableCertificateDownloads = true;
+        using var chain = new X509Chain { ChainPolicy = OfflineChain.Policy(roots) };
         var built = chain.Build(certificate);
         why = built ? "" : string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()).Distinct());
         if (built && chain.ChainElements.Count != ChainLength) (built, why) = (false, "it is not signed by the CA itself");
@@ -77,7 +73,7 @@ public sealed class Credential
         ServerCertificateContext = _context,
         EnabledSslProtocols = SslProtocols.Tls13,
         ClientCertificateRequired = true,
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = OfflineChain.Policy(),
         AllowTlsResume = false, // whoever was removed meanwhile must not come in by an old session
         RemoteCertificateValidationCallback = (_, shown, _, _) => admit(shown as X509Certificate2),
     };
@@ -88,7 +84,7 @@ public sealed class Credential
         TargetHost = "",
         ClientCertificateContext = _context,
         EnabledSslProtocols = SslProtocols.Tls13,
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = OfflineChain.Policy(),
         AllowTlsResume = false,
         RemoteCertificateValidationCallback = (_, shown, _, _) => admit(shown as X509Certificate2),
     };

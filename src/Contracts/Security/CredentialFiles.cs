@@ -73,7 +73,7 @@ public sealed class CredentialFiles
         handler.SslOptions = new SslClientAuthenticationOptions
         {
             EnabledSslProtocols = SslProtocols.Tls13,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+            CertificateChainPolicy = OfflineChain.Policy(),
             AllowTlsResume = false,
             LocalCertificateSelectionCallback = (_, _, _, _, _) => Current.Certificate,
             RemoteCertificateValidationCallback = (_, shown, _, _) => Current.IsServer(shown as X509Certificate2),

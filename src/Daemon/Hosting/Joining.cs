@@ -115,7 +115,12 @@ static class Joining
     static GrpcChannel Channel(Uri address, Func<X509Certificate2?, bool> judge)
     {
         var handler = GrpcHandler.Create(AskTimeout); // TLS for the first time in this process takes seconds on a slow machine
-        handler.SslOptions = new SslClientAuthenticationOptions { EnabledSslProtocols = SslProtocols.Tls13, RemoteCertificateValidationCallback = (_, shown, _, _) => judge(shown as X509Certificate2) };
+        handler.SslOptions = new SslClientAuthenticationOptions
+        {
+            EnabledSslProtocols = SslProtocols.Tls13,
+            CertificateChainPolicy = OfflineChain.Policy(),
+            RemoteCertificateValidationCallback = (_, shown, _, _) => judge(shown as X509Certificate2),
+        };
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
     }
 

@@ -132,6 +132,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         UseProxy = false,
         SslOptions = new System.Net.Security.SslClientAuthenticationOptions
         {
+            CertificateChainPolicy = Contracts.Security.OfflineChain.Policy(), // the certificate is the pod's, and the host's network is not
 #pragma warning disable CA5359 // As in Kubernetes: the probe asks whether the program answers, not who it is.
             RemoteCertificateValidationCallback = (_, _, _, _) => true,
 #pragma warning restore CA5359

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 
@@ -102,6 +103,28 @@ public sealed class ServerTlsTests : IDisposable
             return secured;
         }));
         Assert.IsType<AuthenticationException>(await connecting);
+    }
+
+    [Fact]
+    public async Task Nothing_is_fetched_from_where_a_strangers_certificate_says_that_its_issuer_is()
+    {
+        using var bait = new BaitCertificate();
+        await RefusedAsync(async stream =>
+        {
+            var secured = new SslStream(stream);
+            var options = _authority.Server("s2").Current.ForAsking(_ => true);
+            options.ClientCertificateContext = bait.Context;
+            await secured.AuthenticateAsClientAsync(options);
+            return secured;
+        });
+        await Assert.ThrowsAsync<AuthenticationException>(() => AskAsync(stream => Tls(_authority.Server("s2")).ConnectAsync(stream, default), async stream =>
+        {
+            var secured = new SslStream(stream);
+            await secured.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificateContext = bait.Context });
+            return secured;
+        }));
+
+        Assert.False(bait.WasTaken);
     }
 
     async Task RefusedAsync(Func<Stream, Task<Stream>> intrude)
