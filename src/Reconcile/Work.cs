@@ -68,7 +68,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         if (resource is Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or EndpointSlice or Pod) yield return Waiting(resource.Namespace); // pods may wait for it
         switch (resource)
         {
-            case Model.Meta.Namespace:
+            case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):
                 yield return Leavings;
                 yield return Gateways; // its labels open gateways
                 foreach (var policy in Policies(state, static _ => true)) yield return policy; // its labels choose pods

@@ -60,13 +60,23 @@ public sealed class NetworkPolicyTests
         Assert.Empty(NetworkPolicyReconciler.Reconcile(resolved, resolved.Find<NetworkPolicy>(NetworkPolicy.KindName, "shop", "limits")!).Operations);
     }
 
+    [Fact]
+    public void A_change_of_a_namespace_has_policies_looked_at_when_its_labels_are_others()
+    {
+        var (state, shop) = (State(Policy(new NetworkPolicySpec())), Namespace("shop", "prod"));
+
+        Assert.Contains(Work.Concerned(Changed(null, shop), state), work => work.Controller == Controller.NetworkPolicies);
+        Assert.Contains(Work.Concerned(Changed(shop, Namespace("shop", "test")), state), work => work.Controller == Controller.NetworkPolicies);
+        Assert.Empty(Work.Concerned(Changed(shop, Namespace("shop", "prod")), state));
+    }
+
     static IReadOnlyList<string> Inward(ClusterState state, params NetworkPolicyPeer[] from) =>
         Assert.Single(Resolved(state, Policy(new NetworkPolicySpec { Ingress = [new NetworkPolicyIngressRule { From = from }] })).Ingress).Addresses;
 
     static NetworkPolicyStatus Resolved(ClusterState state, NetworkPolicy policy) =>
         NetworkPolicyReconciler.Reconcile(state, policy).Operations.OfType<UpdateStatus>().Select(each => ((NetworkPolicy)each.Resource).Status).SingleOrDefault() ?? policy.Status;
 
-    static Change Changed(Pod? before, Pod after) => new(1, after.Key, before, after, "");
+    static Change Changed(Resource? before, Resource after) => new(1, after.Key, before, after, "");
 
     static NetworkPolicy Policy(NetworkPolicySpec spec) => new() { Metadata = new ObjectMeta { Name = "limits", Namespace = "shop" }, Spec = spec };
 
