@@ -6,12 +6,9 @@ using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Api;
 
-/// <summary>Watch: every change of what was asked for, in order, once; bookmarks when long nothing of it has changed.</summary>
+/// <summary>Watch: every change of what was asked for, in order, once; a bookmark for each thousandth revision that has none.</summary>
 sealed partial class ClusterService
 {
-    /// <summary>Revisions that may pass without a message; after that a bookmark says how far the watch has come.</summary>
-    const long BookmarkEvery = 1000;
-
     /// <summary>Open watches on one server, a few KiB each; more clients than that are better spread over the servers.</summary>
     const int MaxWatches = 10_000;
 
@@ -59,20 +56,17 @@ sealed partial class ClusterService
 
     async Task FollowAsync(Filter wanted, long after, IServerStreamWriter<WatchReply> responses, CancellationToken token)
     {
-        var said = after;
-        await foreach (var revision in store.WatchAsync(after, token))
+        await foreach (var revision in store.WatchAsync(after, wanted.Kind.Name, token))
         {
             var messages = revision.Changes.Select(change => Seen(wanted, change)).OfType<WatchReply>().ToList();
             foreach (var message in messages)
             {
                 if (message != messages[^1]) message.Revision--; // a watch that breaks off before the last one begins with this revision again
                 await responses.WriteAsync(message, token);
-                said = revision.Revision;
             }
 
-            if (revision.Revision - said < BookmarkEvery) continue;
-            said = revision.Revision;
-            await responses.WriteAsync(new WatchReply { Type = WatchReply.Types.Type.Bookmark, Revision = said }, token);
+            if (messages.Count == 0 && revision.Revision % Store.History.BookmarkEvery == 0)
+                await responses.WriteAsync(new WatchReply { Type = WatchReply.Types.Type.Bookmark, Revision = revision.Revision }, token);
         }
     }
 

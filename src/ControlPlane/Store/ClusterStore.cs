@@ -86,6 +86,9 @@ public sealed partial class ClusterStore : IAsyncDisposable
     public IAsyncEnumerable<RevisionChanges> WatchAsync(long fromRevision, CancellationToken token = default) =>
         _cluster.History.WatchAsync(fromRevision, token);
 
+    /// <inheritdoc cref="History.WatchAsync"/>
+    internal IAsyncEnumerable<RevisionChanges> WatchAsync(long after, string kind, CancellationToken token) => _cluster.History.WatchAsync(after, token, kind);
+
     /// <inheritdoc cref="History.ChangeAsync"/>
     internal Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token) => _cluster.History.ChangeAsync(after, concerns, token);
 

@@ -48,7 +48,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     long _announced; // what watchers may see: whoever acts on a revision must find it in the state
     long _bytes; // of the revisions that are not compacted
     long _bytesSinceMilestone;
-    TaskCompletionSource _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    TaskCompletionSource<long> _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The oldest revision that a watch can still deliver. The state can be read at the one before it, too.</summary>
     public long Oldest
@@ -90,16 +90,17 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     /// <summary>Shows the watchers what was added, and wakes them.</summary>
     public void Announce()
     {
-        TaskCompletionSource more;
+        TaskCompletionSource<long> more;
         lock (_access)
         {
+            WakeKinds();
             _announced = _newest;
             _waiters.RemoveAll(TryWake);
             more = _more;
-            _more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _more = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
-        more.SetResult();
+        more.SetResult(0);
     }
 
     /// <summary>Replaces everything by what a snapshot has kept.</summary>
@@ -107,6 +108,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     {
         lock (_access)
         {
+            WakeAllKinds();
             Array.Clear(_slots);
             _milestones.Clear();
             (_base, _baseTime) = (kept.Base, kept.BaseTime);
@@ -161,8 +163,9 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     }
 
     /// <summary>Every revision after <paramref name="after"/>, once and in order, until cancelled.</summary>
+    /// <param name="kind">With one, revisions that change nothing of it may be left out, but for each <see cref="BookmarkEvery"/>th.</param>
     /// <exception cref="CompactedException">The next revision is no longer kept.</exception>
-    public async IAsyncEnumerable<RevisionChanges> WatchAsync(long after, [EnumeratorCancellation] CancellationToken token)
+    public async IAsyncEnumerable<RevisionChanges> WatchAsync(long after, [EnumeratorCancellation] CancellationToken token, string? kind = null)
     {
         StoreMetrics.Watching(true);
         try
@@ -170,7 +173,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
             var taken = new List<RevisionChanges>(Take);
             while (true)
             {
-                var more = Read(after, taken);
+                var more = Read(after, taken, kind);
                 foreach (var changes in taken)
                 {
                     token.ThrowIfCancellationRequested();
@@ -179,7 +182,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
                     after = changes.Revision;
                 }
 
-                if (taken.Count == 0) await more.WaitAsync(token);
+                if (taken.Count == 0) after = long.Max(after, await more.WaitAsync(token));
                 taken.Clear();
             }
         }
@@ -215,14 +218,14 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
         return slice;
     }
 
-    /// <summary>Takes what follows, and returns what completes when there is more than there was.</summary>
-    Task Read(long after, List<RevisionChanges> taken)
+    /// <summary>Takes what follows, and returns what completes when there is more than there was: with the revision up to which nothing was of interest.</summary>
+    Task<long> Read(long after, List<RevisionChanges> taken, string? kind)
     {
         lock (_access)
         {
             if (after < _compacted) throw new CompactedException(after, OldestKept);
             for (var revision = after + 1; revision <= _announced && taken.Count < Take; revision++) taken.Add(At(revision));
-            return _more.Task;
+            return kind is null ? _more.Task : NextOf(kind);
         }
     }
 }

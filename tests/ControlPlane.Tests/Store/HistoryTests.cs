@@ -39,6 +39,31 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task A_watch_of_one_kind_sleeps_through_others_even_past_what_is_kept_until_its_own_changes_or_a_bookmark_is_due()
+    {
+        await using var watch = _history.WatchAsync(0, default, Namespace.KindName).GetAsyncEnumerator();
+        var next = NextAsync(watch);
+        for (var i = 0; i < 20; i++) Grow(1);
+        Namespace shop = new() { Metadata = new ObjectMeta { Name = "shop" } };
+        Add(_history, At(++_newest) with { Changes = [new Change(_newest, shop.Key, null, shop, "test")] });
+        _history.Announce();
+        Assert.Equal(21, await next);
+
+        next = NextAsync(watch);
+        while (_newest < History.BookmarkEvery) Grow(1);
+        Assert.Equal(History.BookmarkEvery, await next);
+    }
+
+    [Fact]
+    public async Task A_sleeping_watch_of_one_kind_is_cut_off_by_a_snapshot_that_may_have_changed_it()
+    {
+        await using var watch = _history.WatchAsync(0, default, Namespace.KindName).GetAsyncEnumerator();
+        var next = NextAsync(watch);
+        _history.Restart(new KeptHistory(ClusterState.Empty with { Revision = 50 }, Noon, []));
+        await Assert.ThrowsAsync<CompactedException>(() => next);
+    }
+
+    [Fact]
     public async Task A_watcher_that_is_too_slow_is_cut_off_instead_of_missing_something()
     {
         Grow(4);
