@@ -10,8 +10,6 @@ namespace Orchestrator.Bench;
 /// <summary>What servers see of an agent without pods: a certificate and a connection of its own, a session, beats, and the real one's patience with a server.</summary>
 sealed class HollowAgent(Lan lan, int number, Credential credential)
 {
-    static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(200);
-
     readonly SessionPatience _patience = new();
     volatile LanHost? _server;
 
@@ -55,7 +53,7 @@ sealed class HollowAgent(Lan lan, int number, Credential credential)
             }
 
             _server = null;
-            await Task.Delay(Retry, CancellationToken.None);
+            await Task.Delay(_patience.NextPause(Random.Shared.NextDouble()), CancellationToken.None);
         }
     }
 

@@ -1,32 +1,55 @@
 namespace Orchestrator.Contracts;
 
 /// <summary>
-/// How long an agent lets a server say nothing before it tries the next. At first so little that the lease lasts for another one. But when one server after the other is too
-/// slow, the cluster is as a whole, and each new session makes it slower: so it is twice as long with every try, until a session has stood for a while.
+/// How long an agent lets a server say nothing, and how long it waits before it tries the next. At first so little that the lease lasts for another one. But when one server after
+/// the other is too slow, the cluster is as a whole, and each new session makes it slower: so it is twice as long with every try, until a session has stood for a while.
 /// </summary>
 public sealed class SessionPatience
 {
     /// <summary>Answered beats after which a session has stood.</summary>
     const int Steady = 10;
 
+    /// <summary>So many nodes can all come at once.</summary>
+    const int Few = 100;
+
+    /// <summary>What servers take for the handshake and the hello of each further one.</summary>
+    static readonly TimeSpan EachNode = TimeSpan.FromMilliseconds(5);
+
     static readonly TimeSpan Most = TimeSpan.FromSeconds(10);
 
+    // A dead server and the pause after it must cost less than a lease, or a living node is lost with the server it happened to try.
+    static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200), LongestPause = TimeSpan.FromSeconds(1);
+
     TimeSpan? _least;
+    TimeSpan _pause = FirstPause;
     int _silences, _answered;
+
+    // The agents of a lost server come to the others spread over this time, and those that are there stay as much longer: else all would leave their busy servers, too.
+    TimeSpan _spread;
 
     /// <summary>From one beat to the next.</summary>
     public static TimeSpan BeatEvery { get; } = TimeSpan.FromSeconds(1);
 
     /// <summary>For the welcome, and for each word after it.</summary>
-    public TimeSpan Silence => _least is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most;
+    public TimeSpan Silence => _spread + (_least is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
 
     /// <summary>Takes whatever a server has said.</summary>
     public void Heard(ServerMessage message)
     {
-        if (message.Welcome is { } welcome) (_least, _answered) = (TimeSpan.FromSeconds(Math.Max(welcome.LeaseSeconds / 2, BeatEvery.TotalSeconds * 1.5)), 0);
+        if (message.Welcome is { } welcome) (_least, _answered, _pause) = (TimeSpan.FromSeconds(Math.Max(welcome.LeaseSeconds / 2, BeatEvery.TotalSeconds * 1.5)), 0, FirstPause);
+        if (message.Peers is { } peers) _spread = EachNode * Math.Max(0, peers.Nodes.Count - Few);
         if (message.Beat is not null && ++_answered == Steady) _silences = 0;
     }
 
     /// <summary>A server was left for its silence.</summary>
     public void RanOut() => _silences++;
+
+    /// <summary>How long to wait before the next try.</summary>
+    /// <param name="chance">From 0 to 1: this agent's place among all that come.</param>
+    public TimeSpan NextPause(double chance)
+    {
+        var pause = _pause;
+        _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+        return pause + (_spread * chance);
+    }
 }

@@ -21,7 +21,7 @@ sealed partial class AgentSession
     async Task AnswerAsync(NodeSession session, Beat beat, CancellationToken token)
     {
         var renewing = RenewAsync(session, beat, token);
-        await Task.WhenAny(renewing, Task.Delay(SlowRenewal, clock, token));
+        await ((Task)renewing).WaitAsync(SlowRenewal, clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain) await ReassureAsync(token);
         _inVain = await renewing ? 0 : _inVain + 1;
     }

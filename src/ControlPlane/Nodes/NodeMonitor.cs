@@ -18,6 +18,9 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     /// <summary>How often a node is looked at whose lease is near its end: a lost node is noticed at most this much after its lease has run out.</summary>
     static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Of the nodes that are not ready, so many are looked at in a round: when all are silent the servers are too busy, and asking all four times a second keeps them so.</summary>
+    const int SilentInARound = 50;
+
     /// <summary>
     /// How long a new leader takes no node for lost: while nobody led, no session could be opened, and the nodes whose server hung are opening theirs. An election and
     /// this are shorter than a lease, so a node that is lost with the leader is replaced no later.
@@ -43,14 +46,19 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
                 var state = store.Current;
                 var servers = ServerInfo.All(state).Select(server => server.Name).ToHashSet(StringComparer.Ordinal);
                 foreach (var (name, _) in nodes.Where(each => each.Value.Judging.IsCompleted && state.Find<Node>(Node.KindName, "", each.Key) is null)) nodes.Remove(name);
+                List<Watched> silent = [];
                 foreach (var node in state.All<Node>(Node.KindName))
                 {
                     if (!nodes.TryGetValue(node.Name, out var watched)) nodes[node.Name] = watched = new Watched(node.Name);
                     if (!watched.Judging.IsCompleted) continue; // a session that does not answer holds up no other node
                     watched.IsServer = servers.Contains(node.Name);
-                    if (watched.IsServer || !node.IsReady() || Now >= watched.Due) watched.Judging = JudgeAsync(watched, Now - began < Settling, writer, token);
+                    var isBack = node.Status.SessionEpoch != watched.Epoch;
+                    watched.Epoch = node.Status.SessionEpoch;
+                    if (watched.IsServer || (node.IsReady() ? Now >= watched.Due : isBack)) Look(watched);
+                    else if (!node.IsReady()) silent.Add(watched);
                 }
 
+                foreach (var watched in silent.OrderBy(each => each.Looked).Take(SilentInARound)) Look(watched);
                 looked = Now;
             }
             while (await timer.WaitForNextTickAsync(token));
@@ -59,6 +67,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         {
             await Task.WhenAll(nodes.Values.Select(node => node.Judging));
         }
+
+        void Look(Watched watched) => (watched.Looked, watched.Judging) = (Now, JudgeAsync(watched, Now - began < Settling, writer, token));
     }
 
     async Task JudgeAsync(Watched watched, bool settling, LeaderWriter writer, CancellationToken token)
@@ -131,6 +141,11 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         public bool IsServer { get; set; }
 
         public Task Judging { get; set; } = Task.CompletedTask;
+
+        public TimeSpan Looked { get; set; }
+
+        /// <summary>Its session in the round before.</summary>
+        public long Epoch { get; set; }
 
         /// <summary>Before this its lease can't be near its end.</summary>
         public TimeSpan Due { get; set; }

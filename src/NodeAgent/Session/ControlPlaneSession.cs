@@ -23,9 +23,6 @@ sealed partial class ControlPlaneSession(
     const int BeatsPerMetrics = 5;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
     static readonly TimeSpan RestPerPod = TimeSpan.FromMilliseconds(25), LongestRest = TimeSpan.FromMilliseconds(200);
-    internal static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
-    // A dead server and the pause after it must cost less than a lease, or a living node is lost with the server it happened to try.
-    static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(1);
     internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
     // A call outlives the session that it came with, and only its connection tells that the server is gone.
     static readonly TimeSpan CallSilence = TimeSpan.FromSeconds(5);
@@ -34,7 +31,6 @@ sealed partial class ControlPlaneSession(
 
     readonly SessionPatience _patience = new();
     bool _welcomed;
-    TimeSpan _retry = FirstRetry;
 
     /// <summary>Carries out what was told. Disks and the kernel may take their time for it, and the lease must be renewed meanwhile, also by the sessions after this one.</summary>
     Task _carryingOut = Task.CompletedTask;
@@ -59,8 +55,7 @@ sealed partial class ControlPlaneSession(
                 LogSessionEnded(log, server, e.Reason());
             }
 
-            await Task.Delay(_retry, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _retry = _retry * 2 < LongestRetry ? _retry * 2 : LongestRetry;
+            await Task.Delay(_patience.NextPause(Random.Shared.NextDouble()), time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -74,7 +69,6 @@ sealed partial class ControlPlaneSession(
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not welcome this node");
         _welcomed = true;
-        _retry = FirstRetry; // however this session ends, the lease runs on
         _patience.Heard(call.ResponseStream.Current);
         LogWelcome(log, welcome.Server, welcome.SessionEpoch);
         lease.Begin();

@@ -12,7 +12,26 @@ public sealed class SilenceTests
     public void A_silent_server_and_the_way_to_another_one_cost_less_than_the_lease(int leaseSeconds)
     {
         var lease = TimeSpan.FromSeconds(leaseSeconds);
-        Assert.True(Welcomed(leaseSeconds).Silence + ControlPlaneSession.FirstRetry + ControlPlaneSession.ConnectTimeout < lease);
+        var patience = Welcomed(leaseSeconds, nodes: 100);
+        Assert.True(patience.Silence + patience.NextPause(chance: 1) + ControlPlaneSession.ConnectTimeout < lease);
+    }
+
+    [Fact]
+    public void Pauses_grow_to_a_second_and_begin_anew_with_a_welcome()
+    {
+        var patience = Welcomed(leaseSeconds: 3);
+        Assert.Equal([0.2, 0.4, 0.8, 1, 1], Enumerable.Range(0, 5).Select(_ => patience.NextPause(chance: 0.5).TotalSeconds));
+        patience.Heard(new ServerMessage { Welcome = new Welcome { LeaseSeconds = 3 } });
+        Assert.Equal(0.2, patience.NextPause(chance: 0.5).TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(0, 0.2)]
+    [InlineData(1, 4.7)]
+    public void A_thousand_agents_come_one_after_the_other_and_stay_with_a_busy_server_meanwhile(double chance, double pause)
+    {
+        var patience = Welcomed(leaseSeconds: 3, nodes: 1000);
+        Assert.Equal((6, pause), (patience.Silence.TotalSeconds, patience.NextPause(chance).TotalSeconds));
     }
 
     [Fact]
@@ -31,10 +50,11 @@ public sealed class SilenceTests
         Assert.Equal(1.5, patience.Silence.TotalSeconds);
     }
 
-    static SessionPatience Welcomed(int leaseSeconds)
+    static SessionPatience Welcomed(int leaseSeconds, int nodes = 3)
     {
         SessionPatience patience = new();
         patience.Heard(new ServerMessage { Welcome = new Welcome { LeaseSeconds = leaseSeconds } });
+        patience.Heard(new ServerMessage { Peers = new Peers { Nodes = { Enumerable.Range(0, nodes).Select(_ => new PeerNode()) } } });
         return patience;
     }
 }
