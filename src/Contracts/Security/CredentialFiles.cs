@@ -60,7 +60,18 @@ public sealed class CredentialFiles
     }
 
     /// <summary>A secret file beside them, null when there is none.</summary>
-    public string? ReadSecret(string name) => File.Exists(Path.Combine(_directory, name)) ? File.ReadAllText(Path.Combine(_directory, name)) : null;
+    public string? ReadSecret(string name)
+    {
+        var path = Path.Combine(_directory, name);
+        try
+        {
+            return File.Exists(path) ? File.ReadAllText(path) : null;
+        }
+        catch (FileNotFoundException)
+        {
+            return null; // forgotten just now
+        }
+    }
 
     public void WriteSecret(string name, string text) => Write(Path.Combine(_directory, name), text);
 
