@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Bench;
 
@@ -47,14 +48,25 @@ static class Losses
 
     static async Task<Loss> OnceAsync(Candidate candidate)
     {
-        var leader = await candidate.ReadyAsync();
-        await Task.Delay(TimeSpan.FromMilliseconds(1000 + Random.Shared.Next(1000))); // so that it does not fall on the same moment of a beat
-        var lost = candidate.Lan.Hosts.Where(host => host != leader).MaxBy(host => Candidate.Running(Service, [host]))!; // there are two
+        while (true)
+        {
+            var leader = await candidate.ReadyAsync();
+            await Task.Delay(TimeSpan.FromMilliseconds(1000 + Random.Shared.Next(1000))); // so that it does not fall on the same moment of a beat
+            var lost = candidate.Lan.Hosts.Where(host => host != leader).MaxBy(host => Candidate.Running(Service, [host]))!; // there are two
+            if (Candidate.Running(Service, [lost]) > 0) return await CutOffAsync(candidate, lost, () => candidate.MissedAsync(lost, leader));
+
+            // All run beside the leader, and a host that has nothing is replaced in no time.
+            await CutOffAsync(candidate, leader, () => Task.CompletedTask);
+        }
+    }
+
+    static async Task<Loss> CutOffAsync(Candidate candidate, LanHost lost, Func<Task> missed)
+    {
         var others = candidate.Lan.Hosts.Where(host => host != lost).ToList();
         await candidate.Lan.ConnectAsync(lost, connected: false);
         var clock = Stopwatch.StartNew();
         var replaced = candidate.UntilAsync(() => Candidate.Running(Service, others) == Replicas);
-        await candidate.MissedAsync(lost, leader);
+        await missed();
         var took = new Loss(clock.Elapsed.TotalSeconds, (await replaced).TotalSeconds);
         await candidate.Lan.ConnectAsync(lost, connected: true);
         await candidate.ReadyAsync();
