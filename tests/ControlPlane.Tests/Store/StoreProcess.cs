@@ -156,7 +156,12 @@ sealed class StoreProcess : IAsyncDisposable
         return answers.Reader;
     }
 
-    public void Pause() => Signal(SignalStop);
+    /// <summary>Returns when it answers nobody any more. Until one of its threads gets a processor and takes the signal, the others go on.</summary>
+    public void Pause()
+    {
+        Signal(SignalStop);
+        Assert.True(SpinWait.SpinUntil(() => _process is not { HasExited: false } process || HasStoppedThread(process.Id), TimeSpan.FromMinutes(1)), "it does not stop");
+    }
 
     public void Continue() => Signal(SignalContinue);
 
@@ -198,6 +203,18 @@ sealed class StoreProcess : IAsyncDisposable
         while (await process.StandardError.ReadLineAsync() is { } line)
         {
             lock (_errors) _errors.AppendLine(line);
+        }
+    }
+
+    static bool HasStoppedThread(int process)
+    {
+        try
+        {
+            return Directory.EnumerateDirectories($"/proc/{process}/task").Any(thread => File.ReadAllText($"{thread}/stat").Contains(") T ", StringComparison.Ordinal));
+        }
+        catch (IOException)
+        {
+            return false; // it or one of its threads ended just now
         }
     }
 
