@@ -78,7 +78,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     public async Task A_clock_that_is_days_off_is_to_be_set_first(string offset, string said)
     {
         var token = await cluster.TokenAsync("agent");
-        await RefusedAsync(await cluster.Newcomer.Namespace.TryAsync(["faketime", "-f", offset, .. Command("--join", cluster.Address, "--token", token)]), $"the clock of this machine is {said}", "set it");
+        await RefusedAsync(await cluster.Newcomer.Namespace.TryAsync(WrongClock.Around(offset, Command("--join", cluster.Address, "--token", token))), $"the clock of this machine is {said}", "set it");
     }
 
     [Theory]
@@ -134,10 +134,10 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     [Fact]
     public async Task A_clock_that_is_a_little_off_lets_a_machine_in_and_is_warned_about()
     {
-        await using var off = RunningProgram.Start(cluster.Newcomer.Namespace.Enter(["faketime", "-f", "+20s", .. Command("--join", cluster.Address, "--token", await cluster.TokenAsync("agent"))]));
+        await using var off = RunningProgram.Start(cluster.Newcomer.Namespace.Enter(WrongClock.Around("+20s", Command("--join", cluster.Address, "--token", await cluster.TokenAsync("agent")))));
         await Eventually.HoldsAsync(async () => (await cluster.OrchAsync("describe", "node", cluster.Newcomer.Name)).Output.Contains("s ahead of the servers'", StringComparison.Ordinal), "the warning", () => off.Output);
         Assert.Contains($"Node {cluster.Newcomer.Name}: the node's clock is", cluster.Server.LogText(), StringComparison.Ordinal);
-        off.Signal(RunningProgram.Kill);
+        off.Signal(RunningProgram.Terminate); // which timeout(1) passes on
         await off.EndedAsync(TimeSpan.FromSeconds(30));
         (await cluster.OrchAsync("node", "rm", "--force", cluster.Newcomer.Name)).Succeeded();
         (await cluster.Newcomer.ResetAsync()).Succeeded();

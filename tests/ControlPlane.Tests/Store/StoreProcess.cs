@@ -31,8 +31,6 @@ sealed class StoreProcess : IAsyncDisposable
     /// <summary>Ends each answer: one that a kill has cut off is none.</summary>
     public const char EndOfAnswer = '\u0003';
 
-    const string FakeTime = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
-
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
     static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(90); // seven members start slowly on a busy machine
 
@@ -57,7 +55,7 @@ sealed class StoreProcess : IAsyncDisposable
     /// <summary>This assembly as a program, for the next start. ORCH_MEMBER names a build of it that starts faster.</summary>
     public IReadOnlyList<string> Program { get; set; } = Environment.GetEnvironmentVariable("ORCH_MEMBER") is { } built ? [built] : ["dotnet", typeof(StoreProcess).Assembly.Location];
 
-    /// <summary>How far its clock is off after the next start, as faketime(1) has it; null for the machine's own. Times that are measured, not told, stay right.</summary>
+    /// <summary>How far its clock is off after the next start, see <see cref="WrongClock"/>; null for the machine's own.</summary>
     public string? Clock { get; set; }
 
     /// <summary>What the next start is told of a place in the store, see <see cref="ArmedFailpoint"/>; null for nothing.</summary>
@@ -94,11 +92,7 @@ sealed class StoreProcess : IAsyncDisposable
         if (Failpoint is { } failpoint) start.Environment[FailpointVariable] = failpoint;
         if (Clock is { } offset)
         {
-            // Not by the program faketime: it stays as the parent, and would be killed in place of the member.
-            start.Environment["LD_PRELOAD"] = FakeTime;
-            start.Environment["FAKETIME"] = offset;
-            start.Environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
-            start.Environment["FAKETIME_FORCE_MONOTONIC_FIX"] = "0"; // with it every timed wait of the runtime ends at once, and its threads spin
+            foreach (var (name, value) in WrongClock.Variables(offset)) start.Environment[name] = value;
         }
 
         foreach (var (name, value) in Variables) start.Environment[name] = value;
@@ -171,6 +165,7 @@ sealed class StoreProcess : IAsyncDisposable
         if (_process is not { } process) return;
         Signal(SignalKill);
         await process.WaitForExitAsync();
+        if (process.StartInfo.Environment.ContainsKey("FAKETIME")) WrongClock.CleanUpAfter(process.Id);
         await _reading;
         process.Dispose();
         _process = null;
