@@ -14,10 +14,8 @@ static class Program
             case ["store-member", .. var rest]:
                 await StoreMemberProgram.RunAsync(rest);
                 return 0;
-            case ["store-crash-schedule", var wal, var rounds]:
-                return await CrashSchedule.RunFromCommandLineAsync(wal, int.Parse(rounds));
             default:
-                Console.Error.WriteLine("usage: store-member ... | store-crash-schedule durable|stock ROUNDS");
+                Console.Error.WriteLine("usage: store-member ...");
                 return 2;
         }
     }

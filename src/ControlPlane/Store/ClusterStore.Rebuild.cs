@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Store;
@@ -64,7 +65,7 @@ public sealed partial class ClusterStore
     static void Replace(StoreOptions options, string fresh)
     {
         Failpoints.Reach(Failpoint.Rebuilding);
-        LogFiles.Of(options).Clear();
+        LogDirectory.Of(options).Clear();
         if (Directory.Exists(RaftStateLog.SnapshotsPath(options))) Directory.Delete(RaftStateLog.SnapshotsPath(options), recursive: true); // a crash may have come between this and the next line
         Failpoints.Reach(Failpoint.RebuildCleared);
         Directory.Move(fresh, RaftStateLog.SnapshotsPath(options));

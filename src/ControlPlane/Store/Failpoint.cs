@@ -18,17 +18,20 @@ enum Failpoint
     /// <summary>Entries of a leader have arrived and are not written.</summary>
     Receiving,
 
-    /// <summary>Entries are about to be written over.</summary>
+    /// <summary>A new segment of the log has its name, which is not flushed.</summary>
+    SegmentNamed,
+
+    /// <summary>Entries that another leader does not have are about to be taken away.</summary>
     Truncating,
 
-    /// <summary>The disk says that entries are being written over, and none is yet.</summary>
+    /// <summary>The checkpoint no longer speaks of entries that are about to be taken away.</summary>
     TruncationMarked,
 
-    /// <summary>Entries are written over, and those that came after them are still on disk.</summary>
-    Truncated,
+    /// <summary>What is behind the end of the log is erased, and that is not flushed.</summary>
+    Erased,
 
-    /// <summary>What was written over is flushed, and the disk still says that it does not count.</summary>
-    TruncationClearing,
+    /// <summary>Entries are taken away, and the leader's are not in their place.</summary>
+    Truncated,
 
     /// <summary>Entries of a leader are written and not flushed.</summary>
     Flushing,
@@ -75,10 +78,10 @@ enum Failpoint
     /// <summary>A starting member is about to load its latest snapshot.</summary>
     Restoring,
 
-    /// <summary>A starting member has found the end of its log, and not noted it.</summary>
+    /// <summary>A starting member has found the end of its log, and what is behind it is still on disk.</summary>
     Recovering,
 
-    /// <summary>The end of the log is noted, and what is behind it is still on disk.</summary>
+    /// <summary>A starting member has erased what was behind the end of its log, and not noted where that is.</summary>
     Recovered,
 
     /// <summary>A damaged member has the leader's snapshot beside its own data.</summary>

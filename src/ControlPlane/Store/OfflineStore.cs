@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Store;
@@ -66,7 +67,7 @@ public static class OfflineStore
         alone = alone with { Members = [new StoreMember(alone.RaftEndpoint, new Uri("http://127.0.0.1:1"))] };
         try
         {
-            Copy(Path.Combine(options.DataDirectory, "log"), Path.Combine(alone.DataDirectory, "log"));
+            Copy(LogDirectory.Of(options).Root, LogDirectory.Of(alone).Root);
             Copy(RaftStateLog.SnapshotsPath(options), RaftStateLog.SnapshotsPath(alone));
 
             // Of a version that no change of the members in the log comes after: this look is alone to the end.

@@ -59,9 +59,9 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     public long MinFreeBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The size of a file of the log, in bytes; a power of two. The newest ones are in memory. Small ones cost a create each.
+    /// The bytes after which the log goes on in a new file. Up to three sixteenths of them are set aside ahead of it.
     /// </summary>
-    public int LogChunkBytes { get; init; } = 4 << 20;
+    public int LogSegmentBytes { get; init; } = 16 << 20;
 
     /// <summary>
     /// How many revisions are kept, to be watched from and to look back at. Each costs the objects it replaced in

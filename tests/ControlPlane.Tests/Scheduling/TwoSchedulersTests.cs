@@ -34,7 +34,7 @@ public sealed class TwoSchedulersTests : IDisposable
             _ => throw new InvalidOperationException("there is no other server"),
             TimeProvider.System,
             () => Guid.NewGuid().ToString("N"),
-            async state => await RaftStateLog.OpenAsync(options, state, NullLoggerFactory.Instance, (wal, machine) => new DurableWal(wal, machine), bug => Environment.FailFast(bug.ToString()), patience.Token));
+            async state => await RaftStateLog.OpenAsync(options, state, NullLoggerFactory.Instance, bug => Environment.FailFast(bug.ToString()), patience.Token));
         await store.ClaimLeadershipAsync(patience.Token);
         Assert.IsType<Applied>(await store.WriteAsync(Command([.. Enumerable.Range(0, Nodes).Select(ANode), .. Enumerable.Range(0, Pods).Select(APod)]), patience.Token));
 

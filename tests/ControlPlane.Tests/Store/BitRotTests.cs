@@ -4,6 +4,7 @@ using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 using Orchestrator.Testing;
 using Xunit.Abstractions;
 
@@ -44,8 +45,7 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
                 }
                 catch (IOException found) when (found is CorruptDataException or CorruptMemberException)
                 {
-                    // A checkpoint that says too much looks like entries that are gone.
-                    Assert.Contains(Path.GetFileName(file) == "checkpoint" ? options.DataDirectory : Path.GetDirectoryName(file)!, found.Message, StringComparison.Ordinal);
+                    Assert.Contains(Path.GetDirectoryName(file)!, found.Message, StringComparison.Ordinal);
                     refused++;
                 }
             }
@@ -56,24 +56,12 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_vote_that_a_release_without_checksums_has_given_meanwhile_counts()
-    {
-        var options = await WrittenAsync();
-        var log = LogFiles.Of(options);
-        DurableFile.Write(log.Mark, BitConverter.GetBytes(long.MaxValue), at: 0);
-        DurableFile.Write(log.Vote, BitConverter.GetBytes(9L), at: 1 + ClusterMemberId.Size);
-        Assert.StartsWith("term 9,", await KnownAsync(options), StringComparison.Ordinal);
-        DurableFile.Write(log.Vote, BitConverter.GetBytes(8L), at: 1 + ClusterMemberId.Size);
-        await Assert.ThrowsAsync<CorruptMemberException>(() => KnownAsync(options));
-    }
-
-    [Fact]
     public async Task What_no_majority_has_is_not_applied_because_a_checkpoint_says_so()
     {
         var options = await WrittenAsync();
-        DurableFile.Write(LogFiles.Of(options).Checkpoint, [Appended], at: sizeof(int));
+        DurableFile.Write(Path.Combine(LogDirectory.Of(options).Entries, "checkpoint"), [Appended], at: sizeof(long));
         await using var member = await RaftMember.OpenAsync(options);
-        Assert.Equal(Committed, member.Tally.Entries.Count);
+        Assert.Equal(InSnapshot, member.Tally.Entries.Count);
     }
 
     static byte[] Damaged(byte[] bytes, int offset, string damage) => damage switch
@@ -91,22 +79,20 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
     static async Task<string> KnownAsync(StoreOptions options)
     {
         await using var member = await RaftMember.OpenAsync(options);
-        var log = member.Log.Wal;
-        Assert.InRange(log.LastCommittedEntryIndex, InSnapshot, Committed);
-        Assert.Equal(Enumerable.Range(1, (int)log.LastCommittedEntryIndex).Select(Text), member.Tally.Entries);
-        using var entries = await log.ReadAsync(InSnapshot + 1, log.LastEntryIndex);
-        var texts = entries.Select(entry => $"{entry.Term}:{(entry.TryGetPayload(out var payload) ? Encoding.UTF8.GetString(payload) : "")}");
-        var votes = options.Members.Select(each => ((IPersistentState)log).IsVotedFor(Id(each)));
-        return $"term {member.Log.Term}, {string.Join(' ', votes)}, {string.Join(' ', member.Log.Members)}, {string.Join(' ', texts)}";
+        var log = member.Log.Entries;
+        Assert.InRange(log.Committed, InSnapshot, Committed);
+        Assert.Equal(Enumerable.Range(1, (int)log.Committed).Select(Text), member.Tally.Entries);
+        var texts = await LoneLog.ReadAsync(log, InSnapshot);
+        return $"term {member.Log.Term}, {log.Vote.Current.For}, {string.Join(' ', member.Log.Members)}, {string.Join(' ', texts)}";
     }
 
     /// <summary>One of three that has voted, and has a snapshot, entries that are committed and some that are not.</summary>
     async Task<StoreOptions> WrittenAsync()
     {
         var endpoints = Ports.Free(3);
-        var options = new StoreOptions(_temp["member"], endpoints[0], RaftMember.Members(endpoints)) { LogChunkBytes = 4096 }.WithElectionTimeout(TimeSpan.FromHours(1));
+        var options = new StoreOptions(_temp["member"], endpoints[0], RaftMember.Members(endpoints)) { LogSegmentBytes = 1536 }.WithElectionTimeout(TimeSpan.FromHours(1));
         await using var member = await RaftMember.OpenAsync(options);
-        IPersistentState log = member.Log.Wal;
+        var log = PersistentState.Of(member.Log.Entries);
         await log.UpdateTermAsync(7, resetLastVote: true);
         await log.UpdateVotedForAsync(Id(options.Members[1]));
         for (var index = 1; index <= Appended; index++)

@@ -54,22 +54,5 @@ static class CrashSchedule
         }
     }
 
-    /// <summary>For showing what the schedule does to a given log: prints each round, and returns 0 when nothing was lost.</summary>
-    public static async Task<int> RunFromCommandLineAsync(string wal, int rounds)
-    {
-        var bad = 0;
-        for (var round = 1; round <= rounds; round++)
-        {
-            await using var cluster = await StoreProcesses.StartAsync(wal); // one that has lost something is of no more use
-            var outcome = await RunAsync(cluster, round);
-            var failed = outcome.Lost.Length > 0 || outcome.Diverged;
-            bad += failed ? 1 : 0;
-            Console.WriteLine($"round {round}: acknowledged {outcome.Acknowledged}, lost {outcome.Lost.Length}, diverged {outcome.Diverged}");
-        }
-
-        Console.WriteLine($"{wal}: {bad} of {rounds} rounds lost or diverged");
-        return bad == 0 ? 0 : 1;
-    }
-
     public sealed record Outcome(int Acknowledged, string[] Lost, bool Diverged);
 }

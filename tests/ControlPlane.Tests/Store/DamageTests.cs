@@ -43,11 +43,11 @@ public sealed class DamageTests
         var damaged = cluster.All[index];
         Assert.NotNull(await cluster.AgreedHashAsync()); // two make a majority: the third may not have the entries yet
         await damaged.KillAsync();
-        var file = Path.Combine(cluster.DirectoryOf(index), "log", "data", "0");
+        var file = Directory.GetFiles(Path.Combine(cluster.DirectoryOf(index), "log", "wal"), "segment-*").Min()!;
         Bit.Flip(file, 5000);
 
         await damaged.StartAsync();
-        await SaysAsync(damaged, @"The log is damaged: entry \d+, in .*/log/data/0 at offset \d+, is not what was written");
+        await SaysAsync(damaged, @"The log is damaged: entry \d+, in .*/log/wal/segment-0+1 at offset \d+, is not what was written");
         Assert.NotNull(await cluster.AgreedHashAsync());
         await WriteAsync(damaged, "after");
     }

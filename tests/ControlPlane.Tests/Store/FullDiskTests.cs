@@ -17,7 +17,7 @@ public sealed class FullDiskTests : IDisposable
     public async Task A_store_whose_disk_fills_up_refuses_writes_and_says_so_goes_on_reading_and_deleting_and_writes_again_when_there_is_room()
     {
         using var disk = new SmallDisk(_temp["disk"], megabytes: 128);
-        var options = RaftMember.Alone(Path.Combine(disk.Path, "one")) with { LogChunkBytes = 1 << 20, MinFreeBytes = 64 << 20, SnapshotEveryBytes = long.MaxValue, SnapshotEveryEntries = long.MaxValue };
+        var options = RaftMember.Alone(Path.Combine(disk.Path, "one")) with { LogSegmentBytes = 1 << 20, MinFreeBytes = 64 << 20, SnapshotEveryBytes = long.MaxValue, SnapshotEveryEntries = long.MaxValue };
         await using var store = await RaftMember.OpenStoreAsync(options);
         await Eventually.HoldsAsync(() => store.IsLeader, "it leads");
 
@@ -55,7 +55,7 @@ public sealed class FullDiskTests : IDisposable
     public async Task A_log_refuses_what_does_not_fit_opens_on_the_full_disk_and_goes_on_when_there_is_room(int bytes)
     {
         using var disk = new SmallDisk(_temp["disk"], megabytes: 16);
-        var options = RaftMember.Alone(Path.Combine(disk.Path, "one")) with { LogChunkBytes = 1 << 20 };
+        var options = RaftMember.Alone(Path.Combine(disk.Path, "one")) with { LogSegmentBytes = 1 << 20 };
         int written;
         await using (var member = await RaftMember.OpenAsync(options))
         {
@@ -78,7 +78,7 @@ public sealed class FullDiskTests : IDisposable
     public async Task Members_whose_disks_are_all_filled_at_once_refuse_writes_are_read_and_elect_another_leader(int bytes)
     {
         using var disk = new SmallDisk(_temp["disk"], megabytes: 64);
-        await using var trio = await RaftTrio.OpenAsync(_temp, options => Patient(options) with { DataDirectory = Path.Combine(disk.Path, $"{options.RaftEndpoint.Port}") });
+        await using var trio = await RaftTrio.OpenAsync(_temp, options => Patient(options) with { LogSegmentBytes = 1 << 18, DataDirectory = Path.Combine(disk.Path, $"{options.RaftEndpoint.Port}") });
         var leader = await trio.LeaderAsync();
         await leader.WriteAsync("before");
         await AllHaveAsync(trio, entries: 1);
@@ -101,7 +101,7 @@ public sealed class FullDiskTests : IDisposable
         using var disk = new SmallDisk(_temp["disk"], megabytes: 64);
         var opened = 0;
         await using var trio = await RaftTrio.OpenAsync(
-            _temp, options => opened++ > 0 ? Patient(options) : (options with { DataDirectory = Path.Combine(disk.Path, "one") }).WithElectionTimeout(TimeSpan.FromHours(1)));
+            _temp, options => opened++ > 0 ? Patient(options) : (options with { LogSegmentBytes = 1 << 16, DataDirectory = Path.Combine(disk.Path, "one") }).WithElectionTimeout(TimeSpan.FromHours(1)));
         var (follower, leader) = (trio.Members[0], await trio.LeaderAsync());
         await leader.WriteAsync("before");
         await AllHaveAsync(trio, entries: 1);
@@ -126,7 +126,7 @@ public sealed class FullDiskTests : IDisposable
         var written = 0;
         var full = await Assert.ThrowsAsync<DiskFullException>(async () =>
         {
-            for (; written < 1000; written++) await leader.WriteAsync(new string('x', bytes));
+            for (; written < 10_000; written++) await leader.WriteAsync(new string('x', bytes));
         });
         Assert.Contains("errno 28", full.Message, StringComparison.Ordinal);
         Assert.False(leader.Log.Failed.IsCompleted);

@@ -32,8 +32,8 @@ public sealed class QuorumTests : IAsyncLifetime, IDisposable
         await Eventually.HoldsAsync(() => leader.Log.SnapshotIndex > 0, "the leader has a snapshot");
         var refused = Volatile.Read(ref _refused);
         await Eventually.HoldsAsync(() => Volatile.Read(ref _refused) > refused + 3, "the rounds before the snapshot are over for the third, too");
-        var last = leader.Log.Wal.LastEntryIndex;
-        isBack = () => leader.Log.Wal.LastEntryIndex > last;
+        var last = leader.Log.Entries.Last;
+        isBack = () => leader.Log.Entries.Last > last;
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => leader.WriteAsync(Contested));
 

@@ -38,22 +38,12 @@ sealed class RaftMember : IAsyncDisposable
             Tls = new RaftTls((stream, _) => Task.FromResult(accept(stream)), (stream, _) => Task.FromResult(stream)),
         };
 
-    /// <param name="opened">Called when the log is there, before the cluster is.</param>
-    public static async Task<RaftMember> OpenAsync(StoreOptions options, Tally? tally = null, Action<DurableWal, RaftMachine>? opened = null)
+    public static async Task<RaftMember> OpenAsync(StoreOptions options, Tally? tally = null)
     {
         var broken = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         tally ??= new Tally();
-        var log = await RaftStateLog.OpenAsync(
-            options, tally, NullLoggerFactory.Instance, Open,
-            bug => broken.TrySetResult(bug), CancellationToken.None);
+        var log = await RaftStateLog.OpenAsync(options, tally, NullLoggerFactory.Instance, bug => broken.TrySetResult(bug), CancellationToken.None);
         return new RaftMember { Options = options, Log = log, Tally = tally, Broken = broken };
-
-        DurableWal Open(DotNext.Net.Cluster.Consensus.Raft.StateMachine.WriteAheadLog.Options wal, DotNext.Net.Cluster.Consensus.Raft.StateMachine.IStateMachine machine)
-        {
-            DurableWal log = new(wal, machine);
-            opened?.Invoke(log, (RaftMachine)machine);
-            return log;
-        }
     }
 
     /// <summary>A whole store in this process that has nobody else.</summary>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 using Orchestrator.ControlPlane.Tests.Security;
 using Orchestrator.Testing;
 
@@ -91,12 +92,10 @@ public sealed class RaftStateLogTests : IDisposable
     {
         await using var cluster = await RaftTrio.OpenAsync(_temp);
         var leader = await cluster.LeaderAsync();
-        var followers = cluster.Members.Where(member => member != leader).Select(member => (DurableWal)member.Log.Wal).ToArray();
-        var before = followers.Sum(wal => wal.FollowerFlushes);
         for (var i = 1; i <= 10; i++)
         {
             await leader.WriteAsync($"entry {i}");
-            Assert.True(followers.Sum(wal => wal.FollowerFlushes) >= before + i, "each acknowledged write was flushed by a follower");
+            Assert.Contains(cluster.Members, member => member != leader && member.Log.Entries.Flushed >= leader.Log.Entries.Last);
         }
     }
 
@@ -115,7 +114,7 @@ public sealed class RaftStateLogTests : IDisposable
         await stays.DisposeAsync();
         File.Copy(_temp["before"], file, overwrite: true); // as if it had died between the commit and the apply
 
-        await using (var again = await RaftMember.OpenAsync(stays.Options, opened: static (log, machine) => SpinWait.SpinUntil(() => machine.AppliedIndex >= log.LastCommittedEntryIndex, TimeSpan.FromSeconds(30))))
+        await using (var again = await RaftMember.OpenAsync(stays.Options))
             Assert.Equal(["before", "after"], again.Tally.Entries); // and nothing of it has come to the state
 
         Assert.Equal(2, MemberFile.Read(file).Count);
@@ -170,13 +169,13 @@ public sealed class RaftStateLogTests : IDisposable
     [Fact]
     public async Task A_file_that_cannot_be_written_fails_the_log_but_not_the_process_and_nothing_acknowledged_is_lost()
     {
-        var options = RaftMember.Alone(_temp["one"]) with { LogChunkBytes = 1 << 20 };
+        var options = RaftMember.Alone(_temp["one"]) with { LogSegmentBytes = 1 << 20 };
         var acknowledged = 0;
-        FileSystemInfo broken;
+        var entries = LogDirectory.Of(options).Entries;
         await using (var member = await RaftMember.OpenAsync(options))
         {
             var leadership = await member.Log.WaitForLeadershipAsync(None);
-            broken = File.CreateSymbolicLink(LogFiles.Of(options).DataOf(3 << 20), "/dev/full");
+            Directory.Move(entries, _temp["away"]);
             await Assert.ThrowsAsync<OutcomeUnknownException>(async () =>
             {
                 for (; acknowledged < 1000; acknowledged++) await member.WriteAsync(new string('x', 64 * 1024));
@@ -187,7 +186,7 @@ public sealed class RaftStateLogTests : IDisposable
             Assert.Equal(acknowledged, member.Tally.Entries.Count);
         }
 
-        broken.Delete();
+        Directory.Move(_temp["away"], entries);
         await using var again = await RaftMember.OpenAsync(options);
         await again.Log.WaitForLeadershipAsync(None);
         Assert.Equal(acknowledged, again.Tally.Entries.Count);

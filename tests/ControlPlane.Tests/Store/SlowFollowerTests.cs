@@ -26,10 +26,10 @@ public sealed class SlowFollowerTests : IDisposable
         var stalled = _stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         for (var i = 0; i < Entries; i++) await leader.WriteAsync($"entry-{i}");
         await quick.DisposeAsync();
-        var (last, answers) = (leader.Log.Wal.LastEntryIndex, Volatile.Read(ref _answers));
+        var (last, answers) = (leader.Log.Entries.Last, Volatile.Read(ref _answers));
 
         var writing = leader.WriteAsync("with the slow one alone");
-        await Eventually.HoldsAsync(() => leader.Log.Wal.LastEntryIndex > last || writing.IsCompleted, "the entry is on its way");
+        await Eventually.HoldsAsync(() => leader.Log.Entries.Last > last || writing.IsCompleted, "the entry is on its way");
         stalled.SetResult();
         await writing;
 

@@ -56,7 +56,7 @@ public sealed class SnapshotTests : IDisposable
     [Fact]
     public async Task A_member_restarts_from_its_snapshot_and_the_log_before_it_is_gone()
     {
-        var options = RaftMember.Alone(_temp["one"]) with { SnapshotEveryEntries = 10, LogChunkBytes = 4096 };
+        var options = RaftMember.Alone(_temp["one"]) with { SnapshotEveryEntries = 10, LogSegmentBytes = 4096 };
         var entries = 0;
         await using (var member = await RaftMember.OpenAsync(options))
         {
@@ -65,7 +65,7 @@ public sealed class SnapshotTests : IDisposable
             // A snapshot waits for as much log as the state is large, so writes go on until the next one.
             await Eventually.HoldsAsync(() => WriteUntilAsync(member, () => member.Log.SnapshotIndex > 400), "a late snapshot is published");
             await Eventually.HoldsAsync(
-                () => WriteUntilAsync(member, () => Directory.GetFiles(Path.Combine(options.DataDirectory, "log", "data")).Length < 10), "old chunks of the log are deleted");
+                () => WriteUntilAsync(member, () => Directory.GetFiles(Path.Combine(options.DataDirectory, "log", "wal")).Length < 10), "old segments of the log are deleted");
             await member.WriteAsync("last");
             await Eventually.HoldsAsync(
                 () => Directory.GetFiles(Path.Combine(options.DataDirectory, "snapshots")).Length <= 2, "old snapshots are deleted");

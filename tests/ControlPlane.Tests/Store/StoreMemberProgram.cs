@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Net;
-using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -27,7 +26,7 @@ namespace Orchestrator.ControlPlane.Tests.Store;
 static class StoreMemberProgram
 {
     /// <param name="args">
-    /// data directory, which member this is, snapshot interval in entries, "durable" or "stock", how many revisions are kept, how many of the following are
+    /// data directory, which member this is, snapshot interval in entries, the bytes of a segment of the log, how many revisions are kept, how many of the following are
     /// members from the start, ADDRESS:RAFTPORT=PEERPORT... One that is no member from the start joins.
     /// </param>
     public static async Task RunAsync(string[] args)
@@ -40,13 +39,13 @@ static class StoreMemberProgram
         var options = new StoreOptions(args[0], self.Raft, [.. members[..first]])
         {
             SnapshotEveryEntries = long.Parse(args[2]),
+            LogSegmentBytes = int.Parse(args[3]),
             HistoryRevisions = int.Parse(args[4]),
             HistoryAge = TimeSpan.MaxValue, // commands bear any time here, and watchers are to see all of them
             PeerAt = raft => members.First(each => each.Raft.Equals(raft)).Peer,
             Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(StoreProcess.JoinVariable) is not null,
         };
         if (Environment.GetEnvironmentVariable(StoreProcess.ElectionVariable) is { } timeout) options = options.WithElectionTimeout(TimeSpan.FromMilliseconds(int.Parse(timeout)));
-        RaftStateLog.WalFactory wal = args[3] == "stock" ? (o, machine) => new WriteAheadLog(o, machine) : (o, machine) => new DurableWal(o, machine);
 
         var channels = new ConcurrentDictionary<StoreMember, Peer.PeerClient>();
         if (Environment.GetEnvironmentVariable(StoreProcess.FailpointVariable) is { } failpoint) ArmedFailpoint.Arm(failpoint);
@@ -98,7 +97,7 @@ static class StoreMemberProgram
             TimeProvider.System,
             () => Guid.NewGuid().ToString("N"),
             async state => await RaftStateLog.OpenAsync(
-                options, state, NullLoggerFactory.Instance, wal, bug => Environment.FailFast(bug.ToString()), CancellationToken.None));
+                options, state, NullLoggerFactory.Instance, bug => Environment.FailFast(bug.ToString()), CancellationToken.None));
 
         // With the times of orchd.
         Peer.PeerClient Connect(StoreMember member) => channels.GetOrAdd(
@@ -216,8 +215,8 @@ static class StoreMemberProgram
                     Say($"{number} ok");
                     break;
                 case "last":
-                    var wal = ((RaftStateLog)store.Log).Wal;
-                    Say($"{number} {wal.LastEntryIndex} {wal.LastEntryIndex - wal.LastCommittedEntryIndex}");
+                    var entries = ((RaftStateLog)store.Log).Entries;
+                    Say($"{number} {entries.Last} {entries.Last - entries.Committed}");
                     break;
                 case "members":
                     Say($"{number} {string.Join(',', store.Members.Select(each => each.Port))}");

@@ -12,6 +12,9 @@ namespace Orchestrator.ControlPlane.Tests.Store;
 /// </summary>
 sealed class StoreProcesses : IAsyncDisposable
 {
+    /// <summary>So small that the log goes on in a new file, and old ones go, in the middle of every fault.</summary>
+    const int SegmentBytes = 64 * 1024;
+
     /// <summary>A member that is behind gets the rest with the next heartbeat; this is a hundred of them.</summary>
     static readonly TimeSpan AgreeTimeout = TimeSpan.FromSeconds(10);
 
@@ -22,13 +25,13 @@ sealed class StoreProcesses : IAsyncDisposable
     readonly Lan? _lan;
     readonly List<LossyDisk> _disks = [];
 
-    StoreProcesses(string wal, long snapshotEvery, int history, int count, int more, Lan? lan)
+    StoreProcesses(long snapshotEvery, int history, int count, int more, Lan? lan)
     {
         _lan = lan;
         var all = count + more;
         RaftPorts = [.. Ports.Free(2 * all).Select(endpoint => endpoint.Port)];
         var members = Enumerable.Range(0, all).Select(i => $"{At(i)}={RaftPorts[all + i]}").ToArray();
-        StoreProcess[] processes = [.. Enumerable.Range(0, all).Select(i => new StoreProcess([_temp[$"member-{i}"], Text(i), Text(snapshotEvery), wal, Text(history), Text(count), .. members]))];
+        StoreProcess[] processes = [.. Enumerable.Range(0, all).Select(i => new StoreProcess([_temp[$"member-{i}"], Text(i), Text(snapshotEvery), Text(SegmentBytes), Text(history), Text(count), .. members]))];
         for (var i = 0; i < all && lan is not null; i++) processes[i].Inside = lan.Hosts[i].Namespace.Enter();
         All = processes[..count];
         Others = processes[count..];
@@ -66,9 +69,9 @@ sealed class StoreProcesses : IAsyncDisposable
     /// <param name="prepare">Done to each member before it starts.</param>
     /// <param name="backup">A file that all are restored from.</param>
     public static async Task<StoreProcesses> StartAsync(
-        string wal = "durable", long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null, Action<StoreProcess>? prepare = null, string? backup = null)
+        long snapshotEvery = 10_000, int history = 16_384, int count = 3, int more = 0, Lan? lan = null, Action<StoreProcess>? prepare = null, string? backup = null)
     {
-        var cluster = new StoreProcesses(wal, snapshotEvery, history, count, more, lan);
+        var cluster = new StoreProcesses(snapshotEvery, history, count, more, lan);
         try
         {
             for (var i = 0; i < count && lan is not null; i++) cluster._disks.Add(await LossyDisk.MakeAsync(cluster.DirectoryOf(i), DiskSize));

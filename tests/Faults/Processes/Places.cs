@@ -20,7 +20,7 @@ sealed class Places(StoreProcesses cluster, Trial trial)
             Failpoint.Restoring or Failpoint.Recovering or Failpoint.Recovered => await StartedAnewAsync(text, victim => victim.KillAsync()),
             Failpoint.Rebuilding or Failpoint.RebuildCleared or Failpoint.Rebuilt => await StartedAnewAsync(text, victim => _members.DamageAsync(victim, _random)),
             Failpoint.SnapshotReceiving or Failpoint.SnapshotReceived or Failpoint.SnapshotLoading => await StartedAnewAsync(text, LeaveBehindAsync),
-            Failpoint.Truncating or Failpoint.TruncationMarked or Failpoint.Truncated or Failpoint.TruncationClearing => await BroughtAsync(text, leads: true, DeposeAsync),
+            Failpoint.Truncating or Failpoint.TruncationMarked or Failpoint.Truncated or Failpoint.Erased => await BroughtAsync(text, leads: true, DeposeAsync),
             Failpoint.SnapshotSending => await BroughtAsync(text, leads: true, SendSnapshotAsync),
             Failpoint.Voting or Failpoint.Voted => await BroughtAsync(text, leads: false, ElectAsync),
             Failpoint.MembersChanging or Failpoint.MembersSaved or Failpoint.MembersChanged => await BroughtAsync(text, leads: true, ReplaceAnotherAsync),

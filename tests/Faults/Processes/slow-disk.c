@@ -14,6 +14,11 @@ int fsync(int fd) {
     return syscall(SYS_fsync, fd);
 }
 
+int fdatasync(int fd) {
+    linger();
+    return syscall(SYS_fdatasync, fd);
+}
+
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t at) {
     if (fcntl(fd, F_GETFL) & O_DSYNC) linger();
     return syscall(SYS_pwrite64, fd, bytes, count, at);

@@ -1,4 +1,5 @@
 using System.Text;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 
 namespace Orchestrator.ControlPlane.Store.Raft;
 
@@ -11,24 +12,10 @@ static class DamagedData
     public static CorruptLogException? Of(StoreOptions options)
     {
         var note = PathOf(options);
-        return File.Exists(note) && File.ReadAllLines(note) is [var file, var why, ..] ? new CorruptLogException(file, why) : null;
-    }
-
-    /// <summary>Notes that an entry of the log is not what was written.</summary>
-    public static CorruptLogException Noted(StoreOptions options, long index, Exception cause)
-    {
-        var log = LogFiles.Of(options);
-        var (file, why) = (log.PlaceOf(index).File, $"{log.DamageOf(index)} ({cause.Message})");
-        try
-        {
-            Write(options, file, why);
-        }
-        catch (IOException)
-        {
-            // A disk that takes no note: the entry is read, and found, again at the next start.
-        }
-
-        return new CorruptLogException(file, why);
+        if (!File.Exists(note) || File.ReadAllLines(note) is not [var file, var why, ..]) return null;
+        if (!new PagedLog(LogDirectory.Of(options).Root).Explains(file)) return new CorruptLogException(file, why);
+        Clear(options);
+        return null;
     }
 
     public static void Write(StoreOptions options, string file, string why) => DurableFile.Replace(PathOf(options), Encoding.UTF8.GetBytes($"{file}\n{why}\n"));

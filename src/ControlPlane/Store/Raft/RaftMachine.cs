@@ -1,24 +1,21 @@
-using System.Buffers;
 using System.Diagnostics;
 using DotNext.IO;
+using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
-using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ControlPlane.Store.Raft.Wal;
 
 namespace Orchestrator.ControlPlane.Store.Raft;
 
 /// <summary>
 /// Feeds committed entries to the replicated state, and writes and installs its snapshots. Applying never waits for
-/// a snapshot: one is written in the background from a frozen state.
+/// a snapshot: one is written in the background from a frozen state. One caller at a time feeds it.
 /// </summary>
 sealed partial class RaftMachine(
     IReplicatedState state, SnapshotDirectory snapshots, Proposals proposals, IClusterConfigurationStorage members, StoreOptions options, Action<Exception> broken, ILogger log)
-    : IStateMachine, IAsyncDisposable
+    : IAsyncDisposable
 {
     const int CopyBytes = 128 * 1024;
-
-    // Entries come from the log's own loop and snapshots from the network; the library does not keep the two apart.
-    readonly SemaphoreSlim _applying = new(1, 1);
 
     Task _loading = Task.CompletedTask;
     Task _writing = Task.CompletedTask;
@@ -31,7 +28,10 @@ sealed partial class RaftMachine(
     // pays for, and a member that fetches a large one has the time to do so before the log goes on from the next.
     long _stateBytes;
 
-    public ISnapshot? Snapshot => snapshots.Latest;
+    public RaftSnapshot? Snapshot => snapshots.Latest;
+
+    /// <summary>Is told the index of each snapshot of this member's own, on the thread that has written it.</summary>
+    public Action<long>? Published { get; set; }
 
     /// <summary>The index of the last entry, or snapshot, that is in the state.</summary>
     public long AppliedIndex => Interlocked.Read(ref _applied);
@@ -71,92 +71,83 @@ sealed partial class RaftMachine(
     /// <summary>Completes when a snapshot that was accepted last is in the state.</summary>
     public Task Loaded() => Volatile.Read(ref _loading);
 
-    public async ValueTask<long> ApplyAsync(LogEntry entry, CancellationToken token)
+    public async ValueTask ApplyAsync(LogRecord entry, ReadOnlyMemory<byte> content)
     {
-        await _applying.WaitAsync(token);
-        try
-        {
-            if (entry.IsSnapshot)
-            {
-                await InstallAsync(entry, token);
-                return entry.Index;
-            }
-
-            await _loading;
-            if (entry.Index <= AppliedIndex)
-            {
-                return AppliedIndex;
-            }
-
-            Failpoints.Reach(Failpoint.Applying);
-            // The log replays as soon as it is there, and may come to a change of the members before the cluster has told it where they are kept: then it is for us to keep it.
-            if (entry is { IsConfiguration: true, Length: > 0 }) await members.SaveConfigurationAsync(entry, entry.Index, token);
-            Apply(entry);
-            Failpoints.Reach(Failpoint.Applied);
-            return entry.Index;
-        }
-        finally
-        {
-            _applying.Release();
-        }
-    }
-
-    public ValueTask ReclaimGarbageAsync(long watermark, CancellationToken token)
-    {
-        Failpoints.Reach(Failpoint.SnapshotsDeleting);
-        snapshots.DeleteBefore(watermark);
-        return ValueTask.CompletedTask;
-    }
-
-    /// <summary>Waits for work in the background to end. After the log is closed.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Loaded().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _applying.Dispose();
-    }
-
-    void Apply(LogEntry entry)
-    {
-        // A change of the members is not for the state, and a new leader's first entry is empty.
-        if (entry.TryGetPayload(out var payload) && payload.Length > 0 && !entry.IsConfiguration)
-        {
-            var started = Stopwatch.GetTimestamp();
-            var rented = payload.IsSingleSegment ? null : ArrayPool<byte>.Shared.Rent(checked((int)payload.Length));
-            try
-            {
-                if (rented is not null)
-                {
-                    payload.CopyTo(rented);
-                }
-
-                var bytes = rented is null ? payload.FirstSpan : rented.AsSpan(0, (int)payload.Length);
-                proposals.Applied(bytes, state.Apply(bytes[Proposals.HeadBytes..], entry.Index, proposals.MeaningOf(bytes)));
-            }
-            catch (Exception bug)
-            {
-                broken(new InvalidOperationException($"Applying entry {entry.Index} failed, which is a bug: {bug.Message}", bug));
-                throw;
-            }
-            finally
-            {
-                if (rented is not null)
-                {
-                    ArrayPool<byte>.Shared.Return(rented);
-                }
-            }
-
-            StoreMetrics.Applied(Stopwatch.GetElapsedTime(started));
-        }
-
+        await _loading;
+        Failpoints.Reach(Failpoint.Applying);
+        if (entry.IsConfiguration) await members.SaveConfigurationAsync(new BinaryLogEntry { Content = content, Term = entry.Term }, entry.Index);
+        else if (!content.IsEmpty) Apply(content.Span, entry.Index); // a new leader's first entry is empty
         Interlocked.Exchange(ref _applied, entry.Index);
         _entriesSinceSnapshot++;
-        _bytesSinceSnapshot += payload.Length;
+        _bytesSinceSnapshot += content.Length;
         if (_wanted || ((_entriesSinceSnapshot >= options.SnapshotEveryEntries || _bytesSinceSnapshot >= options.SnapshotEveryBytes)
             && _bytesSinceSnapshot >= Interlocked.Read(ref _stateBytes)))
         {
             StartSnapshot(entry.Index, entry.Term);
         }
+
+        Failpoints.Reach(Failpoint.Applied);
+    }
+
+    /// <summary>
+    /// Takes a leader's snapshot. It is accepted when it is whole and durable; building the state from it is left to
+    /// the background, because the leader's request would time out meanwhile. Entries and reads wait for that.
+    /// </summary>
+    public async ValueTask<RaftSnapshot> InstallAsync(IDataTransferObject snapshot, long index, CancellationToken token)
+    {
+        await _loading;
+        var file = snapshots.NewFile();
+        try
+        {
+            await using var received = new FileStream(file, FileMode.Create, FileAccess.Write, FileShare.None, CopyBytes, useAsync: true);
+            Failpoints.Reach(Failpoint.SnapshotReceiving);
+            await snapshot.WriteToAsync(received, CopyBytes, token);
+        }
+        catch
+        {
+            File.Delete(file);
+            throw;
+        }
+
+        Failpoints.Reach(Failpoint.SnapshotReceived);
+        snapshots.Publish(file, index); // throws when the transfer broke: the library itself would take it for whole
+        SnapshotReceived(index);
+        if (index > AppliedIndex)
+        {
+            Volatile.Write(ref _loading, Task.Factory.StartNew(
+                () => Load(index), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        }
+
+        return snapshots.Latest!; // that one, or a later one of its own
+    }
+
+    public void DeleteSnapshotsBefore(long index)
+    {
+        Failpoints.Reach(Failpoint.SnapshotsDeleting);
+        snapshots.DeleteBefore(index);
+    }
+
+    /// <summary>Waits for work in the background to end. When nothing feeds it any more.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Loaded().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    void Apply(ReadOnlySpan<byte> bytes, long index)
+    {
+        var started = Stopwatch.GetTimestamp();
+        try
+        {
+            proposals.Applied(bytes, state.Apply(bytes[Proposals.HeadBytes..], index, proposals.MeaningOf(bytes)));
+        }
+        catch (Exception bug)
+        {
+            broken(new InvalidOperationException($"Applying entry {index} failed, which is a bug: {bug.Message}", bug));
+            throw;
+        }
+
+        StoreMetrics.Applied(Stopwatch.GetElapsedTime(started));
     }
 
     void StartSnapshot(long index, long term)
@@ -183,6 +174,7 @@ sealed partial class RaftMachine(
             Interlocked.Exchange(ref _stateBytes, SnapshotFile.Write(file, index, term, write));
             snapshots.Publish(file, index);
             SnapshotWritten(index, Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+            Published?.Invoke(index);
         }
         catch (IOException cause)
         {
@@ -194,36 +186,6 @@ sealed partial class RaftMachine(
         {
             broken(new InvalidOperationException($"Writing the snapshot at {index} failed, which is a bug: {bug.Message}", bug));
             throw;
-        }
-    }
-
-    /// <summary>
-    /// Takes a leader's snapshot. It is accepted when it is whole and durable; building the state from it is left to
-    /// the background, because the leader's request would time out meanwhile. Entries and reads wait for that.
-    /// </summary>
-    async ValueTask InstallAsync(LogEntry entry, CancellationToken token)
-    {
-        await _loading;
-        var file = snapshots.NewFile();
-        try
-        {
-            await using var received = new FileStream(file, FileMode.Create, FileAccess.Write, FileShare.None, CopyBytes, useAsync: true);
-            Failpoints.Reach(Failpoint.SnapshotReceiving);
-            await entry.WriteToAsync(received, CopyBytes, token);
-        }
-        catch
-        {
-            File.Delete(file);
-            throw;
-        }
-
-        Failpoints.Reach(Failpoint.SnapshotReceived);
-        snapshots.Publish(file, entry.Index); // throws when the transfer broke: the library itself would take it for whole
-        SnapshotReceived(entry.Index);
-        if (entry.Index > AppliedIndex)
-        {
-            Volatile.Write(ref _loading, Task.Factory.StartNew(
-                () => Load(entry.Index), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
         }
     }
 

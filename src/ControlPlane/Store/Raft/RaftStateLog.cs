@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
-using DotNext.Threading;
 using Microsoft.Extensions.Logging;
 using LibraryNotLeader = DotNext.Net.Cluster.Consensus.Raft.NotLeaderException;
 
@@ -27,7 +25,7 @@ public sealed partial class RaftStateLog : IStateLog
     readonly MemberFile _memberFile;
     readonly RaftMachine _machine;
     readonly Proposals _proposals;
-    readonly WriteAheadLog _wal;
+    readonly RaftLog _log;
     readonly RaftCluster _cluster;
     readonly CancellationTokenSource _closing = new();
     readonly CancellationTokenSource _broken = new();
@@ -43,7 +41,7 @@ public sealed partial class RaftStateLog : IStateLog
     int _disposed;
 
     RaftStateLog(StoreOptions options, IReplicatedState state, DataDirectoryLock held, SnapshotDirectory snapshots,
-        Action<Exception> broken, ILoggerFactory logs, WalFactory openWal)
+        Action<Exception> broken, ILoggerFactory logs)
     {
         _options = options;
         _lock = held;
@@ -51,26 +49,14 @@ public sealed partial class RaftStateLog : IStateLog
         _memberFile = new MemberFile(MembersPath(options));
         _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger<RaftMachine>());
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
-        _wal = openWal(
-            new WriteAheadLog.Options
-            {
-                Location = LogFiles.Of(options).Directory,
-                ChunkSize = options.LogChunkBytes,
-                HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3,
-
-                // Written with write(2), not through a mapping: on a full disk a mapping kills the process (SIGBUS), this fails the log.
-                MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
-            },
-            _machine);
-        _cluster = new RaftCluster(Configuration(options, _memberFile, logs)) { AuditTrail = _wal };
+        _log = new RaftLog(options, _machine);
+        _cluster = new RaftCluster(Configuration(options, _memberFile, logs)) { AuditTrail = PersistentState.Of(_log) };
         _cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is { IsRemote: false }) Interlocked.Exchange(ref _ledTerm, Term);
             Interlocked.Exchange(ref _leaderChanged, NewSignal()).SetResult();
         };
     }
-
-    internal delegate WriteAheadLog WalFactory(WriteAheadLog.Options options, IStateMachine machine);
 
     /// <inheritdoc/>
     public IPEndPoint Self => _options.RaftEndpoint;
@@ -83,7 +69,7 @@ public sealed partial class RaftStateLog : IStateLog
     public IPEndPoint? Leader => (IPEndPoint?)_cluster.Leader?.EndPoint;
 
     /// <inheritdoc/>
-    public long Term => ((IPersistentState)_wal).Term;
+    public long Term => _log.Vote.Current.Term;
 
     /// <inheritdoc/>
     public long AppliedIndex => _machine.AppliedIndex;
@@ -91,7 +77,7 @@ public sealed partial class RaftStateLog : IStateLog
     /// <inheritdoc/>
     public Task<Exception> Failed => _failed.Task;
 
-    internal WriteAheadLog Wal => _wal;
+    internal RaftLog Entries => _log;
 
     internal long SnapshotIndex => _machine.Snapshot?.Index ?? 0;
 
@@ -105,10 +91,10 @@ public sealed partial class RaftStateLog : IStateLog
     /// <exception cref="CorruptMemberException">Its vote or its list of members is damaged.</exception>
     public static Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, CancellationToken token) =>
-        OpenAsync(options, state, logs, (wal, machine) => new DurableWal(wal, machine), EndProcess, token);
+        OpenAsync(options, state, logs, EndProcess, token);
 
     internal static async Task<RaftStateLog> OpenAsync(
-        StoreOptions options, IReplicatedState state, ILoggerFactory logs, WalFactory openWal, Action<Exception> broken, CancellationToken token)
+        StoreOptions options, IReplicatedState state, ILoggerFactory logs, Action<Exception> broken, CancellationToken token)
     {
         var held = DataDirectoryLock.Take(options.DataDirectory);
         RaftStateLog log;
@@ -124,7 +110,7 @@ public sealed partial class RaftStateLog : IStateLog
 
             MemberFile.AddChecksum(MembersPath(options));
             var snapshots = new SnapshotDirectory(SnapshotsPath(options));
-            log = new RaftStateLog(options, state, held, snapshots, broken, logs, openWal);
+            log = new RaftStateLog(options, state, held, snapshots, broken, logs);
         }
         catch
         {
@@ -134,8 +120,9 @@ public sealed partial class RaftStateLog : IStateLog
 
         try
         {
+            await log.WaitForAppliedAsync(log._log.Committed, token); // first: it may change who the members are
             await log._cluster.StartAsync(token);
-            log._watching = Task.WhenAll(log.WatchForFailureAsync(), log.WatchVoteAsync());
+            log._watching = log.WatchForFailureAsync();
             return log;
         }
         catch
@@ -207,7 +194,7 @@ public sealed partial class RaftStateLog : IStateLog
         {
             throw new NotLeaderException(Leader, cause); // refused before it was appended
         }
-        catch (Exception cause) when (Broke(cause))
+        catch (LogFailedException cause)
         {
             throw new OutcomeUnknownException("the log failed.", cause);
         }
@@ -241,13 +228,9 @@ public sealed partial class RaftStateLog : IStateLog
         {
             throw new NotLeaderException(Leader, cause);
         }
-        catch (Exception cause) when (Broke(cause))
-        {
-            throw new LogFailedException(cause);
-        }
 
         // On losing the leadership midway the library goes on as a follower, whose barrier confirms nothing.
-        return lost.IsCancellationRequested ? throw new NotLeaderException(Leader) : _wal.LastCommittedEntryIndex;
+        return lost.IsCancellationRequested ? throw new NotLeaderException(Leader) : _log.Committed;
     }
 
     /// <inheritdoc/>
@@ -259,18 +242,7 @@ public sealed partial class RaftStateLog : IStateLog
     /// <inheritdoc/>
     public async Task WaitForAppliedAsync(long index, CancellationToken token)
     {
-        try
-        {
-            if (_wal.LastAppliedIndex < index)
-            {
-                await _wal.WaitForApplyAsync(index, token);
-            }
-        }
-        catch (Exception cause) when (Broke(cause))
-        {
-            throw new LogFailedException(cause);
-        }
-
+        await _log.WaitForAppliedAsync(index, token);
         await _machine.Loaded().WaitAsync(token);
     }
 
@@ -286,8 +258,7 @@ public sealed partial class RaftStateLog : IStateLog
         await _cluster.StopAsync(CancellationToken.None);
         await _cluster.DisposeAsync();
         await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _wal.DisposeAsync();
-        await _machine.DisposeAsync();
+        await _log.DisposeAsync();
         _memberFile.Dispose();
         _closing.Dispose();
         _broken.Dispose();
@@ -321,47 +292,13 @@ public sealed partial class RaftStateLog : IStateLog
 
     async Task WatchForFailureAsync()
     {
-        try
-        {
-            await _wal.WaitForApplyAsync(long.MaxValue, _closing.Token);
-        }
-        catch (Exception cause) when (Broke(cause) || cause is OperationCanceledException or ObjectDisposedException)
-        {
-            // Noted, or closing.
-        }
-    }
-
-    async Task WatchVoteAsync()
-    {
-        if (_wal is DurableWal wal) Fail(await wal.VoteFailed.WaitAsync(_closing.Token));
-    }
-
-    void Fail(Exception reason)
-    {
-        if (_failed.TrySetResult(reason)) _broken.Cancel();
-    }
-
-    /// <summary>True, and noted for all to see, when the log itself failed: it accepts nothing until it is opened anew.</summary>
-    bool Broke(Exception cause)
-    {
-        if (cause is PendingTaskInterruptedException { InnerException: { } inner }) cause = inner;
-
-        if (cause is not WriteAheadLog.InternalException)
-        {
-            return false;
-        }
-
-        var reason = cause.InnerException ?? cause;
-        if (reason is DotNext.IO.Log.IntegrityException and not WriteAheadLog.InternalException) reason = DamagedData.Noted(_options, AppliedIndex + 1, reason);
-        Fail(reason);
-        return true;
+        var reason = await _log.Failed.WaitAsync(_closing.Token);
+        await _broken.CancelAsync();
+        _failed.SetResult(reason);
     }
 
     void ThrowIfFailed()
     {
-        if (_failed.Task.IsCompletedSuccessfully)
-        {
-            throw new LogFailedException(_failed.Task.Result);
-        }
+        if (_log.Failed.IsCompleted) throw new LogFailedException(_log.Failed.Result);
     }
 }

@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Orchestrator.ControlPlane.Store.Raft;
 
 /// <summary>
-/// A member's term and whom it voted for in it, as the library has them on disk and with a checksum in the same write. The library believes any bytes, and takes a
-/// file that is too short for a new one: the member would vote twice in a term.
+/// A member's term and whom it voted for in it, with a checksum in the same write: one that believed any bytes, or took a
+/// file that is too short for a new one, would vote twice in a term.
 /// </summary>
 sealed class VoteFile : IDisposable
 {
@@ -16,21 +16,20 @@ sealed class VoteFile : IDisposable
 
     readonly SafeFileHandle _file;
     readonly SemaphoreSlim _changing = new(1, 1);
-    readonly TaskCompletionSource<IOException> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly Action<IOException> _failed;
     volatile Vote _current;
 
     /// <summary>After <see cref="Verify"/>.</summary>
-    public VoteFile(string path)
+    /// <param name="failed">Is told when the disk has not taken a change. The library may then stay neither follower nor candidate for good, and tells nobody.</param>
+    public VoteFile(string path, Action<IOException> failed)
     {
+        _failed = failed;
         var bytes = File.ReadAllBytes(path);
         _current = new Vote(BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(TermAt)), bytes[0] == 0 ? null : new ClusterMemberId(bytes.AsSpan(MemberAt)));
         _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.WriteThrough);
     }
 
     public Vote Current => _current;
-
-    /// <summary>Completes when the disk has not taken a change. The library may then stay neither follower nor candidate for good, and tells nobody.</summary>
-    public Task<IOException> Failed => _failed.Task;
 
     /// <param name="hasChecksum">False for a new log, and for one that an older release has had: the file gets its checksum then.</param>
     /// <exception cref="CorruptMemberException">It is not what was written.</exception>
@@ -62,7 +61,7 @@ sealed class VoteFile : IDisposable
         catch (IOException cause)
         {
             _current = before; // else entries would be acknowledged in a term that a restart forgets
-            _failed.TrySetResult(cause);
+            _failed(cause);
             throw;
         }
         finally
