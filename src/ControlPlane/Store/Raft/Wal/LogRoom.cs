@@ -10,12 +10,16 @@ sealed class LogRoom(int segmentBytes)
     /// <summary>Only the empty entry with which a leader begins may take these last bytes.</summary>
     const int ForElections = 64 * LogRecord.HeadBytes;
 
+    /// <summary>For entries from this length on, writing their bytes twice costs more than it saves.</summary>
+    const int LargeBytes = 16 * 1024;
+
     readonly int _step = int.Max(segmentBytes / 16, 4096);
 
     public bool IsUsedUp(Segment segment) => segment.End >= segmentBytes;
 
-    /// <summary>The bytes that are asked for, for an entry of that length.</summary>
-    public long Wanted(int length) => LogRecord.HeadBytes + length + (3L * _step);
+    /// <summary>A new segment with room for its first entry, of that length.</summary>
+    /// <exception cref="IOException">The disk is full or broken.</exception>
+    public Segment Begin(string directory, long first, int length) => Segment.Create(directory, first, Wanted(length), fill: length < LargeBytes);
 
     /// <returns>Null, or why that entry has no room.</returns>
     /// <exception cref="IOException">The disk is broken.</exception>
@@ -24,7 +28,7 @@ sealed class LogRoom(int segmentBytes)
         if (segment.HasRoom(Wanted(length) - _step)) return null;
         try
         {
-            segment.Reserve(Wanted(length));
+            segment.Reserve(Wanted(length), fill: length < LargeBytes);
             return null;
         }
         catch (IOException full) when (DiskCalls.IsFull(full))
@@ -32,4 +36,6 @@ sealed class LogRoom(int segmentBytes)
             return (length == 0 || !leading) && segment.HasRoom(LogRecord.HeadBytes + length + (length == 0 ? 0 : ForElections)) ? null : full;
         }
     }
+
+    long Wanted(int length) => LogRecord.HeadBytes + length + (3L * _step);
 }

@@ -13,7 +13,6 @@ sealed class Segment : IDisposable
 
     static readonly byte[] Head = Checksum.Behind("ORCHWAL1"u8);
     static readonly byte[] Zeros = new byte[BlockBytes];
-    static readonly bool Zero = Environment.GetEnvironmentVariable("ZERO") is not null;
 
     readonly SafeFileHandle _file;
     long _allocated;
@@ -42,14 +41,15 @@ sealed class Segment : IDisposable
 
     /// <summary>Makes an empty one, durably. It has its name only when it has its room.</summary>
     /// <param name="room">Bytes that are set aside for records.</param>
+    /// <param name="fill">See <see cref="Reserve"/>.</param>
     /// <exception cref="IOException">The disk is full or broken.</exception>
-    public static Segment Create(string directory, long first, long room)
+    public static Segment Create(string directory, long first, long room, bool fill)
     {
         var (fresh, path) = (System.IO.Path.Combine(directory, "next"), System.IO.Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{first:D20}")));
         try
         {
             using var made = new Segment(fresh, first, FileMode.Create);
-            made.Reserve(room);
+            made.Reserve(room, fill);
             RandomAccess.Write(made._file, Head, 0);
             made.Flush();
             File.Move(fresh, path, overwrite: true);
@@ -110,12 +110,13 @@ sealed class Segment : IDisposable
     public bool HasRoom(long bytes) => End + bytes <= _allocated;
 
     /// <summary>Has so many bytes behind its end set aside.</summary>
+    /// <param name="fill">Zeros are written there too: a block that is written for the first time has a flush wait for the file system's own records as well.</param>
     /// <exception cref="IOException">The disk is full or broken.</exception>
-    public void Reserve(long bytes)
+    public void Reserve(long bytes, bool fill)
     {
         if (HasRoom(bytes)) return;
         DiskCalls.Allocate(_file, Path, _allocated, End + bytes - _allocated); // not what it has: a tmpfs that refuses takes back all that was asked for
-        if (Zero) for (var at = _allocated; at < End + bytes; at += BlockBytes) RandomAccess.Write(_file, Zeros.AsSpan(0, (int)long.Min(BlockBytes, End + bytes - at)), at);
+        for (var at = _allocated; fill && at < End + bytes; at += BlockBytes) RandomAccess.Write(_file, Zeros.AsSpan(0, (int)long.Min(BlockBytes, End + bytes - at)), at);
         _allocated = End + bytes;
     }
 

@@ -96,7 +96,7 @@ sealed class SegmentedLog : IDisposable
             Flush();
             try
             {
-                var next = Segment.Create(_directory, _last + 1, _room.Wanted(length));
+                var next = _room.Begin(_directory, _last + 1, length);
                 lock (_access) _segments.Add(next);
             }
             catch (IOException full) when (DiskCalls.IsFull(full))
@@ -163,7 +163,7 @@ sealed class SegmentedLog : IDisposable
             }
 
             Shorten(last: 0, keep: null);
-            var next = Segment.Create(_directory, index + 1, _room.Wanted(0));
+            var next = _room.Begin(_directory, index + 1, length: 0);
             lock (_access)
             {
                 _segments.Add(next);
