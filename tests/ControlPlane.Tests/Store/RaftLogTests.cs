@@ -167,6 +167,31 @@ public sealed class RaftLogTests : IDisposable
     }
 
     [Fact]
+    public async Task A_leaders_snapshot_needs_no_room_for_the_log_behind_it()
+    {
+        using var disk = new SmallDisk(_temp["disk"], megabytes: 16);
+        await using var log = new LoneLog(Path.Combine(disk.Path, "member"));
+        await log.FollowAsync(1, Five);
+        Failpoints.Set(at =>
+        {
+            if (at is Failpoint.Erased or Failpoint.SegmentNamed) disk.Fill();
+        });
+        await log.InstallAsync(1000, term: 2);
+        await log.FollowAsync(1001, "2:next");
+        Assert.Equal(["2:next"], await log.ReadAsync());
+    }
+
+    [Fact]
+    public async Task An_only_member_sends_a_joining_one_nothing_that_it_could_lose()
+    {
+        await using var log = await OpenAsync([]);
+        await Assert.ThrowsAsync<IOException>(() => log.FollowAsync(1, "1:a", null)); // written, and not flushed
+        log.Log.IsAlone = () => true;
+        Assert.Equal(["1:a"], await log.ReadAsync());
+        Assert.Equal(1, log.Log.Flushed);
+    }
+
+    [Fact]
     public async Task Who_was_called_off_appends_nothing_under_the_term_that_is_over()
     {
         await using var log = await OpenAsync([]);

@@ -51,6 +51,9 @@ sealed partial class RaftLog : IAsyncDisposable
     /// <summary>Completes with the reason when the log takes nothing any more.</summary>
     public Task<Exception> Failed => _failed.Task;
 
+    /// <summary>Whether this is the only member.</summary>
+    public Func<bool> IsAlone { get; set; } = () => false;
+
     /// <summary>Appends a leader's own entry, and returns its index before it is flushed.</summary>
     /// <exception cref="StaleTermException">Its term is over.</exception>
     /// <exception cref="DiskFullException">There is no room for it.</exception>
@@ -116,6 +119,9 @@ sealed partial class RaftLog : IAsyncDisposable
     {
         ThrowIfEnded();
         if (first > last) return reader.ReadAsync<StoredEntry, StoredEntry[]>([], null, token);
+
+        // The library lets an only member lead on in its old term. If it had sent a joining one an entry that it then lost, it would make another of that index and term.
+        if (Flushed < last && !reader.LogEntryMetadataOnly && IsAlone()) OnDisk(() => _entries.Flush());
         var records = first > (_machine.Snapshot?.Index ?? 0) ? _entries.Find(first, last) : null;
         if (records is not null) return reader.ReadAsync<StoredEntry, StoredEntry[]>(Array.ConvertAll(records, record => new StoredEntry(this, record)), null, token);
         return _machine.Snapshot is { } snapshot && snapshot.Index >= first

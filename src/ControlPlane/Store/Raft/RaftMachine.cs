@@ -110,7 +110,7 @@ sealed partial class RaftMachine(
         }
 
         Failpoints.Reach(Failpoint.SnapshotReceived);
-        snapshots.Publish(file, index); // throws when the transfer broke: the library itself would take it for whole
+        snapshots.Publish(file, index); // throws when it is not whole
         SnapshotReceived(index);
         if (index > AppliedIndex)
         {

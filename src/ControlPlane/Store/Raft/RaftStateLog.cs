@@ -51,6 +51,7 @@ public sealed partial class RaftStateLog : IStateLog
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
         _cluster = new RaftCluster(Configuration(options, _memberFile, logs)) { AuditTrail = PersistentState.Of(_log) };
+        _log.IsAlone = () => _cluster.Members.Count == 1;
         _cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is { IsRemote: false }) Interlocked.Exchange(ref _ledTerm, Term);

@@ -34,6 +34,7 @@ sealed class SnapshotDirectory
                 throw new CorruptSnapshotException(NameOf(index), $"it was taken at index {found}");
             }
 
+            DirectoryFlush.Flush(_path); // a killed process may only have given it its name, and the log before it is about to go
             _latest = new RaftSnapshot(NameOf(index), index, term, bytes);
         }
     }

@@ -27,7 +27,8 @@ abstract class WatchedStream : Stream
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        Watch(BeforeRead());
+        var limit = BeforeRead();
+        Watch(limit);
         int read;
         try
         {
@@ -41,6 +42,9 @@ abstract class WatchedStream : Stream
         }
 
         Watch(null);
+
+        // The library takes the end of a connection for the end of the entry that it reads, and waits without end in one that it skips.
+        if (read == 0 && limit is not null && !buffer.IsEmpty) throw new EndOfStreamException("The other member has closed the connection in the middle of a message.");
         if (read > 0) AfterRead(buffer.Span[0]);
         return read;
     }
@@ -67,7 +71,7 @@ abstract class WatchedStream : Stream
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <returns>How long to wait for the next bytes; null for as long as it takes.</returns>
+    /// <returns>How long to wait for the next bytes; null between messages, for as long as it takes.</returns>
     protected abstract TimeSpan? BeforeRead();
 
     protected abstract void AfterRead(byte first);

@@ -34,6 +34,7 @@ sealed record LogDirectory(string Root)
         catch
         {
             log.Dispose();
+            if (paged.IsInUse) Directory.Delete(Entries, recursive: true); // it may be what fills the disk
             throw;
         }
     }

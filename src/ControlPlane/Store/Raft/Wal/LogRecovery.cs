@@ -35,7 +35,12 @@ static class LogRecovery
         foreach (var outside in segments[to..].AsEnumerable().Reverse().Concat(segments[..from])) outside.Delete();
         segments.RemoveRange(to, segments.Count - to);
         segments.RemoveRange(0, from);
-        if (segments is [.., var last]) last.EndAt(last.End); // which flushes what a killed process has only written
+        if (segments is [.., var last])
+        {
+            foreach (var record in records.Where(record => record.Segment == last && record.Index > flushed)) last.Rewrite(record);
+            last.EndAt(last.End); // which flushes what a killed process has only written
+        }
+
         Failpoints.Reach(Failpoint.Recovered);
         return records;
     }

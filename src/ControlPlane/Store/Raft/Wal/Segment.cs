@@ -32,6 +32,8 @@ sealed class Segment : IDisposable
     /// <summary>Where the next record goes, in bytes.</summary>
     public long End { get; private set; } = Head.Length;
 
+    string Parent => System.IO.Path.GetDirectoryName(Path)!; // it lies in the log's directory
+
     /// <summary>Those of a directory, in their order.</summary>
     public static List<Segment> OpenAll(string directory) =>
     [
@@ -45,23 +47,29 @@ sealed class Segment : IDisposable
     /// <exception cref="IOException">The disk is full or broken.</exception>
     public static Segment Create(string directory, long first, long room, bool fill)
     {
-        var (fresh, path) = (System.IO.Path.Combine(directory, "next"), System.IO.Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{first:D20}")));
+        var fresh = System.IO.Path.Combine(directory, "next");
         try
         {
             using var made = new Segment(fresh, first, FileMode.Create);
             made.Reserve(room, fill);
             RandomAccess.Write(made._file, Head, 0);
             made.Flush();
-            File.Move(fresh, path, overwrite: true);
+            return made.NamedFor(first);
         }
         finally
         {
             File.Delete(fresh);
         }
+    }
 
-        Failpoints.Reach(Failpoint.SegmentNamed);
-        DirectoryFlush.Flush(directory);
-        return new Segment(path, first, FileMode.Open);
+    /// <summary>Empties it, and makes it the segment of another first entry, durably. Unlike a new one, it is sure to have room.</summary>
+    public Segment Recycle(long first)
+    {
+        using (this)
+        {
+            EndAt(Head.Length);
+            return NamedFor(first);
+        }
     }
 
     /// <summary>Finds its records, up to the first that is not whole, and with them its <see cref="End"/>. Null when it does not begin as a segment does.</summary>
@@ -104,6 +112,13 @@ sealed class Segment : IDisposable
         RandomAccess.Write(_file, bytes.Span, End);
         End = record.End;
         return record;
+    }
+
+    /// <summary>Has the next flush write a record once more. One whose flush has failed is still read from the kernel's cache, and would never be written again.</summary>
+    public void Rewrite(LogRecord record)
+    {
+        using var bytes = Read(record);
+        RandomAccess.Write(_file, bytes.Span, record.Offset);
     }
 
     /// <summary>Whether so many bytes behind its end are set aside.</summary>
@@ -151,10 +166,26 @@ sealed class Segment : IDisposable
     {
         Dispose();
         File.Delete(Path);
-        DirectoryFlush.Flush(System.IO.Path.GetDirectoryName(Path)!); // it lies in the log's directory
+        DirectoryFlush.Flush(Parent);
     }
 
     public CorruptLogException Damaged(long index, long offset) => new(Path, $"entry {index}, in {Path} at offset {offset}, is not what was written");
 
     public void Dispose() => _file.Dispose();
+
+    Segment NamedFor(long first)
+    {
+        var path = System.IO.Path.Combine(Parent, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{first:D20}"));
+        File.Move(Path, path, overwrite: true);
+        try
+        {
+            Failpoints.Reach(Failpoint.SegmentNamed);
+            DirectoryFlush.Flush(Parent);
+            return new Segment(path, first, FileMode.Open);
+        }
+        catch (IOException full) when (DiskCalls.IsFull(full))
+        {
+            throw new IOException(full.Message, full); // no longer a mere lack of room: with this name there, the segment before must not go on
+        }
+    }
 }

@@ -25,8 +25,8 @@ sealed class SegmentedLog : IDisposable
     public SegmentedLog(string directory, int segmentBytes, (long Index, long Term) snapshot)
     {
         (_directory, _room) = (directory, new LogRoom(segmentBytes));
-        _checkpoint = new Checkpoint(directory);
         _segments = Segment.OpenAll(directory);
+        _checkpoint = new Checkpoint(directory);
         try
         {
             _records = LogRecovery.Run(directory, _segments, _checkpoint.Flushed, snapshot.Index);
@@ -162,10 +162,12 @@ sealed class SegmentedLog : IDisposable
                 return;
             }
 
-            Shorten(last: 0, keep: null);
-            var next = _room.Begin(_directory, index + 1, length: 0);
+            var kept = _segments.FirstOrDefault();
+            Shorten(last: 0, kept);
+            var next = kept?.Recycle(index + 1) ?? _room.Begin(_directory, index + 1, length: 0);
             lock (_access)
             {
+                _segments.Clear();
                 _segments.Add(next);
                 _flushed = _last = index;
             }
@@ -216,7 +218,7 @@ sealed class SegmentedLog : IDisposable
             _records.RemoveRange(_records.Count - cut, cut);
             _last -= cut;
             _flushed = long.Min(_flushed, _last);
-            behind = _segments.FindAll(segment => keep is null || segment.First > keep.First);
+            behind = _segments.FindAll(segment => segment.First > keep?.First);
             _segments.RemoveRange(_segments.Count - behind.Count, behind.Count);
         }
 
