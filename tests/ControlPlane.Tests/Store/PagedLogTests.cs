@@ -50,6 +50,18 @@ public sealed class PagedLogTests : IDisposable
     }
 
     [Fact]
+    public async Task A_vote_without_its_checksum_counts_only_when_the_release_kept_none()
+    {
+        const long KeptChecksums = 0x7A5C_3E96_C3A5_69D2, KeptNone = long.MaxValue;
+        await WriteAsync(Written);
+        File.WriteAllBytes(Mark, BitConverter.GetBytes(KeptChecksums));
+        Assert.Throws<CorruptMemberException>(() => new LoneLog(Data));
+        File.WriteAllBytes(Mark, BitConverter.GetBytes(KeptNone));
+        await using var log = new LoneLog(Data);
+        Assert.Equal(7, log.Log.Vote.Current.Term);
+    }
+
+    [Fact]
     public async Task One_that_is_damaged_is_left_as_it_is_and_can_be_tried_again()
     {
         await WriteAsync(Written);
