@@ -62,12 +62,8 @@ sealed class LogFile : IDisposable
         }
     }
 
-    /// <summary>True when the path now names another file than this one: it was rotated away.</summary>
-    public bool IsRotated(string path)
-    {
-        using var now = TryOpen(path);
-        return now is null || FileKinds.Identity(now._file) != FileKinds.Identity(_file);
-    }
+    /// <summary>Whether both are one file, under whatever names they were opened.</summary>
+    public bool IsSame(LogFile other) => FileKinds.Identity(other._file) == FileKinds.Identity(_file);
 
     bool Fill()
     {

@@ -16,8 +16,6 @@ public sealed record LogQuery(long? TailLines, DateTimeOffset? Since, bool Times
 /// </summary>
 sealed class LogReader(string path, TimeProvider time)
 {
-    // The shim keeps fewer; this only bounds the search.
-    const int MaxRotated = 100;
     // A tail is kept in memory while it is found.
     const long MaxTail = 100_000;
     static readonly TimeSpan FollowEvery = TimeSpan.FromMilliseconds(100);
@@ -29,87 +27,39 @@ sealed class LogReader(string path, TimeProvider time)
     /// <exception cref="FileNotFoundException">There is no such log.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(LogQuery query, Func<bool> hasEnded, [EnumeratorCancellation] CancellationToken cancel)
     {
-        var (newest, past) = Open();
-        var current = newest;
-        try
+        using RotatedFiles files = new(path);
+        if (!files.OpenNewer())
+            throw new FileNotFoundException("the container has no log yet");
+        LogText text = new(query);
+        foreach (var line in Tail(Since(files.Unread(), query), query))
         {
-            LogText text = new(query);
-            foreach (var line in Tail(past, query))
-            {
-                cancel.ThrowIfCancellationRequested();
+            cancel.ThrowIfCancellationRequested();
+            yield return text.Show(line);
+        }
+
+        while (query.Follow)
+        {
+            var ended = hasEnded();
+            var rotated = files.OpenNewer();
+            foreach (var line in Since(files.Unread(), query))
                 yield return text.Show(line);
-            }
-
-            while (query.Follow)
-            {
-                var ended = hasEnded();
-                var any = false;
-                while (current.Next() is { } line)
-                {
-                    any = true;
-                    if (query.Since is null || line.Time >= query.Since)
-                        yield return text.Show(line);
-                }
-
-                if (!any && current.IsRotated(path))
-                {
-                    // Written between our last read and the rotation, then the new file from its beginning.
-                    while (current.Next() is { } line)
-                        yield return text.Show(line);
-                    if (LogFile.TryOpen(path) is { } next)
-                    {
-                        current.Dispose();
-                        current = next;
-                        continue;
-                    }
-                }
-
-                if (!any && ended)
-                    yield break;
-                if (!any)
-                    await Task.Delay(FollowEvery, time, cancel);
-            }
-        }
-        finally
-        {
-            current.Dispose();
+            if (ended)
+                yield break;
+            if (!rotated)
+                await Task.Delay(FollowEvery, time, cancel);
         }
     }
 
-    (LogFile Newest, IEnumerable<CriLine> Past) Open()
-    {
-        // The newest first: what is rotated away meanwhile is then still reached through its descriptor.
-        var newest = LogFile.TryOpen(path) ?? throw new FileNotFoundException("the container has no log yet");
-        List<LogFile> older = [];
-        for (var i = 1; i <= MaxRotated && LogFile.TryOpen($"{path}.{i.ToString(CultureInfo.InvariantCulture)}") is { } file; i++)
-            older.Insert(0, file);
-        return (newest, Lines(older, newest));
-    }
-
-    static IEnumerable<CriLine> Lines(List<LogFile> older, LogFile newest)
-    {
-        foreach (var file in older)
-        {
-            using (file)
-            {
-                while (file.Next() is { } line)
-                    yield return line;
-            }
-        }
-
-        while (newest.Next() is { } line)
-            yield return line;
-    }
+    static IEnumerable<CriLine> Since(IEnumerable<CriLine> lines, LogQuery query) => query.Since is { } since ? lines.Where(line => line.Time >= since) : lines;
 
     static IEnumerable<CriLine> Tail(IEnumerable<CriLine> lines, LogQuery query)
     {
-        var wanted = query.Since is { } since ? lines.Where(line => line.Time >= since) : lines;
         if (query.TailLines is not { } count)
-            return wanted;
+            return lines;
         var limit = Math.Clamp(count, 0, MaxTail);
         Queue<CriLine> kept = new();
         long whole = 0;
-        foreach (var line in wanted)
+        foreach (var line in lines)
         {
             kept.Enqueue(line);
             whole += line.EndsLine ? 1 : 0;

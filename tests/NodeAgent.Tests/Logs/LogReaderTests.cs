@@ -53,29 +53,46 @@ public sealed class LogReaderTests : IDisposable
         Assert.Equal("good\nalso\n", await ReadAsync(new LogQuery(null, null, false, false)));
     }
 
-    [Fact]
-    public async Task Following_misses_and_repeats_nothing_across_rotations()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_follower_that_is_behind_by_rotations_misses_nothing_that_is_still_kept(int rotations)
     {
-        Write("0.log", "");
+        Write("0.log", Line(0, "0"));
         var ended = false;
-        StringBuilder expected = new();
-        var reading = ReadAsync(new LogQuery(null, null, false, true), () => Volatile.Read(ref ended));
-        for (var i = 0; i < 200; i++)
+        await using var pieces = new LogReader(Log, TimeProvider.System).ReadAsync(new LogQuery(null, null, false, true), () => ended, CancellationToken.None).GetAsyncEnumerator();
+        Assert.True(await pieces.MoveNextAsync());
+        for (var i = 1; i <= rotations; i++)
         {
             await File.AppendAllTextAsync(Log, Line(i, $"{i}"));
-            expected.Append(i).Append('\n');
-            if (i % 50 == 49)
-            {
-                // A rotation as the shim does it; the reader may be anywhere, but is given the time it always has.
-                await Task.Delay(250);
-                File.Move(Log, Log + ".1", overwrite: true);
-                await File.WriteAllTextAsync(Log, "");
-            }
+            Rotate(kept: 4);
         }
 
-        Volatile.Write(ref ended, true);
+        ended = true;
+        List<string> read = [];
+        while (await pieces.MoveNextAsync()) read.Add(Encoding.UTF8.GetString(pieces.Current.Span));
+        Assert.Equal(Enumerable.Range(1, rotations).Select(i => $"{i}\n"), read);
+    }
 
-        Assert.Equal(expected.ToString(), await reading);
+    [Fact]
+    public async Task Whoever_begins_to_follow_in_the_middle_of_rotations_gets_each_line_once_and_in_order()
+    {
+        const int Files = 60;
+        Write("0.log", "");
+        var writing = Task.Run(() =>
+        {
+            for (var i = 0; i < Files; i++)
+            {
+                File.AppendAllText(Log, Line(i, $"{i}"));
+                Rotate(kept: Files);
+            }
+        });
+        List<Task<string>> followers = [];
+        do followers.Add(ReadAsync(new LogQuery(null, null, false, true), () => writing.IsCompleted));
+        while (!writing.IsCompleted && followers.Count < 200);
+
+        await writing;
+        Assert.All(await Task.WhenAll(followers), text => Assert.Equal(string.Concat(Enumerable.Range(0, Files).Select(i => $"{i}\n")), text));
     }
 
     [Fact]
@@ -91,6 +108,18 @@ public sealed class LogReaderTests : IDisposable
     }
 
     void Write(string name, string text) => File.WriteAllText(_directory[name], text);
+
+    // As the shim does it.
+    void Rotate(int kept)
+    {
+        for (var number = kept; number >= 1; number--)
+        {
+            var from = number == 1 ? Log : $"{Log}.{number - 1}";
+            if (File.Exists(from)) File.Move(from, $"{Log}.{number}", overwrite: true);
+        }
+
+        Write("0.log", "");
+    }
 
     static string Time(int second) => Start.AddSeconds(second).ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff00'Z'");
 
