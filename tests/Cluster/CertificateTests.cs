@@ -74,7 +74,7 @@ public sealed class CertificateTests
         await using var cluster = await TestCluster.StartAsync(2);
         await cluster.ApplyAsync(Given.Site("rotated", replicas: 2));
         await PodView.ReadyAsync(cluster, "rotated", 2);
-        await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(cluster.Hosts[0], "rotated.example") == "200", "the first page");
+        foreach (var host in cluster.Hosts) await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "rotated.example") == "200", $"the page through {host.Name}");
         var (oldConfig, oldToken) = (Path.Combine(cluster.Lan.Directory, "old"), await cluster.TokenAsync("agent"));
         var copied = cluster.OrchCommand(["version"]).Single(word => word.StartsWith("ORCH_CONFIG=", StringComparison.Ordinal))["ORCH_CONFIG=".Length..];
         File.Copy(copied, oldConfig);

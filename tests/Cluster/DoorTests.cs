@@ -56,7 +56,7 @@ public sealed class DoorTests(JoiningServer cluster) : IClassFixture<JoiningServ
 
         async Task ExpectAsync(Intruder caller, string method, bool refused)
         {
-            var why = await caller.RefusalAsync(Api, method);
+            var why = await caller.RefusalAsync(Api, method, refusalIsDue: refused);
             if (why is null == refused) wrong.Add($"{caller.Who} {(refused ? "is let in to" : "is kept from")} {method} {why}");
         }
     }
@@ -68,8 +68,8 @@ public sealed class DoorTests(JoiningServer cluster) : IClassFixture<JoiningServ
         foreach (var port in (int[])[6441, 6442])
         {
             var door = new IPEndPoint(Api.Address, port);
-            foreach (var (name, caller) in callers) Assert.True(await caller.IsKeptAsync(door) == (name == Server), $"{caller.Who} at port {port}");
-            Assert.False(await Intruder.WithForgery(cluster.Lan.Outer, "a server of another CA", new Identity(Purpose.Server, cluster.Server.Name, "f")).IsKeptAsync(door));
+            foreach (var (name, caller) in callers) Assert.True(await caller.IsKeptAsync(door, refusalIsDue: name != Server) == (name == Server), $"{caller.Who} at port {port}");
+            Assert.False(await Intruder.WithForgery(cluster.Lan.Outer, "a server of another CA", new Identity(Purpose.Server, cluster.Server.Name, "f")).IsKeptAsync(door, refusalIsDue: true));
         }
     }
 

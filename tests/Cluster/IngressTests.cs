@@ -1,3 +1,4 @@
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -81,7 +82,7 @@ public sealed class IngressTests(SharedCluster shared)
             Assert.DoesNotContain(pods, pod => host.Containers(pod.Uid).Count > 0);
         }
 
-        Assert.DoesNotContain(pods, pod => Leftovers.ProcessesNaming(pod.Uid).Count > 0);
+        await Eventually.HoldsAsync(() => pods.All(pod => Leftovers.ProcessesNaming(pod.Uid).Count == 0), "the end of their shims, which answer before they exit");
     }
 
     [Fact]
@@ -89,7 +90,7 @@ public sealed class IngressTests(SharedCluster shared)
     {
         await Cluster.ApplyAsync(Given.Site("rolling", replicas: 2));
         await PodView.ReadyAsync(Cluster, "rolling", 2);
-        await Cluster.HoldsAsync(async () => await Cluster.StatusOfPageAsync(Cluster.Hosts[0], "rolling.example") == "200", "the page");
+        foreach (var host in Cluster.Hosts) await Cluster.HoldsAsync(async () => await Cluster.StatusOfPageAsync(host, "rolling.example") == "200", $"the page through {host.Name}");
 
         await Cluster.ApplyAsync(Given.Site("rolling", replicas: 2, version: "2"));
         var rollout = Cluster.OrchAsync("rollout", "status", "deployment/rolling", "--timeout", "60");

@@ -15,8 +15,8 @@ namespace Orchestrator.Cluster;
 /// <summary>Somebody on the network with a certificate that was stolen or made up, or with none.</summary>
 sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certificate)
 {
-    /// <summary>An answer that has not come by then is none.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    /// <summary>Silence means being let in. So a refusal that is due is waited for long, lest a slow machine look like an open door.</summary>
+    static TimeSpan Patience(bool refusalIsDue) => TimeSpan.FromSeconds(refusalIsDue ? 30 : 2);
 
     static readonly byte[] EmptyMessage = new byte[5]; // a gRPC frame of nothing
 
@@ -47,7 +47,7 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
 
     /// <summary>Calls a method of an API with an empty message.</summary>
     /// <returns>Why it is not let in; null when it is.</returns>
-    public async Task<string?> RefusalAsync(IPEndPoint api, string method)
+    public async Task<string?> RefusalAsync(IPEndPoint api, string method, bool refusalIsDue = false)
     {
         using var client = new HttpClient(Handler());
         using var request = new HttpRequestMessage(HttpMethod.Post, $"https://{api}/{method}")
@@ -57,7 +57,7 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
             Content = new ByteArrayContent(EmptyMessage) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
         };
         request.Headers.TE.ParseAdd("trailers");
-        using var time = new CancellationTokenSource(Patience);
+        using var time = new CancellationTokenSource(Patience(refusalIsDue));
         try
         {
             using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, time.Token);
@@ -78,9 +78,9 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
     const string PermissionDenied = "7", Unauthenticated = "16"; // https://grpc.io/docs/guides/status-codes
 
     /// <summary>Whether a port that speaks TLS keeps the connection.</summary>
-    public async Task<bool> IsKeptAsync(IPEndPoint port)
+    public async Task<bool> IsKeptAsync(IPEndPoint port, bool refusalIsDue)
     {
-        using var time = new CancellationTokenSource(Patience);
+        using var time = new CancellationTokenSource(Patience(refusalIsDue));
         using var socket = await from.ConnectAsync(port, time.Token);
         await using var secured = new SslStream(new NetworkStream(socket));
         try

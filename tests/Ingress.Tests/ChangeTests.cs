@@ -56,7 +56,13 @@ public sealed class ChangeTests
         var (answers, shown, done) = (new ConcurrentDictionary<string, int>(), new ConcurrentDictionary<string, int>(), false);
         var clients = Enumerable.Range(0, Clients).Select(client => client % 2 == 0 ? AskAsync(() => ingress.TextAsync("web.example")) : AskOverTlsAsync()).ToList();
 
-        for (var i = 1; i <= Tables; i++) await ingress.PublishAsync(TableAt(i));
+        var published = 0;
+        while (published < Tables) await ingress.PublishAsync(TableAt(++published));
+        await Eventually.HoldsAsync(async () =>
+        {
+            await ingress.PublishAsync(TableAt(++published));
+            return (answers.Count >= pods.Count && shown.Count >= certificates.Length) || clients.Exists(client => client.IsCompleted);
+        }, "the clients to have met every pod and certificate");
 
         Volatile.Write(ref done, true);
         await Task.WhenAll(clients);

@@ -20,9 +20,9 @@ public sealed class FeedTests
     public async Task The_last_table_stays_in_force_while_no_server_answers_and_the_next_one_takes_its_place()
     {
         var routes = Taken();
-        var port = FreePort();
-        var first = await RouteServer.StartAsync(port, TableOf("one.example"));
-        using var feed = Feed(routes, port);
+        var address = OwnEndpoint.Next();
+        var first = await RouteServer.StartAsync(address, TableOf("one.example"));
+        using var feed = Feed(routes, address);
         await feed.StartAsync(CancellationToken.None);
         await Eventually.HoldsAsync(() => Has(routes, "one.example"), "the first table is there");
         first.Send(TableOf("two.example"));
@@ -30,13 +30,13 @@ public sealed class FeedTests
 
         await first.DisposeAsync();
         Assert.True(await Has(routes, "two.example"));
-        await using var second = await RouteServer.StartAsync(port, TableOf("three.example"));
+        await using var second = await RouteServer.StartAsync(address, TableOf("three.example"));
         var kept = true;
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.HoldsAsync(() =>
         {
-            var arrived = await Has(routes, "three.example");
-            kept &= arrived || await Has(routes, "two.example");
-            return arrived;
+            var hosts = routes.GetConfig().Routes.SelectMany(route => route.Match.Hosts ?? []).ToList();
+            kept &= hosts.Contains("two.example") || hosts.Contains("three.example");
+            return hosts.Contains("three.example");
         }, "the table of the server that came back is there");
         Assert.True(kept);
         await feed.StopAsync(CancellationToken.None);
@@ -46,9 +46,9 @@ public sealed class FeedTests
     public async Task When_one_server_is_gone_another_one_is_asked()
     {
         var routes = Taken();
-        var port = FreePort();
-        await using var server = await RouteServer.StartAsync(port, TableOf("web.example"));
-        using var feed = Feed(routes, FreePort(), port);
+        var address = OwnEndpoint.Next();
+        await using var server = await RouteServer.StartAsync(address, TableOf("web.example"));
+        using var feed = Feed(routes, OwnEndpoint.Next(), address);
         await feed.StartAsync(CancellationToken.None);
         await Eventually.HoldsAsync(() => Has(routes, "web.example"), "the table of the second server is there");
         Assert.Equal("edge", server.Asker);
@@ -61,11 +61,11 @@ public sealed class FeedTests
         var file = Path.Combine(Directory.CreateTempSubdirectory("ingress-").FullName, "routes");
         try
         {
-            var port = FreePort();
-            await using (await RouteServer.StartAsync(port, TableOf("kept.example")))
+            var address = OwnEndpoint.Next();
+            await using (await RouteServer.StartAsync(address, TableOf("kept.example")))
             {
                 var before = Taken();
-                using var first = Feed(before, file, port);
+                using var first = Feed(before, file, address);
                 await first.StartAsync(CancellationToken.None);
                 await Eventually.HoldsAsync(() => Task.FromResult(File.Exists(file)), "the table is on disk");
                 await first.StopAsync(CancellationToken.None);
@@ -73,13 +73,13 @@ public sealed class FeedTests
 
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
             var routes = Taken();
-            using var second = Feed(routes, file, port);
+            using var second = Feed(routes, file, address);
             await second.StartAsync(CancellationToken.None);
             Assert.True(await Has(routes, "kept.example")); // before anything else starts
             await second.StopAsync(CancellationToken.None);
 
             await File.WriteAllBytesAsync(file, [0xff, 0xff, 0xff]);
-            using var third = Feed(Taken(), file, port);
+            using var third = Feed(Taken(), file, address);
             await third.StartAsync(CancellationToken.None);
             await third.StopAsync(CancellationToken.None);
         }
@@ -92,10 +92,10 @@ public sealed class FeedTests
     [Fact]
     public async Task Whom_requests_wait_for_is_said_at_once_and_how_many_there_were_every_few_seconds()
     {
-        var port = FreePort();
-        await using var server = await RouteServer.StartAsync(port, TableOf("web.example"));
+        var address = OwnEndpoint.Next();
+        await using var server = await RouteServer.StartAsync(address, TableOf("web.example"));
         var (counts, awaited) = (new RequestCounts(), new AwaitedPods());
-        using var feed = Feed(Taken(), counts, awaited, file: null, port);
+        using var feed = Feed(Taken(), counts, awaited, file: null, address);
         await feed.StartAsync(CancellationToken.None);
         await Eventually.HoldsAsync(() => server.Applied > 0, "the stream is open");
         Assert.True(awaited.TryBegin("shop/web:80", most: 1));
@@ -114,10 +114,10 @@ public sealed class FeedTests
     public async Task A_table_is_acknowledged_when_requests_go_by_it_and_never_when_it_is_refused()
     {
         RouteConfigProvider routes = new(); // without a proxy that would take anything over
-        var port = FreePort();
-        await using var server = await RouteServer.StartAsync(port, TableOf("one.example"));
+        var address = OwnEndpoint.Next();
+        await using var server = await RouteServer.StartAsync(address, TableOf("one.example"));
         AwaitedPods awaited = new();
-        using var feed = Feed(routes, new RequestCounts(), awaited, file: null, port);
+        using var feed = Feed(routes, new RequestCounts(), awaited, file: null, address);
         await feed.StartAsync(CancellationToken.None);
         await Eventually.HoldsAsync(() => Has(routes, "one.example"), "the first table has come");
         routes.ConfigurationApplyingFailed([routes.GetConfig()], new InvalidOperationException("refused"));
@@ -148,13 +148,13 @@ public sealed class FeedTests
         }, null);
     }
 
-    static RouteFeed Feed(RouteConfigProvider routes, params int[] ports) => Feed(routes, file: null, ports);
+    static RouteFeed Feed(RouteConfigProvider routes, params IPEndPoint[] servers) => Feed(routes, file: null, servers);
 
-    static RouteFeed Feed(RouteConfigProvider routes, string? file, params int[] ports) => Feed(routes, new RequestCounts(), new AwaitedPods(), file, ports);
+    static RouteFeed Feed(RouteConfigProvider routes, string? file, params IPEndPoint[] servers) => Feed(routes, new RequestCounts(), new AwaitedPods(), file, servers);
 
-    static RouteFeed Feed(RouteConfigProvider routes, RequestCounts counts, AwaitedPods awaited, string? file, params int[] ports)
+    static RouteFeed Feed(RouteConfigProvider routes, RequestCounts counts, AwaitedPods awaited, string? file, params IPEndPoint[] servers)
     {
-        var options = new IngressOptions("edge", new IPEndPoint(IPAddress.Loopback, 0), [.. ports.Select(port => new Uri($"http://127.0.0.1:{port}"))]) { TableFile = file };
+        var options = new IngressOptions("edge", new IPEndPoint(IPAddress.Loopback, 0), [.. servers.Select(server => new Uri($"http://{server}"))]) { TableFile = file };
         return new RouteFeed(options, routes, new Sites(TimeProvider.System, NullLogger<Sites>.Instance), new Challenges(), new TableFile(options, NullLogger<TableFile>.Instance),
             new Reports(options, counts, awaited, TimeProvider.System), TimeProvider.System, NullLogger<RouteFeed>.Instance);
     }
@@ -162,13 +162,6 @@ public sealed class FeedTests
     static Task<bool> Has(RouteConfigProvider routes, string host) => Task.FromResult(routes.GetConfig().Routes.Any(route => route.Match.Hosts is [var only] && only == host));
 
     static RouteTable TableOf(string host) => Given.Table([Given.Prefix(host, "/")], Given.Backend("web", "127.0.0.1:1"));
-
-    static int FreePort()
-    {
-        using var listener = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     /// <summary>A server of the control plane that knows nothing but routes.</summary>
     sealed class RouteServer : Routes.RoutesBase, IAsyncDisposable
@@ -178,7 +171,7 @@ public sealed class FeedTests
 
         public string? Asker { get; private set; }
 
-        public static async Task<RouteServer> StartAsync(int port, RouteTable table)
+        public static async Task<RouteServer> StartAsync(IPEndPoint address, RouteTable table)
         {
             var server = new RouteServer();
             server.Send(table);
@@ -186,7 +179,7 @@ public sealed class FeedTests
             builder.Logging.ClearProviders();
             builder.Services.AddGrpc();
             builder.Services.AddSingleton(server);
-            builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listen => listen.Protocols = HttpProtocols.Http2));
+            builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, listen => listen.Protocols = HttpProtocols.Http2));
             server._app = builder.Build();
             server._app.MapGrpcService<RouteServer>();
             await server._app.StartAsync();

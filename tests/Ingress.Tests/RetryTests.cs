@@ -167,13 +167,7 @@ public sealed class RetryTests
         return length;
     }
 
-    /// <summary>An address that was free a moment ago: nobody listens there.</summary>
-    static string Refusing()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return listener.LocalEndpoint.ToString()!; // it is bound
-    }
+    static string Refusing() => OwnEndpoint.Next().ToString();
 
     /// <summary>Listens and never accepts; its queue is full, so that the kernel answers no further connection.</summary>
     sealed class SilentPod : IDisposable

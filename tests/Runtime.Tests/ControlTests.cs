@@ -61,10 +61,9 @@ public sealed class ControlTests
     {
         using var sandbox = new Sandbox().Shell("sleep 1000 & sleep 1000 & wait");
         sandbox.Do("run", "--detach", "-b", sandbox.Directory, "c").Succeeds();
-        Sandbox.Until("three run", () => sandbox.Do("ps", "--format", "json", "c").Succeeds().Json.AsArray().Count == 3);
-        var pids = sandbox.Do("ps", "c", "--format", "json").Succeeds().Json.AsArray().Select(pid => (int)pid!);
-        Assert.Contains(sandbox.Pid(), pids);
-        Assert.Equal(2, sandbox.Do("ps", "c").Succeeds().Output.Split('\n').Count(line => line.EndsWith("sleep 1000", StringComparison.Ordinal)));
+        Sandbox.Until("two sleep", () => sandbox.Do("ps", "c").Succeeds().Output.Split('\n').Count(line => line.EndsWith("sleep 1000", StringComparison.Ordinal)) == 2);
+        Assert.Equal(3, sandbox.Do("ps", "--format", "json", "c").Succeeds().Json.AsArray().Count);
+        Assert.Contains(sandbox.Pid(), sandbox.Do("ps", "c", "--format", "json").Succeeds().Json.AsArray().Select(pid => (int)pid!));
     }
 
     [LegacyCgroupFact("devices")]

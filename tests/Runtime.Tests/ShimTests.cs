@@ -182,7 +182,7 @@ public sealed class ShimTests
         Assert.DoesNotContain(held, target => target.Contains("shim", StringComparison.Ordinal) || target.Contains("socket", StringComparison.Ordinal) || target.EndsWith("/log", StringComparison.Ordinal));
         Assert.Equal("created", sandbox.Status());
         Ask(socket, """{"op":"start","id":"c"}""");
-        Sandbox.Until("it has said all", () => File.ReadAllText(sandbox.Pod + "/log").Contains("no-input", StringComparison.Ordinal));
+        Sandbox.Until("it has said all", () => File.ReadAllText(sandbox.Pod + "/log") is var log && log.Contains("no-input\n", StringComparison.Ordinal) && log.Contains("to-errors\n", StringComparison.Ordinal));
         var said = File.ReadAllLines(sandbox.Pod + "/log").Select(line => string.Join(' ', line.Split(' ')[1..])).Order(StringComparer.Ordinal).ToList();
         Assert.Equal(["stderr F to-errors", "stdout F 0 1 2", "stdout F 555", "stdout F no-input"], said.Select(line => line.Replace(" 1 2 3", " 1 2", StringComparison.Ordinal)));
         Assert.Equal(score, File.ReadAllText($"/proc/{shim}/oom_score_adj"));

@@ -35,15 +35,14 @@ sealed class DebianRegistry : IAsyncDisposable
 
     public static async Task<DebianRegistry> StartAsync()
     {
-        using (TcpListener free = new(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            DebianRegistry registry = new(((IPEndPoint)free.LocalEndpoint).Port);
-            free.Stop();
-            using HttpClient http = new();
-            await Eventually.HoldsAsync(() => Answers(http, registry.Host), "the registry answers");
-            return registry;
-        }
+        using TcpListener free = new(IPAddress.Loopback, 0);
+        free.Start();
+        var port = ((IPEndPoint)free.LocalEndpoint).Port;
+        free.Stop();
+        DebianRegistry registry = new(port);
+        using HttpClient http = new();
+        await Eventually.HoldsAsync(() => Answers(http, registry.Host), "the registry answers");
+        return registry;
     }
 
     /// <summary>Pushes an OCI layout, optionally converted to docker's schema 2.</summary>

@@ -98,6 +98,16 @@ sealed class RunningAgent : IAsyncDisposable
         };
     }
 
+    /// <summary>The pod of one container, which sees a directory of the test as /shared.</summary>
+    public static Pod Sharing(TemporaryDirectory directory, Pod pod) => pod with
+    {
+        Spec = pod.Spec with
+        {
+            Volumes = [new Volume { Name = "shared", HostPath = new HostPathVolume { Path = directory.Path } }],
+            Containers = [pod.Spec.Containers.Single() with { VolumeMounts = [new VolumeMount { Name = "shared", MountPath = "/shared" }] }],
+        },
+    };
+
     public async Task<(string Text, string Error)> LogsAsync(Pod pod, Action<LogsRequest>? change = null)
     {
         LogsRequest request = new() { Namespace = pod.Namespace, Pod = pod.Name };
@@ -105,18 +115,18 @@ sealed class RunningAgent : IAsyncDisposable
         return await (await Control.CallAsync(new Call { Logs = request })).ReadAllAsync();
     }
 
-    /// <summary>All that the pod's container writes until it ends. Asked for at once, read meanwhile.</summary>
-    public async Task<string> FollowLogsAsync(Pod pod) => (await LogsAsync(pod, request => request.Follow = true)).Text;
+    /// <summary>Follows the log until it says so, and hangs up.</summary>
+    public async Task UntilLogAsync(Pod pod, Func<string, bool> says, string what) => (await FollowUntilAsync(pod, says, what)).End();
 
-    /// <summary>Follows the log until it says so.</summary>
-    public async Task UntilLogAsync(Pod pod, Func<string, bool> says, string what)
+    /// <summary>Follows the log until it says so; the call has the rest.</summary>
+    public async Task<ServedCall> FollowUntilAsync(Pod pod, Func<string, bool> says, string what)
     {
         var call = await Control.CallAsync(new Call { Logs = new LogsRequest { Namespace = pod.Namespace, Pod = pod.Name, Follow = true } });
         System.Text.StringBuilder text = new();
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
         while (!says(text.ToString()))
             text.Append(await call.ReadAsync().WaitAsync(limit.Token) ?? throw new IOException($"the log ended before {what}: {text}"));
-        call.End();
+        return call;
     }
 
     /// <summary>Imports the image of an OCI layout as a user does, through the control plane.</summary>

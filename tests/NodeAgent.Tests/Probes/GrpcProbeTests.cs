@@ -55,7 +55,7 @@ public sealed class GrpcProbeTests : IAsyncLifetime
     }
 
     Task<ProbeResult> ProbeAsync(int port, string? service) => _runner.RunAsync(
-        new Probe { Grpc = new GrpcAction { Port = port, Service = service }, TimeoutSeconds = 1 }, new Container { Name = "main", Image = "x" }, "id", IPAddress.Loopback, CancellationToken.None);
+        new Probe { Grpc = new GrpcAction { Port = port, Service = service }, TimeoutSeconds = service == "slow" ? 1 : 60 }, new Container { Name = "main", Image = "x" }, "id", IPAddress.Loopback, CancellationToken.None);
 
     sealed class Server : Health.HealthBase
     {

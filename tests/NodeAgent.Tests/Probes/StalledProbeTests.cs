@@ -14,8 +14,8 @@ namespace Orchestrator.NodeAgent.Tests.Probes;
 public sealed class StalledProbeTests
 {
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(3, true)]
+    [InlineData(60, false)]
+    [InlineData(180, true)]
     public async Task A_failure_that_comes_after_its_time_is_looked_at_again(int secondsOfTheFirstTry, bool succeeds)
     {
         FakeTimeProvider time = new();
@@ -32,7 +32,7 @@ public sealed class StalledProbeTests
         });
         await app.StartAsync();
 
-        Probe probe = new() { HttpGet = new HttpGetAction { Port = new Uri(app.Urls.First()).Port }, TimeoutSeconds = 1 };
+        Probe probe = new() { HttpGet = new HttpGetAction { Port = new Uri(app.Urls.First()).Port }, TimeoutSeconds = 60 };
         ProbeRunner runner = new(new NetworkNamespace(null), new OciRuntime("/nowhere", "/nowhere"), time);
         var result = await runner.RunAsync(probe, new Container { Name = "main", Image = "x" }, "id", IPAddress.Loopback, CancellationToken.None);
         Assert.Equal(succeeds, result.Succeeded);

@@ -9,7 +9,7 @@ public static class Leftovers
 
     /// <summary>The processes of a cgroup and those below it, in whatever hierarchy they are found.</summary>
     public static IReadOnlyList<int> ProcessesIn(string cgroup) => [.. Standing(cgroup)
-        .SelectMany(group => Directory.EnumerateFiles(group, "cgroup.procs", SearchOption.AllDirectories))
+        .SelectMany(ProcessListsOf)
         .SelectMany(file => Read(file).Split('\n', StringSplitOptions.RemoveEmptyEntries))
         .Select(line => int.Parse(line, CultureInfo.InvariantCulture)).Distinct().Order()];
 
@@ -81,6 +81,18 @@ public static class Leftovers
     {
         var hierarchies = File.Exists(Path.Combine(CgroupMount, "cgroup.controllers")) ? [CgroupMount] : Directory.GetDirectories(CgroupMount);
         return hierarchies.Select(hierarchy => hierarchy + cgroup).Where(Directory.Exists);
+    }
+
+    static string[] ProcessListsOf(string group)
+    {
+        try
+        {
+            return Directory.GetFiles(group, "cgroup.procs", SearchOption.AllDirectories); // one below that goes meanwhile is passed over
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
     }
 
     static IEnumerable<int> Processes() => Directory.EnumerateDirectories("/proc")
