@@ -15,7 +15,7 @@ sealed class LogFile : IDisposable
     const int ReadBytes = 64 * 1024;
 
     readonly SafeFileHandle _file;
-    readonly byte[] _buffer = new byte[RecordBytes + ReadBytes];
+    byte[] _buffer = [];
     long _position;
     int _start;
     int _end;
@@ -67,6 +67,9 @@ sealed class LogFile : IDisposable
 
     bool Fill()
     {
+        // Most are opened only to see which file they are.
+        if (_buffer.Length == 0)
+            _buffer = new byte[RecordBytes + ReadBytes];
         if (_end - _start > RecordBytes)
         {
             _skipping = true;

@@ -32,7 +32,7 @@ sealed class RotatedFiles(string path) : IDisposable
 
             // A search during which a rotation was completed does not count: it may have met them in any order.
             using var newest = TryOpen(0) ?? TryOpen(1);
-            if (newest is null || (_oldestFirst is [.., var last] && newest.IsSame(last)))
+            if (newest is null ? _oldestFirst.Count == known : _oldestFirst is [.., var last] && newest.IsSame(last))
                 return _oldestFirst.Count > known;
         }
     }
