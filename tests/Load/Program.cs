@@ -43,4 +43,4 @@ root.SetAction(async (parsed, token) =>
     Result.Write(figures, parsed.GetValue(results)!.FullName); // required
     return missed == 0 ? 0 : 1;
 });
-return await root.Parse(args).InvokeAsync();
+return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromMinutes(2) }); // to take the cluster down after Ctrl-C
