@@ -30,7 +30,7 @@ public sealed class AgentRestartTests
         Assert.Equal(ending.Uid, restarted.Uid);
         Assert.NotEmpty(host.Containers(ending.Uid));
         Assert.Contains("exit code 137", (await cluster.OrchAsync("describe", "pod", "ending")).Output, StringComparison.Ordinal);
-        Assert.Equal(["again"], (await cluster.OrchAsync("logs", "ending")).Lines);
+        await cluster.HoldsAsync(async () => (await cluster.OrchAsync("logs", "ending")).Lines is ["again"], "its one line");
         Assert.Equal(["again"], (await cluster.OrchAsync("logs", "-p", "ending")).Lines);
 
         Assert.Equal(before, Processes());

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -23,7 +24,7 @@ public sealed class AutoscalingTests(SharedCluster shared)
         var nodes = (await Cluster.OrchAsync("top", "nodes")).Lines;
         Assert.Equal(1 + Cluster.Hosts.Count, nodes.Count);
         Assert.All(nodes.Skip(1), node => Assert.Matches(@"^\S+ +\d+m +\d+% +\d+Mi +\d+%$", node));
-        Assert.Matches(@"busy +Deployment/busy +cpu: \d+%/10% +1 +3 +3 ", (await Cluster.OrchAsync("get", "hpa", "busy")).Output);
+        await Cluster.HoldsAsync(async () => Regex.IsMatch((await Cluster.OrchAsync("get", "hpa", "busy")).Output, @"busy +Deployment/busy +cpu: \d+%/10% +1 +3 +3 "), "the autoscaler tells of three");
         await Cluster.OrchAsync("delete", "hpa/busy", "deploy/busy");
     }
 

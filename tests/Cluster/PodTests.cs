@@ -121,12 +121,15 @@ public sealed class PodTests(SharedCluster shared)
                 - from: [{podSelector: {matchLabels: {may: enter}}}]
                   ports: [{port: 8080}]
             """);
+        await Task.WhenAll(pods.Select(pod => Cluster.HoldsAsync(
+            async () => (await Cluster.Hosts.First(host => host.Name != pod.Node).CurlAsync("-m", "1", $"http://{pod.Ip}:8080/")).ExitCode != 0, $"the policy on {pod.Node}")));
+
         // Each says of every pod whether it was let in; one that is not yet known as a friend tries again.
-        var asks = string.Join("; ", pods.Select(pod => $"for try in 1 2 3 4 5; do timeout 1 wget -q -O - http://{pod.Ip}:8080/ && break; sleep 0.2; done"));
+        string Asks(int tries) => string.Join("; ", pods.Select(pod => $"for try in {string.Join(' ', Enumerable.Range(1, tries))}; do timeout 1 wget -q -O - http://{pod.Ip}:8080/ && break; sleep 0.2; done"));
         foreach (var host in Cluster.Hosts)
         {
-            await Cluster.ApplyAsync(Given.Pod($"stranger-{host.Name}", asks, host.Name));
-            await Cluster.ApplyAsync(Given.Pod($"friend-{host.Name}", asks, host.Name, labels: "{may: enter}"));
+            await Cluster.ApplyAsync(Given.Pod($"stranger-{host.Name}", Asks(5), host.Name));
+            await Cluster.ApplyAsync(Given.Pod($"friend-{host.Name}", Asks(40), host.Name, labels: "{may: enter}"));
         }
 
         foreach (var host in Cluster.Hosts)

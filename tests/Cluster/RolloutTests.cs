@@ -23,19 +23,21 @@ public sealed class RolloutTests(SharedCluster shared)
     [Fact]
     public async Task A_changed_template_replaces_all_pods_and_rollout_status_says_when_it_is_done()
     {
-        // A pod counts after a second: what is quicker may be over before anybody asks.
-        string Manifest(string version) => Given.Site("changing", replicas: 2, version).Replace("  replicas: 2", "  replicas: 2\n  minReadySeconds: 1", StringComparison.Ordinal);
-        await Cluster.ApplyAsync(Manifest("1"));
+        await Cluster.ApplyAsync(Given.Site("changing", replicas: 2));
         var first = await Cluster.OrchAsync("rollout", "status", "deployment/changing", "--timeout", "60");
         Assert.Equal("deployment \"changing\" successfully rolled out", first.Lines[^1]);
         var before = await PodView.ReadyAsync(Cluster, "changing", 2);
 
-        await Cluster.ApplyAsync(Manifest("2"));
-        var second = await Cluster.OrchAsync("rollout", "status", "deployment/changing", "--timeout", "60");
+        // Paused, for it might be over before anybody asks.
+        await Cluster.OrchAsync("rollout", "pause", "deployment/changing");
+        await Cluster.ApplyAsync(Given.Site("changing", replicas: 2, version: "2"));
+        await using var second = RunningProgram.Start(Cluster.OrchCommand(["rollout", "status", "deployment/changing"]));
+        await Cluster.HoldsAsync(() => Task.FromResult(second.Output.StartsWith("Waiting for deployment", StringComparison.Ordinal)), "it says that it waits");
+        await Cluster.OrchAsync("rollout", "resume", "deployment/changing");
+        Assert.Equal(0, await second.EndedAsync(TimeSpan.FromSeconds(60)));
         var after = await PodView.ReadyAsync(Cluster, "changing", 2);
 
-        Assert.StartsWith("Waiting for deployment", second.Lines[0]);
-        Assert.Equal("deployment \"changing\" successfully rolled out", second.Lines[^1]);
+        Assert.EndsWith("deployment \"changing\" successfully rolled out\n", second.Output, StringComparison.Ordinal);
         Assert.Empty(before.Select(pod => pod.Uid).Intersect(after.Select(pod => pod.Uid)));
         Assert.Equal(2, (await Cluster.ListAsync("replicasets", "-l", "app=changing")).Count);
     }
@@ -45,6 +47,7 @@ public sealed class RolloutTests(SharedCluster shared)
     {
         await Cluster.ApplyAsync(Given.Site("held", replicas: 2));
         var before = await PodView.ReadyAsync(Cluster, "held", 2);
+        await Cluster.HoldsAsync(async () => await Cluster.StatusOfPageAsync(Cluster.Hosts[1], "held.example") == "200", "the page");
 
         await Cluster.ApplyAsync(Given.Site("held", replicas: 2, image: $"{Lan.OuterAddress}:{Registry.Port}/nothing:1"));
         var status = await Cluster.TryOrchAsync("rollout", "status", "deployment/held", "--timeout", "2");

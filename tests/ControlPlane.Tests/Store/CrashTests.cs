@@ -56,8 +56,9 @@ public sealed class CrashTests
         var leader = await cluster.LeaderAsync();
         var first = await leader.AskAsync("write", "once");
         Assert.StartsWith("ok", first, StringComparison.Ordinal);
+        var answered = long.Parse((await leader.AskAsync("state")).Split(' ')[2]);
         for (var i = 0; i < 50; i++) Assert.StartsWith("ok", await leader.AskAsync("write", $"other-{i}"), StringComparison.Ordinal);
-        await Eventually.HoldsAsync(async () => long.Parse((await leader.AskAsync("state")).Split(' ')[3]) > 20, "a snapshot has the answer");
+        await Eventually.HoldsAsync(async () => long.Parse((await leader.AskAsync("state")).Split(' ')[3]) >= answered, "a snapshot has the answer");
 
         await Task.WhenAll(cluster.All.Select(process => process.KillAsync()));
         foreach (var other in cluster.All.Where(process => process != leader)) await other.StartAsync();

@@ -78,7 +78,7 @@ public sealed class FullDiskTests : IDisposable
     public async Task Members_whose_disks_are_all_filled_at_once_refuse_writes_are_read_and_elect_another_leader(int bytes)
     {
         using var disk = new SmallDisk(_temp["disk"], megabytes: 64);
-        await using var trio = await RaftTrio.OpenAsync(_temp, options => Patient(options) with { LogSegmentBytes = 1 << 18, DataDirectory = Path.Combine(disk.Path, $"{options.RaftEndpoint.Port}") });
+        await using var trio = await RaftTrio.OpenAsync(_temp, options => options with { LogSegmentBytes = 1 << 18, DataDirectory = Path.Combine(disk.Path, $"{options.RaftEndpoint.Port}") });
         var leader = await trio.LeaderAsync();
         await leader.WriteAsync("before");
         await AllHaveAsync(trio, entries: 1);
@@ -101,7 +101,7 @@ public sealed class FullDiskTests : IDisposable
         using var disk = new SmallDisk(_temp["disk"], megabytes: 64);
         var opened = 0;
         await using var trio = await RaftTrio.OpenAsync(
-            _temp, options => opened++ > 0 ? Patient(options) : (options with { LogSegmentBytes = 1 << 16, DataDirectory = Path.Combine(disk.Path, "one") }).WithElectionTimeout(TimeSpan.FromHours(1)));
+            _temp, options => opened++ > 0 ? options : (options with { LogSegmentBytes = 1 << 16, DataDirectory = Path.Combine(disk.Path, "one") }).WithElectionTimeout(TimeSpan.FromHours(1)));
         var (follower, leader) = (trio.Members[0], await trio.LeaderAsync());
         await leader.WriteAsync("before");
         await AllHaveAsync(trio, entries: 1);
@@ -113,9 +113,6 @@ public sealed class FullDiskTests : IDisposable
         disk.Resize(megabytes: 64);
         await AllHaveAsync(trio, Entries);
     }
-
-    /// <summary>So that a machine that stalls does not change the leader.</summary>
-    static StoreOptions Patient(StoreOptions options) => options.WithElectionTimeout(TimeSpan.FromSeconds(1.5));
 
     static Task AllHaveAsync(RaftTrio trio, int entries) =>
         Eventually.HoldsAsync(() => trio.Members.All(member => member.Tally.Entries.Count == entries), $"all have {entries} entries");

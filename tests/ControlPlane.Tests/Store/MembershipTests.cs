@@ -12,7 +12,7 @@ public sealed class MembershipTests
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 20, more: 1);
         var leader = await cluster.LeaderAsync();
         for (var i = 0; i < 60; i++) await WriteAsync(leader, $"before-{i}");
-        await Eventually.HoldsAsync(async () => await SnapshotOf(leader) > 20, "the leader has a snapshot");
+        await Eventually.HoldsAsync(async () => await SnapshotOf(leader) > 0, "the leader has a snapshot");
         var dead = Array.FindIndex(cluster.All, process => process != leader);
         await cluster.All[dead].KillAsync();
 

@@ -55,7 +55,7 @@ public sealed class RaftStateLogTests : IDisposable
     [Fact]
     public async Task A_leader_that_is_to_be_removed_stands_back_until_another_one_leads_and_stands_again_afterwards()
     {
-        await using var cluster = await RaftTrio.OpenAsync(_temp);
+        await using var cluster = await RaftTrio.OpenAsync(_temp, Hasty);
         for (var round = 1; round <= 10; round++)
         {
             // On a busy machine the others may not have agreed by the time that it stands again.
@@ -208,10 +208,12 @@ public sealed class RaftStateLogTests : IDisposable
     [Fact]
     public async Task A_proposal_without_a_majority_ends_as_unknown_within_its_time()
     {
-        await using var cluster = await RaftTrio.OpenAsync(_temp);
+        await using var cluster = await RaftTrio.OpenAsync(_temp, Hasty);
         var leader = await cluster.LeaderAsync();
         foreach (var follower in cluster.Members.Where(member => member != leader).ToArray()) await follower.DisposeAsync();
         var refused = await Assert.ThrowsAnyAsync<StoreUnavailableException>(() => leader.WriteAsync("entry"));
         Assert.True(refused is OutcomeUnknownException or NotLeaderException, refused.ToString());
     }
+
+    static StoreOptions Hasty(StoreOptions options) => options.WithElectionTimeout(TimeSpan.FromMilliseconds(200));
 }

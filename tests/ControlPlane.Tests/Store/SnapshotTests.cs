@@ -126,15 +126,20 @@ public sealed class SnapshotTests : IDisposable
         var leader = await cluster.LeaderAsync();
         var away = cluster.Members.First(member => member != leader);
         await away.DisposeAsync();
-        for (var i = 1; i <= 200; i++) await leader.WriteAsync($"entry {i}");
-        await Eventually.HoldsAsync(() => leader.Log.SnapshotIndex > 100, "the leader has compacted its log");
+        var written = 0;
+        await Eventually.HoldsAsync(async () =>
+        {
+            // Only a write begins a snapshot.
+            for (var i = 0; i < 50; i++) await leader.WriteAsync($"entry {++written}");
+            return written >= 200 && leader.Log.SnapshotIndex > 100;
+        }, "the leader has compacted its log");
 
         await using var back = await RaftMember.OpenAsync(away.Options);
-        await Eventually.HoldsAsync(() => back.Tally.Entries.Count == 200, "the member caught up");
+        await Eventually.HoldsAsync(() => back.Tally.Entries.Count == written, "the member caught up");
         Assert.True(back.Tally.Loads > 0, "it did so from a snapshot");
         Assert.Equal(leader.Tally.Entries, back.Tally.Entries);
         await leader.WriteAsync("one more");
-        await Eventually.HoldsAsync(() => back.Tally.Entries.Count == 201, "the member follows on");
+        await Eventually.HoldsAsync(() => back.Tally.Entries.Count == written + 1, "the member follows on");
     }
 
     [Fact]

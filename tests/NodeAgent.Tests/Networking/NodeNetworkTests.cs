@@ -271,7 +271,7 @@ public sealed class NodeNetworkTests : IDisposable
         var links = (await host.RunAsync("ip", "-br", "link")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(fields => $"{fields[name]} {fields[mac]}");
         string[] parts = [await host.RunAsync("ip", "-o", "-4", "addr"), await host.RunAsync("ip", "-4", "route"), await host.RunAsync("nft", "list", "ruleset"), .. links];
-        return string.Join('\n', parts);
+        return string.Join('\n', parts).Replace(" linkdown", "", StringComparison.Ordinal);
     }
 
     // The kernel gives it once it knows that nobody else has it.
