@@ -20,7 +20,7 @@ sealed class Soak(TimeSpan length) : Scenario
     /// <summary>From the third quarter of the run to the last.</summary>
     const double MostGrowthPercent = 5;
 
-    /// <summary>A server has its log in memory until the next snapshot, here some forty minutes: in a shorter run than this, growth is told, but says nothing.</summary>
+    /// <summary>Memory rises and falls with the snapshots, here some forty minutes apart: in a shorter run than this, growth is told, but says nothing.</summary>
     static readonly TimeSpan Settled = TimeSpan.FromHours(8);
 
     static readonly TimeSpan BetweenTurns = TimeSpan.FromSeconds(5);
