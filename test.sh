@@ -9,7 +9,7 @@ usage: ./test.sh [--golden] [--conformance | --upgrade=COMMIT | --vm] [PROJECT .
   --golden       write the expected outputs anew; their diff is the review
   --conformance  other people's suites and engines on our runtime, and the long soaks: about half an hour
   --upgrade=COMMIT  a cluster of that commit's programs is upgraded to this tree's and taken back, under load
-  --vm           three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about a quarter of an hour
+  --vm           three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about half an hour
   PROJECT     only these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
 }

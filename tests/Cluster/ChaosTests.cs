@@ -17,6 +17,9 @@ public sealed class ChaosTests
 
     static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
+    /// <summary>A look is six runs of orch: without a rest between them they take the processors from the cluster that they wait for.</summary>
+    static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(400);
+
     [Fact]
     public async Task Whatever_fails_the_cluster_comes_back_to_what_it_should_run_and_nothing_ever_runs_twice_that_must_not()
     {
@@ -92,7 +95,7 @@ public sealed class ChaosTests
             while (await TroubleAsync() is { } trouble)
             {
                 if (DateTime.UtcNow - began > Settling) Assert.Fail($"after {after}: {trouble}\nbefore: {string.Join("\n", told)}\n{cluster.Lan.LogTails()}");
-                await Task.Yield();
+                await Task.Delay(LookAgain);
             }
 
             var doubles = Path.Combine(witness, "doubles");
