@@ -21,14 +21,16 @@ interface IKeyValues
 /// <summary>
 /// Ours: a put is a command with one object, proposed at the server that leads, as other servers do it; a read is the API's own.
 /// </summary>
-/// <param name="channels">As a user.</param>
+/// <param name="users">As a user, to each server.</param>
 /// <param name="peers">As another server, to each of them.</param>
-/// <param name="leader">Which of them leads at first.</param>
-sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int leader) : IKeyValues
+sealed class OrchdKeyValues(GrpcChannel[][] users, GrpcChannel[][] peers) : IKeyValues
 {
     readonly HashSet<string> _there = [];
 
     long _retries, _requests;
+
+    /// <summary>The server that is asked. A put that is refused there goes on to the next.</summary>
+    public required int Leader { get; set; }
 
     /// <summary>Puts that had to be sent again, because the leader was lost.</summary>
     public long Retries => Interlocked.Read(ref _retries);
@@ -41,7 +43,7 @@ sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int l
         ProposeReply? reply = null;
         while (reply is null)
         {
-            var asked = leader;
+            var asked = Leader;
             try
             {
                 reply = await new Peer.PeerClient(peers[asked][client % peers[asked].Length]).ProposeAsync(request);
@@ -49,7 +51,7 @@ sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int l
             catch (RpcException again) when (again.StatusCode is StatusCode.Unavailable or StatusCode.FailedPrecondition)
             {
                 Interlocked.Increment(ref _retries); // under its request id it is done once
-                leader = (asked + 1) % peers.Length;
+                Leader = (asked + 1) % peers.Length;
                 await Task.Delay(10);
             }
         }
@@ -59,7 +61,7 @@ sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int l
 
     public async Task GetAsync(int client, string key)
     {
-        var reply = await new Cluster.ClusterClient(channels[client % channels.Length]).GetAsync(new GetRequest { Kind = Namespace.KindName, Name = key });
+        var reply = await new Cluster.ClusterClient(users[Leader][client % users[Leader].Length]).GetAsync(new GetRequest { Kind = Namespace.KindName, Name = key });
         if (reply.Json.Length < Load.ValueBytes) throw new InvalidOperationException("the value is short");
     }
 
@@ -83,19 +85,24 @@ sealed class OrchdKeyValues(GrpcChannel[] channels, GrpcChannel[][] peers, int l
             request.Operations.Add(new TransactOperation { Put = UnsafeByteOperations.UnsafeWrap(ModelJson.Encode<Resource>(put)) });
         }
 
-        await new Cluster.ClusterClient(channels[0]).TransactAsync(request);
+        await new Cluster.ClusterClient(users[Leader][0]).TransactAsync(request);
     }
 }
 
 /// <summary>etcd's.</summary>
-sealed class EtcdKeyValues(GrpcChannel[] channels) : IKeyValues
+sealed class EtcdKeyValues(GrpcChannel[][] channels) : IKeyValues
 {
+    /// <summary>The member that is asked.</summary>
+    public required int Leader { get; set; }
+
     public async Task PutAsync(int client, string key, string value) =>
-        await new KV.KVClient(channels[client % channels.Length]).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) });
+        await Of(client).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) });
 
     public async Task GetAsync(int client, string key)
     {
-        var reply = await new KV.KVClient(channels[client % channels.Length]).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
+        var reply = await Of(client).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
         if (reply.Kvs.Count != 1 || reply.Kvs[0].Value.Length < Load.ValueBytes) throw new InvalidOperationException("the value is short");
     }
+
+    KV.KVClient Of(int client) => new(channels[Leader][client % channels[Leader].Length]);
 }

@@ -6,6 +6,8 @@ namespace Orchestrator.Bench;
 /// <summary>The store beside etcd: three members each on this machine, 1 KiB values, flushed, in turn.</summary>
 static class StoreBench
 {
+    const int Members = 3;
+
     /// <summary>Connections of the clients to the leader, which they share.</summary>
     const int Connections = 8;
 
@@ -18,17 +20,13 @@ static class StoreBench
 
     public static async Task<List<Result>> RunAsync(string orchd, string directory, int rounds)
     {
-        await using var etcd = new EtcdServers(directory, 3);
-        await using var servers = new OrchdServers(orchd, directory, [.. Enumerable.Range(0, 3).Select(i => new Host($"127.0.0.{i + 11}", "/proc/self/ns/net"))]);
+        await using var etcd = new EtcdServers(directory, Members);
+        await using var servers = new OrchdServers(orchd, directory, [.. Enumerable.Range(0, Members).Select(i => new Host($"127.0.0.{i + 11}", "/proc/self/ns/net"))]);
         await servers.StartAllAsync();
-        var leader = await servers.LeaderAsync();
-        var etcdLeader = await etcd.LeaderAsync();
-        GrpcChannel[] ours = [.. Enumerable.Range(0, Connections).Select(_ => servers.ConnectUser(leader))];
-        GrpcChannel[][] peers = [.. Enumerable.Range(0, servers.Count).Select(server => Enumerable.Range(0, Connections).Select(_ => servers.ConnectServer(server)).ToArray())];
-        GrpcChannel[] theirs = [.. Enumerable.Range(0, Connections).Select(_ => etcd.Connect(etcdLeader))];
+        var (users, peers, etcds) = (ToEach(servers.ConnectUser), ToEach(servers.ConnectServer), ToEach(etcd.Connect));
         var value = new string('x', Load.ValueBytes);
-        var own = new OrchdKeyValues(ours, peers, leader);
-        var peer = new EtcdKeyValues(theirs);
+        var own = new OrchdKeyValues(users, peers) { Leader = await servers.LeaderAsync() };
+        var peer = new EtcdKeyValues(etcds) { Leader = await etcd.LeaderAsync() };
         await own.PrepareReadsAsync(ReadKeys, value);
         for (var i = 0; i < ReadKeys; i++) await peer.PutAsync(0, $"key-{i}", value);
 
@@ -44,6 +42,8 @@ static class StoreBench
             if (clients == 256) results.Add(new Result("writes, 256 clients: etcd/ours, of writes a second", other.PerSecond / mine.PerSecond, "ratio", 1, 0.5));
         }
 
+        // Either may have another leader by now, and a read at a follower is one more way there and back.
+        (own.Leader, peer.Leader) = (await servers.LeaderAsync(), await etcd.LeaderAsync());
         foreach (var clients in (int[])[256, 1]) // the many warm up what is new in reading
         {
             var (mine, other) = await CompareAsync(rounds, clients, own, peer, static (store, client, i) => store.GetAsync(client, string.Create(CultureInfo.InvariantCulture, $"key-{(client + i) % ReadKeys}")));
@@ -51,16 +51,19 @@ static class StoreBench
             results.Add(new Result($"linearizable reads, {clients} clients: etcd/ours, of reads a second", other.PerSecond / mine.PerSecond, "ratio", 1, 1));
         }
 
-        var (fan, peerFan) = (await Watching.OrchdAsync(ours), await Watching.EtcdAsync(theirs));
+        var (fan, peerFan) = (await Watching.OrchdAsync(users[own.Leader]), await Watching.EtcdAsync(etcds[peer.Leader]));
         results.Add(new Result("1,000 watchers: changes delivered a second", fan, "/s", peerFan));
         results.Add(new Result("1,000 watchers: etcd/ours, of changes delivered", peerFan / fan, "ratio", 1));
-        results.Add(new Result("memory of the leader: ours", servers.ResidentBytes(leader) / 1048576.0, "MiB", etcd.ResidentBytes(etcdLeader) / 1048576.0));
+        results.Add(new Result("memory of the leader: ours", servers.ResidentBytes(own.Leader) / 1048576.0, "MiB", etcd.ResidentBytes(peer.Leader) / 1048576.0));
         results.Add(new Result("writes sent again because the leader was lost: ours", own.Retries, "writes", null, 0));
-        foreach (var channel in ours.Concat(peers.SelectMany(each => each)).Concat(theirs)) channel.Dispose();
+        foreach (var channel in users.Concat(peers).Concat(etcds).SelectMany(each => each)) channel.Dispose();
         for (var i = 0; i < servers.Count; i++) await servers.EndAsync(i);
         results.AddRange(await Holding.RunAsync(orchd, directory + "/holding", Objects()));
         return results;
     }
+
+    static GrpcChannel[][] ToEach(Func<int, GrpcChannel> connect) =>
+        [.. Enumerable.Range(0, Members).Select(member => Enumerable.Range(0, Connections).Select(_ => connect(member)).ToArray())];
 
     /// <summary>How many objects one server is filled with: OBJECTS, or a million, which are more than a gigabyte.</summary>
     static int Objects() => int.TryParse(Environment.GetEnvironmentVariable("OBJECTS"), out var objects) ? objects : 1_000_000;
