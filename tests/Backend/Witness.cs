@@ -6,6 +6,9 @@ namespace Orchestrator.Backend;
 /// </summary>
 static class Witness
 {
+    /// <summary>The holder touches the file so often: that tells one which runs from one that was killed and has not yet had a processor to end on.</summary>
+    static readonly TimeSpan BetweenSigns = TimeSpan.FromMilliseconds(500);
+
     public static async Task<int> RunAsync(string directory)
     {
         var name = Environment.MachineName;
@@ -13,12 +16,14 @@ static class Witness
         {
             using var held = new FileStream(Path.Combine(directory, name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             await File.AppendAllTextAsync(Path.Combine(directory, $"{name}.runs"), $"{DateTime.UtcNow:O}\n");
-            await Task.Delay(Timeout.Infinite);
+            using var signs = new PeriodicTimer(BetweenSigns);
+            do File.SetLastWriteTimeUtc(held.SafeFileHandle, DateTime.UtcNow);
+            while (await signs.WaitForNextTickAsync());
             return 0;
         }
         catch (IOException locked)
         {
-            await File.AppendAllTextAsync(Path.Combine(directory, "doubles"), $"{DateTime.UtcNow:O} {name}: {locked.Message}\n");
+            await File.AppendAllTextAsync(Path.Combine(directory, "doubles"), $"{DateTime.UtcNow:O} {name}: {locked.Message} Its holder last ran at {File.GetLastWriteTimeUtc(Path.Combine(directory, name)):O}\n");
             return 1;
         }
     }

@@ -99,7 +99,7 @@ public sealed class ChaosTests
             }
 
             var doubles = Path.Combine(witness, "doubles");
-            Assert.False(File.Exists(doubles), File.Exists(doubles) ? $"after {after}: {File.ReadAllText(doubles)}" : "");
+            if (File.Exists(doubles)) Assert.Fail($"after {after}: {File.ReadAllText(doubles)}{string.Concat(cluster.Hosts.Select(host => $"--- the log of {host.Name}\n{host.LogText()}"))}");
         }
 
         async Task<List<PodView>> PodsAsync() => [.. await PodView.OfAppAsync(cluster, "many"), .. await PodView.OfAppAsync(cluster, "single")];

@@ -1,7 +1,10 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Store;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
@@ -18,31 +21,64 @@ sealed partial class AgentSession
 
     int _inVain;
 
-    async Task AnswerAsync(NodeSession session, Beat beat, CancellationToken token)
+    async Task AnswerAsync(NodeSession session, PodFeed feed, Beat beat, CancellationToken token)
     {
-        var renewing = RenewAsync(session, beat, token);
+        var renewing = RenewAsync(session, feed, beat, token);
         await ((Task)renewing).WaitAsync(SlowRenewal, clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain) await ReassureAsync(token);
         _inVain = await renewing ? 0 : _inVain + 1;
     }
 
     /// <summary>True when the lease was renewed; without that the beat gets no answer, and the agent's own clock tells it when the lease is over.</summary>
-    async Task<bool> RenewAsync(NodeSession session, Beat beat, CancellationToken token)
+    async Task<bool> RenewAsync(NodeSession session, PodFeed feed, Beat beat, CancellationToken token)
     {
         switch (await sessions.BeatAsync(session.Node, session.Epoch, token))
         {
             case BeatAnswer.Renewed:
+                if (await CountedOnAsync(session.Node, token) is not { } revision)
+                {
+                    if (_inVain == 0) LeaseUnavailable(session.Node, "the leader has not yet seen that it is back");
+                    return false;
+                }
+
+                await feed.TellUpToAsync(revision, token); // else the agent would start again what was given away meanwhile
                 await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence } }, token);
                 return true;
             case BeatAnswer.Superseded:
                 Superseded(session.Node, session.Epoch);
                 throw new RpcException(new Status(StatusCode.Aborted, $"node {session.Node} has opened a newer session"));
             case BeatAnswer.Unavailable:
-                if (_inVain == 0) LeaseUnavailable(session.Node);
+                if (_inVain == 0) LeaseUnavailable(session.Node, "its session does not answer, or a majority of the servers");
                 return sessions.CanRenew ? false : throw NoLeases();
             default:
                 throw new System.Diagnostics.UnreachableException();
         }
+    }
+
+    /// <summary>
+    /// The revision of the node once the log does not have it as silent; null when it still does at the time of the next beat. Until then the leader may give its pods away,
+    /// whatever its session says here: this silo may be one that the others have declared dead.
+    /// </summary>
+    async Task<long?> CountedOnAsync(string name, CancellationToken token)
+    {
+        ResourceKey key = new(Node.KindName, "", name);
+        var state = store.Current;
+        if (!IsSilent()) return Revision();
+        using var late = new CancellationTokenSource(SessionPatience.BeatEvery, clock);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(late.Token, token);
+        try
+        {
+            for (; IsSilent(); state = store.Current) await store.ChangeAsync(state.Revision, change => change.Key == key, waiting.Token);
+            return Revision();
+        }
+        catch (OperationCanceledException) when (!token.IsCancellationRequested)
+        {
+            return null;
+        }
+
+        bool IsSilent() => state.Find(key) is Node node && NodeHealth.IsSilent(node);
+
+        long Revision() => state.Find(key)?.Metadata.Revision() ?? state.Revision;
     }
 
     async Task ReassureAsync(CancellationToken token)

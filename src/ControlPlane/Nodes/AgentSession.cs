@@ -11,7 +11,6 @@ using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Evictions;
@@ -31,9 +30,6 @@ sealed partial class AgentSession(
 
     /// <summary>Pods whose news are written in one command, which has to stay small.</summary>
     const int PodsTogether = 64;
-
-    /// <summary>How long changes are gathered before the agent hears of them.</summary>
-    static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
     /// <summary>How long a session that is over waits for an agent to read what is being sent.</summary>
     static readonly TimeSpan LastWrite = TimeSpan.FromSeconds(5);
@@ -55,7 +51,8 @@ sealed partial class AgentSession(
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), FollowAsync(session.Node, incoming.Current.Hello.TakesChanges, over.Token), ReceiveAsync(session, incoming, over.Token), TakeAsync(session, over.Token) };
+        using var feed = new PodFeed(store, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock);
+        var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try
         {
             await await Task.WhenAny(loops);
@@ -123,7 +120,7 @@ sealed partial class AgentSession(
         await foreach (var message in _outgoing.Reader.ReadAllAsync(token)) await outgoing.WriteAsync(message, givenUp.Token);
     }
 
-    async Task ReceiveAsync(NodeSession session, IAsyncStreamReader<AgentMessage> incoming, CancellationToken token)
+    async Task ReceiveAsync(NodeSession session, PodFeed feed, IAsyncStreamReader<AgentMessage> incoming, CancellationToken token)
     {
         while (await incoming.MoveNext(token))
         {
@@ -131,7 +128,7 @@ sealed partial class AgentSession(
             switch (message.MessageCase)
             {
                 case AgentMessage.MessageOneofCase.Beat:
-                    await AnswerAsync(session, message.Beat, token);
+                    await AnswerAsync(session, feed, message.Beat, token);
                     await _heard.Writer.WriteAsync((message, now), token);
                     break;
                 case AgentMessage.MessageOneofCase.Report:
@@ -245,47 +242,10 @@ sealed partial class AgentSession(
         }
     }
 
-    /// <summary>Tells the agent what its pods are, now and after every change.</summary>
-    async Task FollowAsync(string node, bool takesChanges, CancellationToken token)
-    {
-        var told = new ToldPods(takesChanges);
-        Contents? contents = null;
-        while (true)
-        {
-            var state = store.Current;
-            var placed = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node).ToList();
-            var references = placed.SelectMany(pod => pod.Spec.References(pod.Namespace).Concat(pod.Spec.Claims(pod.Namespace))).ToHashSet();
-
-            // First, so that no pod begins without what it refers to.
-            var contentsNow = ContentsOf(state, references);
-            if (!contentsNow.Equals(contents)) await _outgoing.Writer.WriteAsync(new ServerMessage { Contents = contentsNow }, token);
-            contents = contentsNow;
-            if (told.Next(state.Revision, placed) is { } pods)
-            {
-                pods.Policies = NewestPolicy(state, placed);
-                await _outgoing.Writer.WriteAsync(new ServerMessage { Pods = pods }, token);
-            }
-
-            await store.ChangeAsync(state.Revision, change => references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
-            await Task.Delay(Gathering, clock, token);
-        }
-    }
-
     // A node that stayed here would lose its lease, and with it its pods, while another server could renew it.
     static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases at the moment; another one may");
 
     static RpcException NotYours(string why) => new(new Status(StatusCode.PermissionDenied, why));
-
-    static long NewestPolicy(ClusterState state, IEnumerable<Pod> pods) =>
-        pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<NetworkPolicy>(NetworkPolicy.KindName, name)).Select(policy => policy.Metadata.Revision()).DefaultIfEmpty().Max();
-
-    /// <summary>An agent gets no content but that of its own pods.</summary>
-    static Contents ContentsOf(ClusterState state, HashSet<ResourceKey> references)
-    {
-        var contents = new Contents();
-        contents.Contents_.AddRange(references.Select(state.Find).OfType<Resource>().OrderBy(each => each.Key.ToString(), StringComparer.Ordinal).Select(each => each.ToMessage()));
-        return contents;
-    }
 
     [LoggerMessage(EventIds.NodePressed, LogLevel.Warning, "Node {Node} is pressed by {Pressures}")]
     partial void Pressed(string node, string pressures);
@@ -302,6 +262,6 @@ sealed partial class AgentSession(
     [LoggerMessage(EventIds.SessionSuperseded, LogLevel.Information, "Session {Epoch} of node {Node} has been superseded by a newer one")]
     partial void Superseded(string node, long epoch);
 
-    [LoggerMessage(EventIds.SessionUnavailable, LogLevel.Warning, "The lease of node {Node} could not be renewed: its session does not answer, or a majority of the servers")]
-    partial void LeaseUnavailable(string node);
+    [LoggerMessage(EventIds.SessionUnavailable, LogLevel.Warning, "The lease of node {Node} could not be renewed: {Because}")]
+    partial void LeaseUnavailable(string node, string because);
 }

@@ -9,10 +9,10 @@ namespace Orchestrator.ControlPlane.Nodes;
 sealed class MajorityContact(ClusterStore store, TimeProvider clock)
 {
     /// <summary>
-    /// How long an answer counts. Most elections are over by then, so that they cost no lease; and a lease that is renewed at the end of this time is over, fence and all, before
-    /// the others replace the pods: for that they wait two seconds longer than the fence.
+    /// How long an answer counts. Most elections are over by then, so that they cost no lease. For so long a server may answer the beats of a node
+    /// that the log has as silent, and the leader waits as much longer for its fence.
     /// </summary>
-    static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
+    public static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
 
     /// <summary>How long an answer is as good as a new one: a round of the log for every beat of every node would keep the servers busy.</summary>
     static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(100);

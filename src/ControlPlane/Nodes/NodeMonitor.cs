@@ -75,7 +75,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     {
         try
         {
-            if (await ObserveAsync(watched, settling, token) is { } lease) await ActAsync(watched.Name, lease, writer, token);
+            if (await ObserveAsync(watched, settling, token) is { } lease) await ActAsync(watched, lease, writer, token);
             watched.HasFailed = false;
         }
         catch (StoreUnavailableException)
@@ -101,11 +101,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         if (lease is null || (settling && lease.Expired)) return null;
         watched.Due = asked + Suspicious - lease.Silent;
         watched.Lost = lease.Expired ? watched.Lost ?? now : null;
-        lease = lease with { Lost = now - (watched.Lost ?? now) };
-
-        // What must run at most once goes on waiting for the session's own word: its time is counted above.
         if (watched.Sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(watched.Name)) lease = lease with { Expired = true };
-        return lease with { IsAwaited = lease.Expired && lease.Lost < options.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
+        return lease with { IsAwaited = lease.Expired && now - (watched.Lost ?? now) < options.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
     }
 
     /// <summary>At the port that was reached when the machine joined. Not at one that is lost already.</summary>
@@ -116,14 +113,16 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         return watched.Machine ?? new SilentMachine(new IPEndPoint(address, options.ApiAddress.Port), clock, token);
     }
 
-    async Task ActAsync(string name, LeaseObservation lease, LeaderWriter writer, CancellationToken token)
+    async Task ActAsync(Watched watched, LeaseObservation lease, LeaderWriter writer, CancellationToken token)
     {
         var state = store.Current;
-        if (state.Find<Node>(Node.KindName, "", name) is not { } node) return;
+        if (state.Find<Node>(Node.KindName, "", watched.Name) is not { } node) return;
+        watched.Revocation = Revocation.After(watched.Revocation, node, Now);
+        lease = lease with { Lost = watched.Revocation?.Over(options.NodeLease, MajorityContact.Lasts, Now) ?? TimeSpan.Zero };
         if (lease is { Expired: true, Epoch: > 0 } && lease.Epoch < node.Status.SessionEpoch)
         {
             // The node has opened another session, and its grain has not heard of it. That one's lease begins now, and is over in time if the node is gone.
-            await sessions.OpenAsync(name, node.Status.SessionEpoch, token);
+            await sessions.OpenAsync(node.Name, node.Status.SessionEpoch, token);
             return;
         }
 
@@ -152,6 +151,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
 
         /// <summary>Since when its lease is seen to be over.</summary>
         public TimeSpan? Lost { get; set; }
+
+        public Revocation? Revocation { get; set; }
 
         public LastSign? Sign { get; set; }
 

@@ -10,7 +10,7 @@ namespace Orchestrator.Reconcile.Nodes;
 /// <summary>What a node's session says of its lease.</summary>
 /// <param name="Epoch">The session the lease belongs to; 0 when the node has none.</param>
 /// <param name="Expired">True when the node has not renewed it in time.</param>
-/// <param name="Lost">For how long that has been seen, by a monotonic clock: nobody can set it forward, and with it what must not run twice.</param>
+/// <param name="Lost">For how long every lease that it may have is over (<see cref="Revocation"/>), by a monotonic clock: nobody can set it forward, and with it what must not run twice.</param>
 /// <param name="Silent">Since the lease was last renewed.</param>
 /// <param name="IsAwaited">The node's machine answers, and its agent may yet come back from a restart.</param>
 public sealed record LeaseObservation(long Epoch, bool Expired, TimeSpan Lost = default, TimeSpan Silent = default, bool IsAwaited = false);
@@ -28,6 +28,9 @@ public static class NodeHealth
 
     /// <summary>Whether the pods of a node are counted on.</summary>
     public static bool Serves(Node node) => node.IsReady() || node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == Silent;
+
+    /// <summary>Whether a node's lease was seen to run out, and it has not been seen to be back. Its beats get no answer then.</summary>
+    public static bool IsSilent(Node node) => node.Status.Conditions.Find(NodeConditions.Ready) is { Status: ConditionStatus.Unknown };
 
     /// <param name="lease">Null when nobody could be asked: then nothing is concluded.</param>
     public static Plan Judge(ClusterState state, Node node, LeaseObservation? lease, DateTimeOffset now)
@@ -51,18 +54,18 @@ public static class NodeHealth
 
         if (lease.Expired)
         {
-            var fenced = IsFenced(node, present, lease.Lost);
+            var fenced = IsFenced(node, lease.Lost);
             var leaving = PodsOf(state, node).Where(pod => !awaited || (RunsAtMostOnce(pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
             operations.AddRange(Left(leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
-            if (fenced) operations.AddRange(Freed(state, node));
+            // An earlier word that the node is back may still be on its way into the log.
+            if (fenced && Freed(state, node).ToList() is [_, ..] freed) operations = [new Expect(node.Key, node.Metadata.Revision()), .. operations, .. freed];
         }
 
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations, $"{node.Name}: {present?.Status.ToString() ?? "new"} -> {condition.Status} ({condition.Reason})");
     }
 
     /// <summary>Whether the agent's promise is due: what must run at most once may then run elsewhere.</summary>
-    static bool IsFenced(Node node, Condition? present, TimeSpan lost) =>
-        node.Status.FenceSeconds is { } fence && present is { Status: ConditionStatus.Unknown } && lost.TotalSeconds >= fence;
+    static bool IsFenced(Node node, TimeSpan lost) => node.Status.FenceSeconds is { } fence && IsSilent(node) && lost.TotalSeconds >= fence;
 
     /// <summary>Only a StatefulSet waits for a name to be free: other pods are replaced under new ones already.</summary>
     static IEnumerable<Operation> Freed(ClusterState state, Node node) => PodsOf(state, node)

@@ -92,6 +92,30 @@ public sealed class NodeHealthTests
     }
 
     [Fact]
+    public void A_numbered_pod_is_not_given_away_when_its_node_is_back_before_that_is_written()
+    {
+        var state = Judged(Living(PodOf(StatefulSet.KindName)), expired: true);
+        var late = NodeHealth.Judge(state, Only(state, "n1"), new LeaseObservation(1, Expired: true, Lost: TimeSpan.FromSeconds(Fence)), Given.Now);
+        Assert.IsType<Applied>(Outcome(state));
+        Assert.IsType<Conflict>(Outcome(Judged(state, expired: false)));
+
+        ApplyResult Outcome(ClusterState then) => StateMachine.Apply(then, new Command("late", Given.Now, "test") { Operations = late.Operations }).Result;
+    }
+
+    [Fact]
+    public void Leases_are_over_a_whole_one_after_the_last_server_knows_of_the_silence_and_are_counted_anew_after_a_return()
+    {
+        var back = Only(Living(Pod()), "n1");
+        Assert.Null(Revocation.After(null, back, Seconds(99)));
+        var revoked = Revocation.After(Revocation.After(null, Lost(), Seconds(100)), Lost(), Seconds(103));
+        Assert.Equal(TimeSpan.Zero, revoked?.Over(lease: Seconds(3), unaware: Seconds(2), Seconds(104)));
+        Assert.Equal(Seconds(7), revoked?.Over(lease: Seconds(3), unaware: Seconds(2), Seconds(112)));
+        Assert.Equal(new Revocation(Seconds(114)), Revocation.After(Revocation.After(revoked, back, Seconds(113)), Lost(), Seconds(114)));
+
+        static TimeSpan Seconds(int count) => TimeSpan.FromSeconds(count);
+    }
+
+    [Fact]
     public void A_replica_that_the_awaited_agent_has_not_begun_is_replaced_at_once()
     {
         Assert.False(Only(Judged(Living(PodOf(ReplicaSet.KindName)), Awaited)).IsBeingDeleted());

@@ -1,0 +1,76 @@
+using System.Threading.Channels;
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Store;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ControlPlane.Nodes;
+
+/// <summary>Tells the agent of one session what its pods are, and what they refer to.</summary>
+sealed class PodFeed(ClusterStore store, string node, bool takesChanges, ChannelWriter<ServerMessage> outgoing, TimeProvider clock) : IDisposable
+{
+    /// <summary>How long changes are gathered before the agent hears of them.</summary>
+    static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
+
+    readonly SemaphoreSlim _telling = new(1);
+    readonly ToldPods _pods = new(takesChanges);
+    Contents? _contents;
+    long _toldUpTo;
+
+    /// <summary>Now and after every change.</summary>
+    public async Task FollowAsync(CancellationToken token)
+    {
+        while (true)
+        {
+            var (revision, references) = await TellAsync(token);
+            await store.ChangeAsync(revision, change => references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
+            await Task.Delay(Gathering, clock, token);
+        }
+    }
+
+    /// <summary>What is sent after this comes behind all that the agent is to hear up to a revision which this server has applied.</summary>
+    public Task TellUpToAsync(long revision, CancellationToken token) => Interlocked.Read(ref _toldUpTo) < revision ? TellAsync(token) : Task.CompletedTask;
+
+    public void Dispose() => _telling.Dispose();
+
+    async Task<(long Revision, HashSet<ResourceKey> References)> TellAsync(CancellationToken token)
+    {
+        await _telling.WaitAsync(token);
+        try
+        {
+            var state = store.Current;
+            var placed = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node).ToList();
+            var references = placed.SelectMany(pod => pod.Spec.References(pod.Namespace).Concat(pod.Spec.Claims(pod.Namespace))).ToHashSet();
+
+            // First, so that no pod begins without what it refers to.
+            var contents = ContentsOf(state, references);
+            if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
+            _contents = contents;
+            if (_pods.Next(state.Revision, placed) is { } pods)
+            {
+                pods.Policies = NewestPolicy(state, placed);
+                await outgoing.WriteAsync(new ServerMessage { Pods = pods }, token);
+            }
+
+            Interlocked.Exchange(ref _toldUpTo, state.Revision);
+            return (state.Revision, references);
+        }
+        finally
+        {
+            _telling.Release();
+        }
+    }
+
+    static long NewestPolicy(ClusterState state, IEnumerable<Pod> pods) =>
+        pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<NetworkPolicy>(NetworkPolicy.KindName, name)).Select(policy => policy.Metadata.Revision()).DefaultIfEmpty().Max();
+
+    /// <summary>An agent gets no content but that of its own pods.</summary>
+    static Contents ContentsOf(ClusterState state, HashSet<ResourceKey> references)
+    {
+        var contents = new Contents();
+        contents.Contents_.AddRange(references.Select(state.Find).OfType<Resource>().OrderBy(each => each.Key.ToString(), StringComparer.Ordinal).Select(each => each.ToMessage()));
+        return contents;
+    }
+}
