@@ -8,7 +8,8 @@ root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 
 chmod 755 "$root"
-dotnet publish "$here" -c Release -r linux-x64 -o "$root/publish" -v quiet -nologo
+# One at a time: test runs side by side share what it builds. A build server that stayed would keep the lock.
+flock --close "$here" dotnet publish "$here" -c Release -r linux-x64 -o "$root/publish" -v quiet -nologo
 mkdir -p "$root/bin" "$root/tmp"
 mv "$root/publish/backend" "$root/bin/backend"
 rm -rf "$root/publish"
