@@ -211,9 +211,10 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     }
 
     /// <summary>Lets the reconciler look.</summary>
+    /// <param name="nodeLease">How long a node may be silent.</param>
     /// <param name="pods">The cluster's range of pods' addresses.</param>
     /// <param name="ipv6">How those of IPv6 follow from them; null in a cluster of IPv4 alone.</param>
-    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, IPNetwork pods, Ipv6Plan? ipv6 = null) => Controller switch
+    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6 = null) => Controller switch
     {
         Controller.Deployments => state.Find<Deployment>(Deployment.KindName, Namespace, Name) is { } deployment ? DeploymentReconciler.Reconcile(state, deployment, now, ids) : Plan.Nothing,
         Controller.ReplicaSets => state.Find<ReplicaSet>(ReplicaSet.KindName, Namespace, Name) is { } set ? ReplicaSetReconciler.Reconcile(state, set, now, ids) : Plan.Nothing,
@@ -232,7 +233,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => TaintReconciler.Reconcile(state, now),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),
-        Controller.Garbage => GarbageReconciler.Reconcile(state, now),
+        Controller.Garbage => GarbageReconciler.Reconcile(state, now, nodeLease),
     };
 
     public override string ToString() => Name.Length == 0 ? $"{Controller} {Namespace}".TrimEnd() : $"{Controller} {Namespace}/{Name}";

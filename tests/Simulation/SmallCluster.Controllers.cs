@@ -23,7 +23,7 @@ sealed partial class SmallCluster
         foreach (var work in all.Where(IsDue))
         {
             _due.Remove(work);
-            var plan = work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), PodRange);
+            var plan = work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), Lease, PodRange);
             if (plan.NextCheck is { } next) _due[work] = next;
             if (!CarryOut(plan)) _due[work] = Now;
         }
@@ -35,7 +35,7 @@ sealed partial class SmallCluster
         var ids = new Ids(seed);
         foreach (var work in Work.All(State).Where(work => !_due.ContainsKey(work)))
         {
-            if (work.Decide(State, Now, ids, PodRange) is { IsEmpty: false } plan)
+            if (work.Decide(State, Now, ids, Lease, PodRange) is { IsEmpty: false } plan)
                 throw new InvalidOperationException($"seed {seed}: nothing wakes {work}, which has something to do: {plan.Because} {string.Join(", ", plan.Operations.Select(each => each.GetType().Name))}");
         }
     }

@@ -68,7 +68,7 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
             var failed = true;
             try
             {
-                var plan = work.Decide(store.Current, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.ClusterCidr, options.Ipv6);
+                var plan = work.Decide(store.Current, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6);
                 if (!plan.IsEmpty) queue.Rest(work, Gathering); // before its own changes come back
                 failed = !plan.IsEmpty && !await CarryOutAsync(work, plan, writer, token);
                 if (plan.NextCheck is { } next) queue.AddLater(work, next - clock.GetUtcNow());

@@ -123,6 +123,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         {
             // The node has opened another session, and its grain has not heard of it. That one's lease begins now, and is over in time if the node is gone.
             await sessions.OpenAsync(node.Name, node.Status.SessionEpoch, token);
+            watched.Epoch = lease.Epoch; // so that it is looked at again in the next round, however many are silent: its beats wait for that
             return;
         }
 

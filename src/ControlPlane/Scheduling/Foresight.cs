@@ -52,7 +52,7 @@ public sealed class Foresight
             var before = State.Revision;
             foreach (var deployment in State.All<Deployment>(Deployment.KindName).ToList()) CarryOut(DeploymentReconciler.Reconcile(State, deployment, _now, _ids));
             foreach (var set in State.All<ReplicaSet>(ReplicaSet.KindName).ToList()) CarryOut(ReplicaSetReconciler.Reconcile(State, set, _now, _ids));
-            CarryOut(GarbageReconciler.Reconcile(State, _now));
+            CarryOut(GarbageReconciler.Reconcile(State, _now, nodeLease: TimeSpan.Zero)); // no time passes here
             Place();
             Agents();
             _now = _now.AddSeconds(1);

@@ -49,6 +49,7 @@ static class WorkloadValidation
         Kept(findings, spec.MinReadySeconds, spec.RevisionHistoryLimit);
         if (name.Length > 0) Names.Label(findings, "metadata.name", name); // it becomes a host name
         if (spec.ServiceName is { Length: > 0 } service) Names.Label(findings, "spec.serviceName", service);
+        findings.Require(!spec.Template.Spec.HostPid, "spec.template.spec.hostPID", "a StatefulSet's pod could run twice with it, as its other processes would outlive the first; leave it out, or take a DaemonSet or a Deployment");
         findings.Require(spec.Ordinals is null or { Start: >= 0 }, "spec.ordinals.start", "must not be negative");
         Strategy(findings, spec.UpdateStrategy.Type, spec.UpdateStrategy.RollingUpdate);
         findings.Require(spec.UpdateStrategy.RollingUpdate is null or { Partition: >= 0 }, "spec.updateStrategy.rollingUpdate.partition", "must not be negative");

@@ -11,14 +11,15 @@ namespace Orchestrator.Reconcile.Garbage;
 public static class GarbageReconciler
 {
     /// <summary>
-    /// How long after the time that a StatefulSet's pod has to stop its name is kept, when its node is no longer part of the cluster and can't say that it has: the node's lease and its fence are over by then.
+    /// The name of a StatefulSet's pod whose node is no longer part of the cluster, and can't say that it has stopped, is kept for its grace, a lease and this: the node's fence has fallen by then.
     /// </summary>
-    static readonly TimeSpan Fence = TimeSpan.FromSeconds(15);
+    static readonly TimeSpan Fence = TimeSpan.FromSeconds(12);
 
     /// <summary>Objects removed in one step: a revision keeps all of them as they were.</summary>
     const int BatchSize = 250;
 
-    public static Plan Reconcile(ClusterState state, DateTimeOffset now)
+    /// <param name="nodeLease">How long a node may be silent.</param>
+    public static Plan Reconcile(ClusterState state, DateTimeOffset now, TimeSpan nodeLease)
     {
         DateTimeOffset? nextCheck = null;
         var uids = state.Objects.Values.SelectMany(kind => kind.Values).Select(each => each.Metadata.Uid).OfType<string>().ToHashSet(StringComparer.Ordinal);
@@ -32,7 +33,7 @@ public static class GarbageReconciler
             if (!lost && resource is Pod pod && pod.IsBeingDeleted()) continue;
             if (lost && resource.Metadata.Controller()?.Kind == StatefulSet.KindName)
             {
-                var free = (resource.Metadata.DeletionTimestamp ?? now) + Fence;
+                var free = (resource.Metadata.DeletionTimestamp ?? now) + nodeLease + Fence;
                 lost = free <= now;
                 if (!lost) nextCheck = nextCheck < free ? nextCheck : free;
                 if (!lost && resource.Metadata.DeletionTimestamp is not null) continue;

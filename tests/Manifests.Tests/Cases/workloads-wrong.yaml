@@ -8,7 +8,7 @@ spec:
   selector: {matchLabels: {app: db}}
   template:
     metadata: {labels: {app: other}}
-    spec: {containers: [{name: db, image: "db:1"}]}
+    spec: {hostPID: true, containers: [{name: db, image: "db:1"}]}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
