@@ -16,6 +16,9 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
     /// <summary>Writes through a network that is bad for some packets only, so that enough of them are hit.</summary>
     const int WritesOverBadLinks = 40;
 
+    /// <summary>About as many as there are other faults: who names an earlier release wants to see the two together.</summary>
+    const int Mixtures = 25;
+
     /// <summary>The program of a member as an earlier release has it; null without one.</summary>
     static readonly string? Earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER_MEMBER");
 
@@ -45,7 +48,7 @@ sealed class Nemesis(StoreProcesses cluster, Lan lan, Trial trial)
         Blackout,
         (it, _) => it.FlipBitAsync(it.Anybody()),
         (it, _) => it._members.ReplaceAsync(it.Anybody()),
-        .. Earlier is null ? [] : (Fault[])[(it, all) => it.MixReleasesAsync(all)],
+        .. Enumerable.Repeat<Fault>((it, all) => it.MixReleasesAsync(all), Earlier is null ? 0 : Mixtures),
     ];
 
     public async Task BringAsync(Fault fault)
