@@ -8,7 +8,7 @@ public static class Eventually
     /// <summary>Long, because it is reached only when something is broken or the machine is very busy.</summary>
     static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
+    static readonly TimeSpan ShortestRest = TimeSpan.FromMilliseconds(20), LongestRest = TimeSpan.FromMilliseconds(300);
 
     public static Task HoldsAsync(Func<bool> condition, string what, Func<string>? known = null) =>
         HoldsAsync(() => Task.FromResult(condition()), what, known);
@@ -27,7 +27,10 @@ public static class Eventually
         {
             if (await value() is { } found) return found;
             if (waited.Elapsed > Deadline) throw new TimeoutException($"gave up waiting for {what}\n{known?.Invoke()}");
-            await Task.Delay(LookAgain);
+            await Task.Delay(Rest(waited.Elapsed));
         }
     }
+
+    // A look is often a run of orch and a TLS handshake: one after the other, they take a processor from what they wait for.
+    static TimeSpan Rest(TimeSpan waited) => TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, ShortestRest.Ticks, LongestRest.Ticks));
 }
