@@ -24,7 +24,7 @@ sealed record JobCount(int Succeeded, int Failed, SortedSet<int> Completed, IRea
         {
             var uid = pod.Metadata.Uid ?? "";
             var isNew = !before.Contains(uid);
-            if (isNew && pod.IsBeingDeleted() && pod.Status.Phase == PodPhase.Failed) continue; // it was stopped
+            if (isNew && pod.IsBeingDeleted()) continue; // it was stopped, and many a program ends with 0 when it is asked to
             counted.Add(uid);
             if (pod.Status.Phase == PodPhase.Succeeded)
             {
@@ -58,5 +58,7 @@ sealed record JobCount(int Succeeded, int Failed, SortedSet<int> Completed, IRea
             .Any(each => each.State.Terminated is { ExitCode: not 0 and var code } && codes.Values.Contains(code) == (codes.Operator == ExitCodeOperator.In));
     }
 
-    static DateTimeOffset? EndOf(Pod pod) => pod.Status.ContainerStatuses.Select(each => each.State.Terminated?.FinishedAt).Max();
+    // One that its node has refused or evicted may have no container that has ended.
+    static DateTimeOffset? EndOf(Pod pod) => pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses).Select(each => each.State.Terminated?.FinishedAt).Max()
+        ?? pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime ?? pod.Metadata.CreationTimestamp;
 }

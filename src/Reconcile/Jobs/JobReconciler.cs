@@ -117,7 +117,7 @@ public static class JobReconciler
         var limit = job.Spec.BackoffLimit ?? DefaultBackoffLimit;
         if (count.Failed > limit) return ("BackoffLimitExceeded", $"{count.Failed} pods have failed, and the limit is {limit}");
         var restarts = active.Sum(pod => pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses).Sum(each => each.RestartCount));
-        if (restarts > 0 && restarts >= limit) return ("BackoffLimitExceeded", $"containers were restarted {restarts} times, and the limit is {limit}");
+        if (job.Spec.Template.Spec.RestartPolicy == RestartPolicy.OnFailure && restarts > 0 && restarts >= limit) return ("BackoffLimitExceeded", $"containers were restarted {restarts} times, and the limit is {limit}");
         return deadline <= now ? ("DeadlineExceeded", $"the job ran longer than {job.Spec.ActiveDeadlineSeconds} s") : null;
     }
 

@@ -26,13 +26,42 @@ public sealed class JobFailureTests
         Assert.Equal(Given.Now.AddSeconds(5), Decide(Job(), [.. early, Ended("well", 0, secondsAgo: 60), Ended("late", 1, secondsAgo: 5)]).NextCheck);
     }
 
-    [Fact]
-    public void A_pod_that_was_stopped_has_not_failed()
+    [Theory]
+    [InlineData(143)]
+    [InlineData(0)]
+    public void A_pod_that_was_stopped_has_neither_failed_nor_done_its_work(int code)
     {
-        var stopped = Ended("a", 143, secondsAgo: 1);
+        var stopped = Ended("a", code, secondsAgo: 1);
         var plan = Decide(Job(), stopped with { Metadata = stopped.Metadata with { DeletionTimestamp = Given.Now } });
-        Assert.Equal(0, Told(plan).Failed);
+        Assert.Equal((0, 0), (Told(plan).Failed, Told(plan).Succeeded));
         Assert.Single(plan.Operations.OfType<Create>());
+    }
+
+    [Fact]
+    public void The_failure_of_an_init_container_is_waited_after()
+    {
+        var pod = Ended("a", 1, secondsAgo: 5);
+        var plan = Decide(Job(), pod with { Status = pod.Status with { InitContainerStatuses = pod.Status.ContainerStatuses, ContainerStatuses = [new ContainerStatus { Name = "never" }] } });
+        Assert.Equal(Given.Now.AddSeconds(5), plan.NextCheck);
+    }
+
+    [Fact]
+    public void So_is_a_pod_that_its_node_has_refused()
+    {
+        var pod = Ended("a", 1, secondsAgo: 5);
+        var plan = Decide(Job(), pod with { Metadata = pod.Metadata with { CreationTimestamp = Given.Now }, Status = new PodStatus { Phase = PodPhase.Failed } });
+        Assert.Equal(Given.Now.AddSeconds(10), plan.NextCheck);
+    }
+
+    [Theory]
+    [InlineData(RestartPolicy.Never, false)]
+    [InlineData(RestartPolicy.OnFailure, true)]
+    public void The_restart_of_a_sidecar_counts_only_where_restarts_are_the_tries(RestartPolicy policy, bool fails)
+    {
+        var pod = Given.Pod("a", (Model.Workloads.Job.KindName, "work"));
+        var job = Job() with { Spec = new JobSpec { BackoffLimit = 0, Template = new PodTemplate { Spec = new PodSpec { RestartPolicy = policy } } } };
+        var plan = Decide(job, pod with { Status = pod.Status with { InitContainerStatuses = [new ContainerStatus { Name = "proxy", RestartCount = 1 }] } });
+        Assert.Equal(fails, Told(plan).Conditions.IsTrue(JobConditions.Failed));
     }
 
     static Plan Decide(Job job, params Pod[] pods) => JobReconciler.Reconcile(Given.State([job, .. pods]), job, Given.Now, new Ids(1));
