@@ -117,10 +117,10 @@ public static class StatefulSetReconciler
             return false;
         }
 
-        // One that runs and served a moment ago will again: its peers may just be looking for a new leader, and taking it down as well could cost them their majority.
+        // One that served a moment ago will again, also after a crash. Its peers may just be looking for a new leader, and the new revision may be a bad one: either could cost them their majority.
         bool IsHopeless(Pod pod, string? revision)
         {
-            if (revision != set.Status.CurrentRevision || !pod.HasBeenReady() || pod.Status.ContainerStatuses.Any(container => container.State.Running is null)) return true;
+            if (revision != set.Status.CurrentRevision || !pod.HasBeenReady()) return true;
             var end = (pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime ?? now) + Patience;
             if (end > now && !(NextCheck < end)) NextCheck = end;
             return end <= now;

@@ -19,10 +19,10 @@ public sealed class RolloutTests
     public void One_that_never_served_is_not_waited_for() => Assert.Equal(["db-1"], Deleted(Old(0), Old(1, unreadySince: 60)));
 
     [Fact]
-    public void One_whose_container_does_not_run_is_not_waited_for()
+    public void One_whose_container_has_just_crashed_gets_its_restart_and_not_a_revision_that_may_be_bad()
     {
         var crashed = Old(1, unreadySince: 1);
-        Assert.Equal(["db-1"], Deleted(Old(0), crashed with { Status = crashed.Status with { ContainerStatuses = [new ContainerStatus { Name = "main", State = new ContainerState { Waiting = new WaitingState { Reason = "CrashLoopBackOff" } } }] } }));
+        Assert.Empty(Deleted(Old(0), crashed with { Status = crashed.Status with { ContainerStatuses = [new ContainerStatus { Name = "main", State = new ContainerState { Waiting = new WaitingState { Reason = "CrashLoopBackOff" } } }] } }));
     }
 
     [Fact]
