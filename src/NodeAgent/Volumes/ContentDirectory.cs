@@ -37,17 +37,32 @@ static class ContentDirectory
         if (Libc.Rename(Path.Combine(directory, NewLink), link) != 0) // File.Move follows links
             throw new SyscallException("rename", Marshal.GetLastPInvokeError(), link);
         var names = files.Select(file => file.Path.Split('/')[0]).ToHashSet(StringComparer.Ordinal);
-        foreach (var name in names.Where(name => new FileInfo(Path.Combine(directory, name)).LinkTarget is null))
+        foreach (var name in names.Where(name => !IsLink(Path.Combine(directory, name)) && !Path.Exists(Path.Combine(directory, name))))
             File.CreateSymbolicLink(Path.Combine(directory, name), Path.Combine(Link, name));
         foreach (var entry in Directory.EnumerateFileSystemEntries(directory).ToList())
         {
-            if (Path.GetFileName(entry) is var name && !name.StartsWith("..", StringComparison.Ordinal) && !names.Contains(name))
+            if (Path.GetFileName(entry) is var name && !name.StartsWith("..", StringComparison.Ordinal) && !names.Contains(name) && IsLink(entry))
                 File.Delete(entry);
         }
 
         if (before is not null && before.StartsWith("..", StringComparison.Ordinal) && !before.Contains('/', StringComparison.Ordinal))
             Directory.Delete(Path.Combine(directory, before), recursive: true);
     }
+
+    /// <summary>Makes the place for another mount beside the files, where no update takes it away. Among them there is none to be had.</summary>
+    /// <param name="path">Relative, and without "..".</param>
+    public static void MakeMountPoint(string directory, string path, bool isDirectory)
+    {
+        var (place, names) = (directory, path.Split('/'));
+        if (names[0].StartsWith("..", StringComparison.Ordinal) || IsLink(Path.Combine(directory, names[0])))
+            return;
+        foreach (var name in isDirectory ? names : names[..^1])
+            MakeDirectory(place = Path.Combine(place, name), null);
+        if (!Path.Exists(Path.Combine(directory, path)))
+            File.WriteAllBytes(Path.Combine(directory, path), []);
+    }
+
+    static bool IsLink(string path) => new FileInfo(path).LinkTarget is not null;
 
     static bool Shows(string directory, IReadOnlyList<ContentFile> files)
     {

@@ -34,7 +34,7 @@ sealed class VolumeStore(string directory, string claims)
             else if (volume.HostPath is { } host)
                 HostPaths.Check(host, volume.Name);
             else if (volume.PersistentVolumeClaim is { } claim)
-                MakeDirectory(ClaimPath(content, claim), GroupOf(pod));
+                MakeDirectory(ClaimPath(content, claim), claim.ReadOnly ? null : GroupOf(pod)); // who only reads must not take the files from who writes them
             else if (PodContent.IsIn(volume))
                 Show(content, volume, path);
             else
@@ -50,16 +50,16 @@ sealed class VolumeStore(string directory, string claims)
             Show(content, volume, PathOf(podUid, volume.Name));
     }
 
-    /// <summary>The mounts of one container.</summary>
+    /// <summary>The mounts of one container, each before those inside it: it would hide them.</summary>
     /// <exception cref="IOException">A subPath is not there.</exception>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
     public IReadOnlyList<ContainerMount> MountsOf(PodContent content, Container container, string podUid)
     {
         var pod = content.Pod;
         List<ContainerMount> mounts = [];
-        for (var i = 0; i < container.VolumeMounts.Count; i++)
+        HashSet<string> shown = [];
+        foreach (var (i, mount) in container.VolumeMounts.Index().OrderBy(each => Inside(each.Item.MountPath).Length))
         {
-            var mount = container.VolumeMounts[i];
             var volume = pod.Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name)
                 ?? throw new InvalidOperationException($"container {container.Name} mounts volume {mount.Name}, which the pod does not have");
             var source = volume.PersistentVolumeClaim is { } claim ? ClaimPath(content, claim) : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
@@ -71,10 +71,18 @@ sealed class VolumeStore(string directory, string claims)
                 source = SubPaths.Bind(source, part, place, canMake: !isReadOnly);
             }
 
+            // The runtime can't make a place in what is read-only.
+            var inside = Inside(mount.MountPath);
+            if (mounts.FindLast(outer => inside.StartsWith(Inside(outer.Destination) + "/", StringComparison.Ordinal)) is { } around && shown.Contains(around.Source))
+                ContentDirectory.MakeMountPoint(around.Source, inside[(Inside(around.Destination).Length + 1)..], Directory.Exists(source));
+            if (isContent && string.IsNullOrEmpty(mount.SubPath))
+                shown.Add(source);
             mounts.Add(new ContainerMount(source, mount.MountPath, isReadOnly));
         }
 
         return mounts;
+
+        static string Inside(string path) => Path.GetFullPath(path, "/").TrimEnd('/');
     }
 
     /// <summary>Where a pod's own volumes are on the disk. Parts of claims and of the node are bound beside them, and are not the pod's.</summary>
