@@ -41,21 +41,24 @@ sealed partial class ImageGarbage(ImageStore images, Func<ImagesInUse> used, Fun
     }
 
     /// <summary>Looks once.</summary>
-    public async Task LookAsync(CancellationToken cancel)
+    /// <returns>False when images could be removed, but have to wait for a pull.</returns>
+    public async Task<bool> LookAsync(CancellationToken cancel)
     {
         if (percentFull() <= options.ImageGcHighPercent)
         {
             _complained = false;
-            return;
+            return true;
         }
 
-        if (await images.CollectAsync(used(), time.GetUtcNow() - LeastAge, () => percentFull() <= options.ImageGcLowPercent, cancel) is not { } gone) return;
+        if (await images.CollectAsync(used(), time.GetUtcNow() - LeastAge, () => percentFull() <= options.ImageGcLowPercent, cancel) is not { } gone) return false;
         if (gone.Count > 0) LogGone(log, string.Join(", ", gone), percentFull());
         if (percentFull() > options.ImageGcHighPercent && !_complained)
         {
             _complained = true;
             LogFull(log, percentFull());
         }
+
+        return true;
     }
 
     [LoggerMessage(170, LogLevel.Information, "removed images that no pod uses: {Images}; the disk is {Percent} % full now")]

@@ -129,19 +129,19 @@ public sealed class ImageStore : IDisposable
     /// <param name="used">The images of the pods here, by name and, of those that were started, by manifest.</param>
     /// <param name="before">Only what was last used before this.</param>
     /// <param name="enough">Whether there is room enough now.</param>
-    /// <returns>The names of those that went; null when the store was in use.</returns>
+    /// <returns>The names of those that went; null when some could, were the store not in use.</returns>
     internal async Task<IReadOnlyList<string>?> CollectAsync(ImagesInUse used, DateTimeOffset before, Func<bool> enough, CancellationToken cancel)
     {
         await _door.WaitAsync(cancel);
         try
         {
-            if (Volatile.Read(ref _inWork) > 0) return null;
             // The layers of a container that runs must never go: what can't be read can't be spared.
             if (used.Manifests.Where(manifest => !_blobs.Contains(manifest)).Select(manifest => (Digest?)manifest).FirstOrDefault() is { } lost)
                 throw new ImageException(ImageFault.NotFound, $"node {_node}: the manifest {lost} of a container is gone, so it is not known which layers it needs");
             var images = _names.All().Select(image => (Name: ImageName.Parse(image.Name), Manifest: Digest.Parse(image.ManifestDigest), image.Imported)).ToList();
             foreach (var (name, _, _) in images.Where(image => used.Contains(image.Name, image.Manifest))) _names.Touch(name, _time.GetUtcNow());
             var unused = images.Where(image => !image.Imported && !used.Contains(image.Name, image.Manifest) && _names.LastUsed(image.Name) < before).OrderBy(image => _names.LastUsed(image.Name)).ToList();
+            if (unused.Count > 0 && Volatile.Read(ref _inWork) > 0) return null;
             List<string> gone = [];
             foreach (var image in unused)
             {

@@ -23,9 +23,13 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     /// <summary>How long the last one may take to give back what it had.</summary>
     static readonly TimeSpan Leaving = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a pull is waited for that keeps unused images from being removed, before pods leave in their place.</summary>
+    static readonly TimeSpan Pulling = TimeSpan.FromMinutes(1);
+
     readonly IReadOnlyList<Threshold> _thresholds = EvictionThresholds.Parse(options.EvictionHard);
     readonly Dictionary<Signal, DateTimeOffset> _lastShort = [];
     (PodRunner Runner, DateTimeOffset Since)? _leaving;
+    DateTimeOffset? _pullAwaited;
     volatile IReadOnlyList<string> _told = [];
 
     /// <summary>What the node is short of now, or was a moment ago, as the types of its conditions.</summary>
@@ -64,12 +68,15 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
         foreach (var shortage in shortages)
             _lastShort[shortage.Signal] = now;
         _told = NodePressure.Told(_lastShort, now);
+        if (shortages.Count == 0)
+            _pullAwaited = null;
         if (shortages.Count == 0 || IsLeaving(now))
             return;
         var worst = shortages.MinBy(shortage => shortage.Signal)!; // there is one
         if (worst.Signal is Signal.Disk or Signal.Inodes)
         {
-            await garbage.LookAsync(cancel);
+            if (!await garbage.LookAsync(cancel) && now - (_pullAwaited ??= now) < Pulling)
+                return;
             supplies = Supplies.Read(options.DataDirectory);
             if (!worst.IsMet(supplies[worst.Signal]))
                 return;

@@ -10,6 +10,9 @@ namespace Orchestrator.Reconcile.DaemonSets;
 /// <summary>Keeps one pod of a DaemonSet on each node that its template allows. Which node is in the pod's affinity; the scheduler binds it there. Source: Kubernetes, pkg/controller/daemon.</summary>
 public static class DaemonSetReconciler
 {
+    /// <summary>No node gets a pod in place of one that has ended more often: a node that stays short of something evicts each at once.</summary>
+    static readonly TimeSpan LeastLife = TimeSpan.FromMinutes(1);
+
     public static Plan Reconcile(ClusterState state, DaemonSet set, DateTimeOffset now, Ids ids)
     {
         var pods = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToList();
@@ -21,10 +24,12 @@ public static class DaemonSetReconciler
         var refusal = NewPods.Refusal(set.Spec.Template, Limits.Of(state, set.Namespace));
         List<Operation> operations = [.. revisions.Operations];
         var because = new List<string>();
+        List<DateTimeOffset?> checks = [pods.NextAvailable(set.Spec.MinReadySeconds, now)];
 
         foreach (var pod in pods.Where(pod => !pod.IsBeingDeleted()))
         {
-            if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
+            if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now) checks.Add(due);
+            else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it is not meant for");
         }
 
@@ -38,7 +43,7 @@ public static class DaemonSetReconciler
 
         var status = Observed(set, pods, nodes, byNode, revisions, now);
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set with { Status = status }));
-        var next = pods.NextAvailable(set.Spec.MinReadySeconds, now);
+        var next = checks.Min();
         return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), next);
 
         void Remove(Pod pod, string why)

@@ -76,6 +76,25 @@ public sealed class GarbageTests : IDisposable
         Assert.Equal(3, Names(images).Count);
     }
 
+    [Fact]
+    public async Task That_images_could_go_but_for_a_pull_is_told_so_that_no_pod_is_evicted_in_their_place()
+    {
+        await using var registry = await RegistryAsync("1", "2", "3");
+        using var images = Store();
+        foreach (var tag in new[] { "1", "2", "3" }) await PulledAsync(images, $"{registry.Host}/web:{tag}");
+        using var mute = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        mute.Start();
+        using var over = new CancellationTokenSource();
+        var pull = images.EnsureAsync($"{mute.LocalEndpoint}/web:1", null, over.Token);
+        using var asking = await mute.AcceptSocketAsync();
+
+        Assert.False(await Garbage(images).LookAsync(default));
+        await over.CancelAsync();
+        await Task.WhenAny(pull);
+        Assert.True(await Garbage(images).LookAsync(default));
+        Assert.Equal(2, Names(images).Count);
+    }
+
     static IReadOnlyList<string> Names(ImageStore images) => [.. images.List().Select(image => image.Name)];
 
     async Task<LocalImage> PulledAsync(ImageStore images, string name)
