@@ -113,14 +113,12 @@ public static class Limits
         }
     }
 
-    /// <summary>What the containers have together, or the largest init container where that is more: init containers run before the others.</summary>
+    /// <summary>The most that the containers have together at any time.</summary>
     static Dictionary<string, Quantity> Sum(PodSpec spec, Func<ResourceRequirements, IReadOnlyDictionary<string, Quantity>> of)
     {
-        var sum = new Dictionary<string, Quantity>();
-        foreach (var (name, amount) in spec.Containers.SelectMany(each => of(each.Resources)))
-            sum[name] = sum.TryGetValue(name, out var before) ? before + amount : amount;
-        foreach (var (name, amount) in spec.InitContainers.SelectMany(each => of(each.Resources)))
-            if (!sum.TryGetValue(name, out var most) || amount > most) sum[name] = amount;
-        return sum;
+        var most = new Dictionary<string, Quantity>();
+        foreach (var (name, sum) in spec.SideBySide().SelectMany(running => running.SelectMany(each => of(each.Resources)).GroupBy(each => each.Key, each => each.Value, (name, amounts) => (name, amounts.Aggregate((a, b) => a + b)))))
+            if (!most.TryGetValue(name, out var before) || sum > before) most[name] = sum;
+        return most;
     }
 }

@@ -43,6 +43,7 @@ sealed class Quotas
         {
             foreach (var (resource, limit) in hard.OrderBy(each => each.Key, StringComparer.Ordinal))
             {
+                if (Unsaid(pod, resource) is { } container) return $"failed quota: {name}: must specify {resource} for: {container.Name}";
                 var asked = Asked(pod, resource);
                 var used = _used.GetValueOrDefault((pod.Namespace, resource));
                 if (asked > 0 && used + asked > limit.Value)
@@ -67,12 +68,20 @@ sealed class Quotas
             _used[(pod.Namespace, resource)] = _used.GetValueOrDefault((pod.Namespace, resource)) + (sign * Asked(pod, resource));
     }
 
+    /// <summary>A container that does not say how much cpu or memory it takes, and would get past the quota for nothing.</summary>
+    static Container? Unsaid(Pod pod, string resource) => Read(resource) is (ResourceNames.Cpu or ResourceNames.Memory, _) and var (name, limits)
+        ? pod.Spec.InitContainers.Concat(pod.Spec.Containers).FirstOrDefault(container => !container.Resources.Limits.ContainsKey(name) && (limits || !container.Resources.Requests.ContainsKey(name)))
+        : null;
+
     static decimal Asked(Pod pod, string resource)
     {
         if (resource is "pods" or "count/pods") return 1;
-        var limits = resource.StartsWith("limits.", StringComparison.Ordinal);
-        var name = limits ? resource["limits.".Length..] : resource.StartsWith("requests.", StringComparison.Ordinal) ? resource["requests.".Length..] : resource;
+        var (name, limits) = Read(resource);
         decimal Of(Container container) => (limits ? container.Resources.Limits.GetValueOrDefault(name) : container.Resources.RequestOf(name)).Value;
-        return Math.Max(pod.Spec.Containers.Sum(Of), pod.Spec.InitContainers.Select(Of).DefaultIfEmpty().Max()) + pod.Spec.Overhead.GetValueOrDefault(name).Value;
+        return pod.Spec.SideBySide().Max(running => running.Sum(Of)) + pod.Spec.Overhead.GetValueOrDefault(name).Value;
     }
+
+    static (string Name, bool Limits) Read(string resource) => resource.StartsWith("limits.", StringComparison.Ordinal)
+        ? (resource["limits.".Length..], true)
+        : (resource.StartsWith("requests.", StringComparison.Ordinal) ? resource["requests.".Length..] : resource, false);
 }
