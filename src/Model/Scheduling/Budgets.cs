@@ -33,6 +33,9 @@ public sealed class Budgets
         return true;
     }
 
+    /// <summary>Whether any budget says how many of such pods may be missing.</summary>
+    public bool Cover(Pod pod) => _budgets.Exists(each => Covers(each.Budget, pod));
+
     public void Spend(Pod pod)
     {
         for (var i = 0; i < _budgets.Count; i++)

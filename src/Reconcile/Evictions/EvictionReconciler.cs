@@ -50,8 +50,11 @@ public static class EvictionReconciler
         if (serves) left--;
 
         // What a set has too many of goes whatever the budgets say, as when it is scaled in.
-        if (left < 0 && ((serves && Replacement.ComesFirst(state, set, pod)) || !budgets.Allow([pod]))) return false;
+        if (left < 0 && ((serves && Replacement.ComesFirst(state, set, pod) && !MayBeMissed()) || !budgets.Allow([pod]))) return false;
         spare[owner.Uid] = left;
         return true;
+
+        // With one replica a node there is no place for another. Only a budget says that fewer will do, and the last one stays whatever it says.
+        bool MayBeMissed() => budgets.Cover(pod) && left + (set.Spec.Replicas ?? 1) > 0 && Replacement.FindsNoNode(state, set);
     }
 }

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -11,6 +12,10 @@ static class Replacement
     /// <summary>False where the two can't be side by side: a Deployment that recreates its pods forbids it, and a volume that is on the pod's node has no other place for them.</summary>
     public static bool ComesFirst(ClusterState state, ReplicaSet set, Pod pod) => !IsRecreated(state, set)
         && !pod.Spec.Claims(pod.Namespace).Any(key => state.Find(key) is PersistentVolumeClaim claim && claim.NodeName() is not null);
+
+    /// <summary>Whether the scheduler has looked for a place for a new pod of the set, and sees none coming.</summary>
+    public static bool FindsNoNode(ClusterState state, ReplicaSet set) => state.In<Pod>(Pod.KindName, set.Namespace)
+        .Any(pod => pod.IsControlledBy(set) && pod.Status.NominatedNodeName is null && pod.Status.Conditions.Find(PodConditions.PodScheduled) is { Status: ConditionStatus.False, Reason: "Unschedulable" });
 
     static bool IsRecreated(ClusterState state, ReplicaSet set) => set.Metadata.Controller() is { Kind: Deployment.KindName } owner
         && state.Find<Deployment>(Deployment.KindName, set.Namespace, owner.Name)?.Spec.Strategy.Type == DeploymentStrategyType.Recreate;

@@ -30,6 +30,27 @@ public sealed class LeavingTests
         Assert.True(Goes(Set(0), pod, budget));
     }
 
+    [Theory]
+    [InlineData(2, 1, true)]
+    [InlineData(2, 0, false)]
+    [InlineData(2, null, false)]
+    [InlineData(1, 1, false)]
+    public void Where_its_replacement_finds_no_node_it_goes_if_a_budget_allows_that_and_it_is_not_the_last(int replicas, int? mayBeMissing, bool goes)
+    {
+        var waiting = Given.Pod("web-3", (ReplicaSet.KindName, "web")) with
+        {
+            Spec = new PodSpec(),
+            Status = new PodStatus { Conditions = [new Condition { Type = PodConditions.PodScheduled, Status = ConditionStatus.False, Reason = "Unschedulable" }] },
+        };
+        List<Resource> others = [Asked, new Deployment { Metadata = new ObjectMeta { Name = "web", Namespace = "default", Uid = "deployment" }, Spec = new DeploymentSpec { Replicas = replicas } }];
+        if (replicas > 1) others.Add(Given.Pod("web-2", (ReplicaSet.KindName, "web")));
+        if (mayBeMissing is { } most)
+            others.Add(new PodDisruptionBudget { Metadata = new ObjectMeta { Name = "web", Namespace = "default", Uid = "budget" }, Spec = new PodDisruptionBudgetSpec { MaxUnavailable = most, Selector = new LabelSelector() } });
+
+        Assert.False(Goes(Set(replicas), [.. others]));
+        Assert.Equal(goes, Goes(Set(replicas), [.. others, waiting]));
+    }
+
     [Fact]
     public void It_is_replaced_first() => Check(Asked, replacedFirst: true);
 
