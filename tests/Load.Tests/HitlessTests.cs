@@ -10,6 +10,7 @@ public sealed class HitlessTests
     {
         var scenario = Scenario.All(default, hitless: TimeSpan.FromSeconds(25), default).Single(each => each.Name == "hitless");
         var recording = await LoadRun.RunAsync(scenario, TimeProvider.System, default);
-        Answers.AssertAllGood(recording, 5000);
+        Answers.AssertAllGood(recording, 5000, most: int.MaxValue);
+        Assert.All(recording.Findings, finding => Assert.True(finding.IsMet, scenario.Description));
     }
 }

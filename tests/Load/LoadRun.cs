@@ -15,7 +15,7 @@ public static class LoadRun
             await scenario.PrepareAsync(cluster, running.Token);
             using var loading = CancellationTokenSource.CreateLinkedTokenSource(token);
             var meanwhile = scenario.MeanwhileAsync(cluster, loading.Token);
-            var requests = OpenLoop.RunAsync(scenario.Stages, (number, cancel) => scenario.StepAsync(cluster, number, cancel), clock, loading.Token);
+            var requests = OpenLoop.RunAsync(scenario.Stages.Concat(scenario.Overtime()), (number, cancel) => scenario.StepAsync(cluster, number, cancel), clock, loading.Token);
             if (!(await Task.WhenAny(requests, meanwhile)).IsFaulted) await requests; // a run that is lost does not go on for hours
             await loading.CancelAsync();
             await meanwhile; // it ends whole, so that the cluster does

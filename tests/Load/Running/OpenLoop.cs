@@ -7,7 +7,7 @@ public static class OpenLoop
     const int MostAtATime = 20_000;
 
     /// <param name="step">One request; what it throws is a failure.</param>
-    public static async Task<Recording> RunAsync(IReadOnlyList<Stage> stages, Func<long, CancellationToken, Task<Outcome>> step, TimeProvider clock, CancellationToken token)
+    public static async Task<Recording> RunAsync(IEnumerable<Stage> stages, Func<long, CancellationToken, Task<Outcome>> step, TimeProvider clock, CancellationToken token)
     {
         var recording = new Recording();
         var over = new TaskCompletionSource();

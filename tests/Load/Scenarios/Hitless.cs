@@ -19,7 +19,7 @@ sealed class Hitless(TimeSpan length) : Scenario
     /// <summary>Of so many requests five are over HTTP/2, one is a download and one a websocket; the others are pages over HTTP/1.1.</summary>
     const int Cycle = 20;
 
-    const int DownloadBytes = 1_000_000, Messages = 20;
+    const int DownloadBytes = 1_000_000, Messages = 20, MostOvertimeSeconds = 240;
 
     static readonly TimeSpan BetweenMessages = TimeSpan.FromMilliseconds(100);
 
@@ -34,6 +34,8 @@ sealed class Hitless(TimeSpan length) : Scenario
         + (_rollouts > 0 ? $"{_rollouts} rollouts, {_scales} scale-ins, {_drains} drains, {_rebalances} rebalances and {_leaders} killed leaders" : "rollouts, scale-ins, drains, rebalances and killed leaders");
 
     public override IReadOnlyList<Stage> Stages => [Stage.Steady(Rate, length.TotalSeconds)];
+
+    public override IEnumerable<Stage> Overtime() => Enumerable.Repeat(Stage.Steady(Rate, 1), MostOvertimeSeconds).TakeWhile(_ => Volatile.Read(ref _leaders) == 0);
 
     // A download and a websocket take two seconds by themselves.
     public override Threshold Threshold => new(0, 4000);
@@ -85,9 +87,9 @@ sealed class Hitless(TimeSpan length) : Scenario
             await all.OrchAsync("drain", host.Name, "--ignore-daemonsets", "--timeout", "120s");
             await all.OrchAsync("uncordon", host.Name);
             _drains++;
-            await all.OrchAsync("rebalance");
+            var moves = (await all.OrchAsync("rebalance")).Output.Contains($" {Site}-", StringComparison.Ordinal);
             await cluster.RolledOutAsync(Site);
-            _rebalances++;
+            if (moves) _rebalances++;
             if (token.IsCancellationRequested) break;
             var leader = await all.SomeLeaderAsync();
             await leader.KillAsync();
@@ -96,6 +98,9 @@ sealed class Hitless(TimeSpan length) : Scenario
             _leaders++;
         }
     }
+
+    public override IReadOnlyList<Finding> Findings(LoadedCluster cluster) =>
+        [new("kinds of moves and losses that never came", new[] { _rollouts, _scales, _drains, _rebalances, _leaders }.Count(times => times == 0), "kinds", 0)];
 
     public override async ValueTask CleanAsync()
     {

@@ -13,6 +13,9 @@ public abstract class Scenario
     /// <summary>When requests arrive.</summary>
     public abstract IReadOnlyList<Stage> Stages { get; }
 
+    /// <summary>More of them, each asked for when the one before is over: for as long as the load has not seen what it is there for.</summary>
+    public virtual IEnumerable<Stage> Overtime() => [];
+
     public abstract Threshold Threshold { get; }
 
     /// <summary>For every orchd. The hosts share the processors of one machine with each other and the load: there, also a living one may be silent for the three seconds of an ordinary lease.</summary>
