@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Dependencies;
 
@@ -11,11 +12,16 @@ public static class DependencyReconciler
     {
         var operations = new List<Operation>();
         var because = new List<string>();
+        var noted = new HashSet<ResourceKey>();
         foreach (var pod in state.In<Pod>(Pod.KindName, @namespace).Where(Waits))
         {
-            var unmet = Model.Pods.Dependencies.Unmet(state, pod);
+            var revision = RevisionOf(state, pod);
+            var met = revision?.Metadata.Annotations.ContainsKey(Model.Pods.Dependencies.Met) == true;
+            var unmet = met ? [] : Model.Pods.Dependencies.Unmet(state, pod);
             if (unmet.Count == 0)
             {
+                if (revision is not null && !met && noted.Add(revision.Key))
+                    operations.Add(new Update(revision with { Metadata = revision.Metadata with { Annotations = new Dictionary<string, string>(revision.Metadata.Annotations) { [Model.Pods.Dependencies.Met] = "true" } } }));
                 operations.Add(new Update(pod with { Spec = pod.Spec with { SchedulingGates = [.. pod.Spec.SchedulingGates.Where(gate => gate.Name != Model.Pods.Dependencies.Gate)] } }));
                 because.Add($"{pod.Name} need not wait any more");
                 continue;
@@ -28,6 +34,13 @@ public static class DependencyReconciler
 
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations, string.Join("; ", because));
     }
+
+    static Resource? RevisionOf(ClusterState state, Pod pod) => pod.Metadata.Controller() switch
+    {
+        { Kind: ReplicaSet.KindName } set => state.Find<ReplicaSet>(ReplicaSet.KindName, pod.Namespace, set.Name),
+        not null when TemplateRevisions.NameOn(pod) is { } name => state.Find<ControllerRevision>(ControllerRevision.KindName, pod.Namespace, name),
+        _ => null,
+    };
 
     /// <summary>Whether a pod is held back for others.</summary>
     public static bool Waits(Pod pod) => pod.Spec.NodeName is null && !pod.IsBeingDeleted() && pod.Spec.SchedulingGates.Any(gate => gate.Name == Model.Pods.Dependencies.Gate);
