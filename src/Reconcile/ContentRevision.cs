@@ -7,8 +7,8 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Reconcile;
 
 /// <summary>
-/// Puts onto a template which versions of ConfigMaps and Secrets its pods refer to, so that a change of them is a new revision like any other change: rolled out step by step, and rolled
-/// back when it fails. A version is the object's uid and generation; nothing is said of the content.
+/// Puts onto a template which versions of ConfigMaps and Secrets its pods refer to, so that a change of them is a new revision like any other change: rolled out step by step. A
+/// version is the object's uid and generation; nothing is said of the content.
 /// </summary>
 static class ContentRevision
 {
@@ -17,10 +17,18 @@ static class ContentRevision
     {
         // New pods could not start without it, and those that run have what they need.
         if (newest is not null && template.Spec.References(@namespace, needed: true).Any(key => state.Find(key) is null)) return With(template, newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content));
+        return With(template, Versions(state, @namespace, template));
+    }
+
+    /// <summary>Whether what a revision's template refers to is still as it was when the revision began.</summary>
+    public static bool IsPresent(ClusterState state, string @namespace, PodTemplate revised) => revised.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content) == Versions(state, @namespace, revised);
+
+    static string? Versions(ClusterState state, string @namespace, PodTemplate template)
+    {
         var versions = new StringBuilder();
         foreach (var key in template.Spec.References(@namespace))
             if (state.Find(key) is { } content) versions.Append(CultureInfo.InvariantCulture, $"{key} {content.Metadata.Uid} {content.Metadata.Generation}\n");
-        return With(template, versions.Length == 0 ? null : ShortHash.Of(Encoding.UTF8.GetBytes(versions.ToString())));
+        return versions.Length == 0 ? null : ShortHash.Of(Encoding.UTF8.GetBytes(versions.ToString()));
     }
 
     static PodTemplate With(PodTemplate template, string? content) => content is null ? template : template with

@@ -102,8 +102,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 if (resource.Metadata.Controller() is { Kind: ReplicaSet.KindName } set)
                 {
                     yield return new Work(Controller.ReplicaSets, resource.Namespace, set.Name);
-                    if (state.Find<ReplicaSet>(ReplicaSet.KindName, resource.Namespace, set.Name)?.Metadata.Controller() is { Kind: Deployment.KindName } over)
-                        yield return new Work(Controller.Deployments, resource.Namespace, over.Name); // whether pods crash is no part of their set's status
+                    foreach (var over in Over(state, pod)) yield return over; // whether pods crash is no part of their set's status
                 }
 
                 if (IsElsewhere(change.Before as Pod, change.After as Pod))
@@ -150,7 +149,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                     yield return Gateways;
                 }
 
-                foreach (var each in Referring(state, resource)) yield return each;
+                foreach (var each in Referring(state, resource).Concat(Over(state, resource))) yield return each;
                 break;
             case LimitRange:
                 foreach (var each in All(state).Where(each => each.Namespace == resource.Namespace && each.Controller is Controller.ReplicaSets or Controller.StatefulSets or Controller.DaemonSets or Controller.Jobs)) yield return each;
@@ -199,6 +198,12 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     /// <summary>Whether something changed of what policies see of a pod.</summary>
     static bool IsElsewhere(Pod? before, Pod? after) => before?.Status.PodIp != after?.Status.PodIp || before?.IsTerminal() != after?.IsTerminal()
         || (before is not null && after is not null && !ReferenceEquals(before.Metadata.Labels, after.Metadata.Labels) && !before.Metadata.Labels.ToHashSet().SetEquals(after.Metadata.Labels));
+
+    /// <summary>The deployment whose ReplicaSet has made an object, if there is one.</summary>
+    static IEnumerable<Work> Over(ClusterState state, Resource made) =>
+        made.Metadata.Controller() is { Kind: ReplicaSet.KindName } set && state.Find<ReplicaSet>(ReplicaSet.KindName, made.Namespace, set.Name)?.Metadata.Controller() is { Kind: Deployment.KindName } over
+            ? [new Work(Controller.Deployments, made.Namespace, over.Name)]
+            : [];
 
     /// <summary>Whose pods refer to a ConfigMap or Secret.</summary>
     static IEnumerable<Work> Referring(ClusterState state, Resource content)

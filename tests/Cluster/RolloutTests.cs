@@ -116,6 +116,51 @@ public sealed class RolloutTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task A_bad_setting_is_rolled_back_and_no_pod_of_the_good_revision_ever_reads_it()
+    {
+        static string Manifest(string mood, int deadline) => $$$"""
+            apiVersion: v1
+            kind: ConfigMap
+            metadata: {name: moods}
+            data: {MOOD: {{{mood}}} }
+            ---
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: {name: moody}
+            spec:
+              replicas: 2
+              progressDeadlineSeconds: {{{deadline}}}
+              strategy: {rollingUpdate: {maxUnavailable: 1, maxSurge: 0} }
+              selector: {matchLabels: {app: moody} }
+              template:
+                metadata: {labels: {app: moody} }
+                spec:
+                  terminationGracePeriodSeconds: 0
+                  containers:
+                    - name: main
+                      image: hello:1
+                      command: [sleep, "1000"]
+                      envFrom: [{configMapRef: {name: moods} }]
+                      volumeMounts: [{name: moods, mountPath: /moods}]
+                      readinessProbe: {exec: {command: [grep, -q, good, /moods/MOOD]}, periodSeconds: 1}
+                  volumes: [{name: moods, configMap: {name: moods} }]
+            """;
+        await Cluster.ApplyAsync(Manifest("good", deadline: 600));
+        await Cluster.OrchAsync("rollout", "status", "deployment/moody", "--timeout", "60s");
+        var before = await PodView.ReadyAsync(Cluster, "moody", 2);
+
+        await Cluster.ApplyAsync(Manifest("bad", deadline: 5));
+        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("describe", "deployment/moody")).Output.Contains("rolled back", StringComparison.Ordinal), "the rollback");
+
+        var after = await PodView.ReadyAsync(Cluster, "moody", 2);
+        Assert.Single(after.Select(pod => pod.Uid).Intersect(before.Select(pod => pod.Uid))); // the other is made after the change
+        foreach (var pod in after) Assert.Equal("good good", (await Cluster.OrchAsync("exec", pod.Name, "--", "sh", "-c", "echo $MOOD $(cat /moods/MOOD)")).Output.Trim());
+        Assert.Contains("differs only by what is in configmap/moods", (await Cluster.TryOrchAsync("rollout", "undo", "deployment/moody")).Error, StringComparison.Ordinal);
+        await Cluster.OrchAsync("delete", "deployment/moody", "configmap/moods");
+        await Cluster.HoldsAsync(async () => !(await Cluster.OrchAsync("get", "configmaps")).Output.Contains("moods", StringComparison.Ordinal), "the end of the copies");
+    }
+
+    [Fact]
     public async Task Paused_changes_wait_and_a_restart_replaces_every_pod()
     {
         await Cluster.ApplyAsync(Given.Site("patient", replicas: 1));

@@ -1,5 +1,6 @@
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Journal;
 
@@ -21,11 +22,12 @@ sealed class ContentStore(PodJournal journal)
         journal.SaveContents(contents);
     }
 
-    /// <summary>The content of a ConfigMap or Secret by key.</summary>
+    /// <summary>The content of a ConfigMap or Secret by key, as a pod is to see it.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>
-    public IReadOnlyDictionary<string, byte[]> Of(string kind, string @namespace, string name, bool optional)
+    public IReadOnlyDictionary<string, byte[]> Of(Pod pod, string kind, string name, bool optional)
     {
-        if (_contents.GetValueOrDefault(new ResourceKey(kind, @namespace, name)) is not { } found)
+        var (contents, named) = (_contents, new ResourceKey(kind, pod.Namespace, name));
+        if (contents.GetValueOrDefault(pod.Kept(named) is { } copy && contents.ContainsKey(copy) ? copy : named) is not { } found)
             return optional ? new Dictionary<string, byte[]>() : throw new MissingContentException($"{Word(kind)} \"{name}\" not found");
         return found switch
         {
@@ -37,9 +39,9 @@ sealed class ContentStore(PodJournal journal)
 
     /// <summary>The content of one key; null when it is missing and optional.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>
-    public byte[]? Of(string kind, string @namespace, string name, string key, bool optional) =>
-        Of(kind, @namespace, name, optional).TryGetValue(key, out var content) ? content
-        : optional ? null : throw new MissingContentException($"couldn't find key {key} in {Word(kind)} {@namespace}/{name}");
+    public byte[]? Of(Pod pod, string kind, string name, string key, bool optional) =>
+        Of(pod, kind, name, optional).TryGetValue(key, out var content) ? content
+        : optional ? null : throw new MissingContentException($"couldn't find key {key} in {Word(kind)} {pod.Namespace}/{name}");
 
     /// <summary>When a claim was made; null when none is known.</summary>
     public DateTimeOffset? ClaimMade(ResourceKey claim) => _contents.GetValueOrDefault(claim)?.Metadata.CreationTimestamp;

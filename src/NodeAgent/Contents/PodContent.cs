@@ -48,8 +48,8 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         {
             var content = source switch
             {
-                { ConfigMapRef: { } map } => Contents.Of(ConfigMap.KindName, Pod.Namespace, map.Name, map.Optional),
-                { SecretRef: { } secret } => Contents.Of(Secret.KindName, Pod.Namespace, secret.Name, secret.Optional),
+                { ConfigMapRef: { } map } => Contents.Of(Pod, ConfigMap.KindName, map.Name, map.Optional),
+                { SecretRef: { } secret } => Contents.Of(Pod, Secret.KindName, secret.Name, secret.Optional),
                 _ => throw new InvalidOperationException("a source without a source"),
             };
             foreach (var (key, value) in content)
@@ -64,16 +64,16 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         null => variable.Value,
         { FieldRef: { } field } => PodFields.Read(Pod, field.FieldPath, PodIps, HostIp),
         { ResourceFieldRef: { } resource } => PodFields.Read(Named(resource.ContainerName) ?? container, resource, Allocatable),
-        { ConfigMapKeyRef: { } map } => Text(Contents.Of(ConfigMap.KindName, Pod.Namespace, map.Name, map.Key, map.Optional)),
-        { SecretKeyRef: { } secret } => Text(Contents.Of(Secret.KindName, Pod.Namespace, secret.Name, secret.Key, secret.Optional)),
+        { ConfigMapKeyRef: { } map } => Text(Contents.Of(Pod, ConfigMap.KindName, map.Name, map.Key, map.Optional)),
+        { SecretKeyRef: { } secret } => Text(Contents.Of(Pod, Secret.KindName, secret.Name, secret.Key, secret.Optional)),
         _ => null,
     };
 
     IEnumerable<ContentFile> Keys(string kind, string name, IReadOnlyList<KeyToPath> items, bool optional, int mode)
     {
         if (items.Count == 0)
-            return Contents.Of(kind, Pod.Namespace, name, optional).Select(each => new ContentFile(each.Key, each.Value, mode));
-        return items.Select(item => (item, Content: Contents.Of(kind, Pod.Namespace, name, item.Key, optional)))
+            return Contents.Of(Pod, kind, name, optional).Select(each => new ContentFile(each.Key, each.Value, mode));
+        return items.Select(item => (item, Content: Contents.Of(Pod, kind, name, item.Key, optional)))
             .Where(each => each.Content is not null)
             .Select(each => new ContentFile(each.item.Path, each.Content!, each.item.Mode ?? mode)); // not null just before
     }

@@ -62,7 +62,7 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
             _ when complete => (ConditionStatus.True, DeploymentConditions.Complete, $"{revisions.Newest!.Name} has all its replicas"), // complete only with a newest set
             _ when revisions.Newest is null => (ConditionStatus.True, DeploymentConditions.Created, $"revision {revisions.Number} is new"),
             _ when revisions.Begins => (ConditionStatus.True, DeploymentConditions.Found, $"{revisions.Newest.Name} is asked for again, as revision {revisions.Number}"),
-            _ when before?.Reason == DeploymentConditions.Complete && Revisions.IsProven(revisions.Newest) => (before.Status, before.Reason, before.Message), // what happens to its pods later is no rollout
+            _ when Revisions.IsSettled(deployment, revisions.Newest, revisions.Others) => (ConditionStatus.True, DeploymentConditions.Complete, $"{revisions.Newest.Name} has all its replicas"),
             _ when revisions.IsRolledBack => (ConditionStatus.False, revisions.Failure!, RolledBack(deployment, revisions)), // a rollback has a cause
             _ when trial?.Serves is true => (ConditionStatus.True, DeploymentConditions.CanaryStep, trial.Message(revisions.Newest.Name)),
             _ when before?.Reason == DeploymentConditions.Paused => (ConditionStatus.True, DeploymentConditions.Resumed, said),

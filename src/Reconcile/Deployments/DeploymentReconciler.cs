@@ -55,6 +55,13 @@ public static class DeploymentReconciler
                 because.Add($"{set.Name} has failed ({revisions.Failure}), {revisions.Target!.Name} takes its place"); // a set is marked only when there is one
         }
 
+        if (revisions.Newest is { } newest)
+        {
+            operations.AddRange(KeptConfigMaps.Made(state, newest, ids));
+            if (observed.IsComplete)
+                operations.AddRange(from set in revisions.Others where set != revisions.Fallback from dropped in KeptConfigMaps.Dropped(state, set) where !Runs(state, set) select dropped);
+        }
+
         var numbered = deployment.Spec.Paused && revisions.Newest is null ? deployment : deployment with { Metadata = deployment.Metadata with { Annotations = Numbered(deployment, revisions.Number) } };
         var renumbers = !ModelJson.Same(numbered.Metadata, deployment.Metadata);
         if (renumbers) operations.Add(new Update(numbered));
@@ -62,7 +69,7 @@ public static class DeploymentReconciler
         // An update in the same command has been compared already, and has made a revision that nobody knows yet.
         var observedOn = renumbers ? deployment.Metadata with { ResourceVersion = null } : deployment.Metadata;
         if (!ModelJson.Same(observed.Status, deployment.Status)) operations.Add(new UpdateStatus(deployment with { Status = observed.Status, Metadata = observedOn }));
-        var nextCheck = trial?.Next < observed.NextCheck || observed.NextCheck is null ? trial?.Next ?? observed.NextCheck : observed.NextCheck;
+        var nextCheck = new[] { trial?.Next, observed.NextCheck }.Where(time => time > now).Min();
         return operations.Count == 0 && nextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), nextCheck);
     }
 
@@ -124,7 +131,7 @@ public static class DeploymentReconciler
     }
 
     static bool IsForgotten(Deployment deployment, Revisions revisions, ReplicaSet set) => revisions.Others
-        .Where(each => each != revisions.Newest && each.Spec.Replicas == 0 && each.Status.Replicas == 0)
+        .Where(each => each != revisions.Newest && each != revisions.Fallback && each.Spec.Replicas == 0 && each.Status.Replicas == 0)
         .OrderByDescending(RolloutAnnotations.RevisionOf)
         .Skip(deployment.Spec.RevisionHistoryLimit ?? DefaultHistoryLimit)
         .Contains(set);

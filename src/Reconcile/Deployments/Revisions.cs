@@ -19,8 +19,19 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
 
     public bool IsRolledBack => Newest is not null && Target != Newest;
 
+    /// <summary>What would take the place of a newest one that is yet to prove itself; null when it has, or nothing would.</summary>
+    public ReplicaSet? Fallback => Newest is not null && IsProven(Newest) ? null : Others.Where(IsProven).MaxBy(RolloutAnnotations.RevisionOf);
+
     /// <summary>Whether a revision has had all its pods available once. That it had none to have proves nothing.</summary>
     public static bool IsProven(ReplicaSet set) => set.Metadata.Annotations.ContainsKey(RolloutAnnotations.Completed);
+
+    /// <summary>Whether the newest was complete, and no rollout has begun since: a pause is none. What happens to its pods later is no failure of it.</summary>
+    public static bool IsSettled(Deployment deployment, ReplicaSet newest, IEnumerable<ReplicaSet> sets) => IsProven(newest) && deployment.Status.Conditions.Find(DeploymentConditions.Progressing)?.Reason switch
+    {
+        DeploymentConditions.Complete => true,
+        DeploymentConditions.Paused => sets.All(set => set == newest || set.Spec.Replicas == 0),
+        _ => false,
+    };
 
     public static Revisions Of(ClusterState state, Deployment deployment, IReadOnlyList<ReplicaSet> sets, string hash, DateTimeOffset now)
     {
@@ -28,7 +39,7 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
         var highest = sets.Select(RolloutAnnotations.RevisionOf).DefaultIfEmpty(0).Max();
         if (newest is null) return new Revisions(null, null, sets, highest + 1, Begins: true, null);
         var begins = RolloutAnnotations.RevisionOf(newest) < highest;
-        var failure = begins ? null : newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Failed) ?? FailureOf(state, deployment, newest, now);
+        var failure = begins || IsSettled(deployment, newest, sets) ? null : newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Failed) ?? FailureOf(state, deployment, newest, now);
         var proven = sets.Where(set => set != newest && IsProven(set)).MaxBy(RolloutAnnotations.RevisionOf);
         var target = failure is not null && proven is not null && RolloutAnnotations.RollsBack(deployment) && !deployment.Spec.Paused ? proven : newest;
         return new Revisions(newest, target, [.. sets.Where(set => set != target)], begins ? highest + 1 : RolloutAnnotations.RevisionOf(newest), begins, failure);
@@ -36,8 +47,7 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
 
     static string? FailureOf(ClusterState state, Deployment deployment, ReplicaSet newest, DateTimeOffset now)
     {
-        var progressing = deployment.Status.Conditions.Find(DeploymentConditions.Progressing);
-        if (deployment.Spec.Paused || progressing?.Reason is null || (progressing.Reason == DeploymentConditions.Complete && IsProven(newest))) return null; // what was complete once does not fail by what happens later
+        if (deployment.Spec.Paused || deployment.Status.Conditions.Find(DeploymentConditions.Progressing)?.Reason is null) return null;
         if (DeploymentObservation.DeadlineOf(deployment) is { } deadline && deadline <= now) return DeploymentConditions.DeadlineExceeded;
         return state.In<Pod>(Pod.KindName, newest.Namespace).Any(pod => pod.IsControlledBy(newest) && Crashes(pod)) ? DeploymentConditions.PodsCrash : null;
     }

@@ -20,7 +20,7 @@ sealed record Rollout(int New, IReadOnlyDictionary<string, int> Old)
     /// <summary>Nothing is replaced; each revision keeps its share of what there should be altogether.</summary>
     static Rollout Paused(DeploymentSpec spec, ReplicaSet? current, IReadOnlyList<ReplicaSet> old)
     {
-        var sets = (current is null ? old : [current, .. old]).OrderByDescending(Wanted).ThenBy(set => set.Name, StringComparer.Ordinal).ToList();
+        var sets = (current is null ? old : [current, .. old]).OrderByDescending(Wanted).ThenByDescending(Revisions.IsProven).ThenByDescending(RolloutAnnotations.RevisionOf).ToList();
         var (wanted, total) = (spec.Replicas ?? 1, sets.Sum(Wanted));
         var surge = sets.Count(set => Wanted(set) > 0) > 1 ? SurgeOf(spec, wanted) : 0;
         var size = Math.Clamp(total, wanted, wanted + surge);

@@ -20,12 +20,14 @@ sealed record Trial(int Step, int Steps, int Percent, int Replicas, DateTimeOffs
     {
         var steps = Canary.StepsOf(deployment);
         if (steps.Count == 0 || deployment.Spec.Paused || deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate || revisions.IsRolledBack) return null;
-        var stable = revisions.Others.Where(set => set.Spec.Replicas > 0 && set.Metadata.Annotations.ContainsKey(RolloutAnnotations.Completed)).MaxBy(RolloutAnnotations.RevisionOf);
-        var newest = revisions.Newest;
+        var (newest, wanted) = (revisions.Newest, deployment.Spec.Replicas ?? 1);
+        var asleep = newest is null or { Spec.Replicas: 0 } && revisions.Others.All(set => set.Spec.Replicas == 0); // which is no promotion
+        var stable = revisions.Others.Where(set => (asleep || set.Spec.Replicas > 0) && Revisions.IsProven(set)).MaxBy(RolloutAnnotations.RevisionOf);
         // What was in use once is no trial: who goes back wants it at once.
         if (stable is null || newest?.Metadata.Annotations.ContainsKey(RolloutAnnotations.Completed) == true || newest?.Metadata.Annotations.GetValueOrDefault(Canary.Step) == Canary.Done) return null;
         if (newest is null || Canary.StepOf(newest) is not { } at) return At(1, null);
         if (at > steps.Count) return null; // there are fewer than before
+        if (wanted == 0) return At(at, null); // its time begins anew when it wakes
         var since = DateTimeOffset.TryParseExact(newest.Metadata.Annotations.GetValueOrDefault(Canary.Since), Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var known) ? known : (DateTimeOffset?)null;
         var present = At(at, since);
         var serves = newest.Status.AvailableReplicas >= present.Replicas && newest.Spec.Replicas >= present.Replicas;
@@ -36,7 +38,7 @@ sealed record Trial(int Step, int Steps, int Percent, int Replicas, DateTimeOffs
         Trial At(int step, DateTimeOffset? begun)
         {
             var (percent, length) = (steps[step - 1].Percent, steps[step - 1].Length);
-            var replicas = Math.Max(1, (int)Math.Ceiling((deployment.Spec.Replicas ?? 1) * percent / 100.0));
+            var replicas = (int)Math.Ceiling(wanted * percent / 100.0);
             return new Trial(step, steps.Count, percent, replicas, begun, begun + length, stable);
         }
     }

@@ -30,8 +30,14 @@ public sealed class ContentTests
         Assert.Equal(2, Reconciled(state.With(Settings("second"))).All<ReplicaSet>(ReplicaSet.KindName).Count());
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void That_an_optional_one_is_not_there_is_kept_as_an_empty_one(bool optional, int copies) =>
+        Assert.Equal(copies, Reconciled(Reconciled(Given.State(Deployment(optional)))).All<ConfigMap>(ConfigMap.KindName).Count());
+
     [Fact]
-    public void The_same_holds_for_a_statefulset()
+    public void One_that_is_gone_begins_no_revision_of_a_statefulset_either()
     {
         StatefulSet set = new() { Metadata = new ObjectMeta { Name = "db", Namespace = "default", Uid = "db" }, Spec = new StatefulSetSpec { Template = Template(optional: false) } };
         var state = Given.State(set, Settings("first"));

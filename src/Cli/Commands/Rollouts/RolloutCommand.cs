@@ -4,6 +4,7 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands.Rollouts;
 
@@ -87,12 +88,15 @@ static class RolloutCommand
                 var found = wanted > 0
                     ? revisions.FirstOrDefault(revision => revision.Number == wanted) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no revision {wanted}{Known(revisions)}")
                     : revisions.LastOrDefault(revision => revision.Number < revisions[^1].Number) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no earlier revision to go back to");
+                var changed = ChangedContent(found, revisions[^1]);
                 if (ModelJson.Same(present.Template, found.Template))
                 {
+                    if (changed is not null) throw new CliException($"revision {found.Number} of {each.Kind.Singular}/{each.Name} differs only by what is in {changed}; apply the earlier content to go back");
                     Console.WriteLine($"{each.Kind.Singular}/{each.Name} skipped rollback (its template is that of revision {found.Number} already)");
                     continue;
                 }
 
+                if (changed is not null) await Console.Error.WriteLineAsync($"Warning: what is in {changed} has changed since revision {found.Number} and stays as it is; apply the earlier content to go back there too");
                 if (!parsed.GetValue(dryRun))
                     await cluster.EditAsync<Model.Meta.Resource>(each.Kind.Name, shared.Namespace(parsed), each.Name!, live => new Workload(live).Back(found).Resource, token); // targets have names
                 Console.WriteLine($"{each.Kind.Singular}/{each.Name} rolled back to revision {found.Number}{(parsed.GetValue(dryRun) ? " (dry run)" : "")}");
@@ -101,6 +105,13 @@ static class RolloutCommand
             return 0;
         });
         return command;
+    }
+
+    /// <summary>The ConfigMaps and Secrets that both refer to, when one of them has changed between the two; else null.</summary>
+    static string? ChangedContent(Revision earlier, Revision newest)
+    {
+        var references = earlier.Template.Spec.References("");
+        return earlier.Content != newest.Content && references.SequenceEqual(newest.Template.Spec.References("")) ? string.Join(" or ", references.Select(key => $"{key.Kind.ToLowerInvariant()}/{key.Name}")) : null;
     }
 
     static string Known(IReadOnlyList<Revision> revisions) =>

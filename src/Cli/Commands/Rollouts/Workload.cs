@@ -8,7 +8,8 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Cli.Commands.Rollouts;
 
 /// <param name="Cause">What its maker said of it, or null.</param>
-sealed record Revision(long Number, string? Cause, PodTemplate Template);
+/// <param name="Content">Stands for the versions of the ConfigMaps and Secrets that it was made with; null when it refers to none.</param>
+sealed record Revision(long Number, string? Cause, PodTemplate Template, string? Content);
 
 /// <summary>Anything that makes pods of a template and keeps its revisions.</summary>
 sealed record Workload(Resource Resource)
@@ -52,12 +53,13 @@ sealed record Workload(Resource Resource)
         static Revision Of(Resource kept)
         {
             var cause = kept.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.ChangeCause);
-            return kept switch
+            var (number, template) = kept switch
             {
-                ReplicaSet set => new Revision(RolloutAnnotations.RevisionOf(set), cause, WithoutHash(set.Spec.Template)),
-                ControllerRevision revision => new Revision(revision.Revision, cause, WithoutHash(revision.Data.Spec.Template)),
+                ReplicaSet set => (RolloutAnnotations.RevisionOf(set), set.Spec.Template),
+                ControllerRevision revision => (revision.Revision, revision.Data.Spec.Template),
                 _ => throw new System.Diagnostics.UnreachableException($"{kept.Kind} is no revision"),
             };
+            return new Revision(number, cause, WithoutHash(template), template.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content));
         }
     }
 
