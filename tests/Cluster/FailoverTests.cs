@@ -135,7 +135,7 @@ public sealed class FailoverTests
         await cluster.ApplyAsync(Given.Site("bounded", Replicas));
         var before = await PodView.ReadyAsync(cluster, "bounded", Replicas);
         await cluster.OrchAsync("rollout", "status", "deployment/bounded", "--timeout", "60");
-        var first = await RevisionAsync();
+        var first = await RevisionAsync(cluster);
 
         await cluster.ApplyAsync(Given.Site("bounded", Replicas, version: "2"));
         await cluster.HoldsAsync(async () => (await PodView.OfAppAsync(cluster, "bounded")).Any(pod => pod.Ready && before.All(old => old.Uid != pod.Uid)), "the first new pod");
@@ -146,16 +146,34 @@ public sealed class FailoverTests
         var after = await PodView.ReadyAsync(cluster, "bounded", Replicas);
         Assert.Empty(before.Select(pod => pod.Uid).Intersect(after.Select(pod => pod.Uid)));
 
-        var last = await RevisionAsync();
-        Assert.True(last > first);
-        for (var revision = first; revision <= last; revision++)
+        await AssertAlwaysAsync(cluster, "bounded", first, Least, Most);
+    }
+
+    [Fact]
+    public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_leave_one_too_many()
+    {
+        await using var cluster = await TestCluster.StartAsync(options: Patient);
+        await cluster.ApplyAsync(Given.Site("flapping", replicas: 3));
+        var pods = await PodView.ReadyAsync(cluster, "flapping", 3);
+        var leader = await cluster.SomeLeaderAsync();
+        var host = cluster.Hosts.First(each => each != leader);
+        var its = pods.Where(pod => pod.Node == host.Name).ToList();
+        Assert.NotEmpty(its);
+        var first = await RevisionAsync(cluster);
+
+        foreach (var powerless in (bool[])[false, true, false])
         {
-            var there = (await PodView.OfAppAsync(cluster, "bounded", revision)).Where(pod => !pod.GoesAway).ToList();
-            Assert.True(there.Count <= Most, $"at {revision}: {string.Join(", ", there)}");
-            Assert.True(there.Count(pod => pod.Ready) >= Least, $"at {revision}: {string.Join(", ", there)}");
+            await (powerless ? host.CutPowerAsync() : cluster.Lan.ConnectAsync(host, connected: false));
+            await cluster.MissedAsync(host);
+            await cluster.Lan.ConnectAsync(host, connected: true);
+            if (powerless) cluster.Start(host);
+            await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the node's return");
         }
 
-        async Task<long> RevisionAsync() => long.Parse((string)(await cluster.ListAsync("deployments")).Single(each => (string)each["metadata"]!["name"]! == "bounded")["metadata"]!["resourceVersion"]!, System.Globalization.CultureInfo.InvariantCulture); // every object has both
+        var after = await PodView.ReadyAsync(cluster, "flapping", 3);
+        await cluster.HoldsAsync(() => Task.FromResult(cluster.Hosts.Sum(each => each.FirstProcesses().Count) == 3), "no container but theirs");
+        Assert.Superset(pods.Except(its).Select(pod => pod.Uid).ToHashSet(), after.Select(pod => pod.Uid).ToHashSet());
+        await AssertAlwaysAsync(cluster, "flapping", first, least: 3 - its.Count, most: 3);
     }
 
     [Fact]
@@ -268,6 +286,22 @@ public sealed class FailoverTests
         await PodView.ReadyAsync(cluster, "parted", 3);
         Assert.Equal(Lives(daemons), Lives(await PodView.ReadyAsync(cluster, "stays", 3))); // a DaemonSet's is nobody else's to replace
         await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(alone, "parted.example") == "200", "the page through the returned host");
+    }
+
+    /// <summary>When the only deployment last changed.</summary>
+    static async Task<long> RevisionAsync(TestCluster cluster) =>
+        long.Parse((string)(await cluster.ListAsync("deployments")).Single()["metadata"]!["resourceVersion"]!, System.Globalization.CultureInfo.InvariantCulture); // every object has one
+
+    /// <summary>At every revision from the first on, at least so many pods of an app were ready, and at most so many were meant to stay.</summary>
+    static async Task AssertAlwaysAsync(TestCluster cluster, string app, long first, int least, int most)
+    {
+        var last = await RevisionAsync(cluster);
+        Assert.True(last > first);
+        for (var revision = first; revision <= last; revision++)
+        {
+            var there = (await PodView.OfAppAsync(cluster, app, revision)).Where(pod => !pod.GoesAway).ToList();
+            Assert.True(there.Count <= most && there.Count(pod => pod.Ready) >= least, $"at {revision}: {string.Join(", ", there)}");
+        }
     }
 
     static IEnumerable<(string, int)> Lives(IEnumerable<PodView> pods) => pods.Select(pod => (pod.Uid, pod.Restarts)).Order();

@@ -102,6 +102,8 @@ sealed partial class Story
                 })));
             case ["shares"]:
                 return string.Concat(RouteReconciler.Compute(_cluster.State).Backends.Select(Shares));
+            case ["images"]:
+                return string.Concat(_cluster.Pods.Select(pod => $"{Plain(pod.Name)} on {pod.Spec.NodeName}: {pod.Spec.Containers[0].Image}\n").Order(StringComparer.Ordinal));
             case ["get", var kinds]:
                 return string.Join('\n', kinds.Split(',').Select(Shown));
             case ["conditions", var target]:

@@ -66,6 +66,15 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Memory_asks_for_pods_as_cpu_does()
+    {
+        var target = new MetricTarget { Type = MetricTargetType.AverageValue, AverageValue = Quantity.FromBytes(100 << 20) };
+        Pod[] pods = [.. Pods(2, null).Select(each => each.Pod)];
+        var usage = new Usage { Pods = pods.ToDictionary(pod => pod.Metadata.Uid!, _ => (IReadOnlyDictionary<string, ContainerUsage>)new Dictionary<string, ContainerUsage> { ["web"] = new(0, 250 << 20) }) }; // made with one
+        Assert.Equal(5, MetricReading.Of(new MetricSpec { Type = MetricType.Resource, Resource = new ResourceMetric { Name = ResourceNames.Memory, Target = target } }, "default", present: 2, pods, usage, Now).Replicas);
+    }
+
+    [Fact]
     public void A_request_that_is_missing_says_which_pod_lacks_it()
     {
         var (pod, _) = Pods(1, 50).Single();

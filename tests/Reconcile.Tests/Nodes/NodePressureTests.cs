@@ -35,6 +35,13 @@ public sealed class NodePressureTests
     }
 
     [Fact]
+    public void Processes_are_not_requested_so_the_least_important_pod_with_most_of_them_leaves()
+    {
+        PodConsumption[] pods = [Pod("few", 0, 900, priority: 0) with { Pids = 3 }, Pod("many", 0, 1, priority: 0) with { Pids = 300 }, Pod("important", 0, 1, priority: 100) with { Pids = 3000 }];
+        Assert.Equal("many", NodePressure.Victim(Signal.Pids, pods)?.Pod.Name);
+    }
+
+    [Fact]
     public void A_message_says_of_what_how_little_was_left_and_what_the_pod_took()
     {
         var threshold = new Threshold(Signal.Memory, null, 10);
