@@ -19,19 +19,10 @@ static class CapabilitySet
     /// <exception cref="ArgumentException">A name is no capability.</exception>
     public static IReadOnlyList<string> Of(SecurityContext? context)
     {
-        HashSet<string> set = context?.Privileged == true ? [.. Available()] : [.. Defaults];
-        IEnumerable<string> drop = context?.Capabilities?.Drop ?? [];
-        IEnumerable<string> add = context?.Capabilities?.Add ?? [];
-        foreach (var name in drop.Select(Read))
-        {
-            if (name == All)
-                set.Clear();
-            else
-                set.Remove(name);
-        }
-
-        foreach (var name in add.Select(Read))
-            set.UnionWith(name == All ? Available() : [name]);
+        List<string> add = [.. (context?.Capabilities?.Add ?? []).Select(Read)], drop = [.. (context?.Capabilities?.Drop ?? []).Select(Read)];
+        // What is said of all comes before what is said of one, and taking away after adding, as under containerd.
+        var begun = drop.Contains(All) ? [] : add.Contains(All) ? Available() : Defaults;
+        var set = context?.Privileged == true ? Available() : begun.Union(add).Except([All, .. drop]);
         return [.. set.Order(StringComparer.Ordinal)];
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -23,7 +24,7 @@ static class ContainerProcess
     /// <exception cref="Contents.MissingContentException">A ConfigMap or Secret, or a key of one, is not there.</exception>
     public static IReadOnlyList<KeyValuePair<string, string>> Environment(ContainerPlace place, string defaultPath)
     {
-        Dictionary<string, string> set = new() { ["PATH"] = defaultPath, ["HOSTNAME"] = place.Pod.Spec.Hostname ?? place.Pod.Name };
+        Dictionary<string, string> set = new() { ["PATH"] = defaultPath, ["HOSTNAME"] = place.Pod.Hostname() };
         if (place.Container.Tty)
             set["TERM"] = "xterm"; // as in Docker and containerd
         foreach (var pair in place.Image.Content.Process.Env ?? [])
@@ -43,6 +44,15 @@ static class ContainerProcess
         }
 
         return [.. set];
+    }
+
+    /// <summary>A probe's command with the variables whose values stand in the manifest. Source: Kubernetes, pkg/kubelet/prober.</summary>
+    public static IReadOnlyList<string> ProbeCommand(IReadOnlyList<string> command, Container container)
+    {
+        Dictionary<string, string> known = [];
+        foreach (var variable in container.Env.Where(variable => variable.ValueFrom is null))
+            known[variable.Name] = variable.Value ?? "";
+        return [.. command.Select(text => Expand(text, known))];
     }
 
     public static string WorkingDirectory(ContainerPlace place)

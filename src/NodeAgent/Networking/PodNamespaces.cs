@@ -9,9 +9,6 @@ namespace Orchestrator.NodeAgent.Networking;
 /// </summary>
 sealed record PodNamespaces(string Directory)
 {
-    // HOST_NAME_MAX (sethostname(2)).
-    const int HostnameBytes = 64;
-
     public string Network => Path.Combine(Directory, "net");
     public string Ipc => Path.Combine(Directory, "ipc");
     public string Uts => Path.Combine(Directory, "uts");
@@ -86,9 +83,5 @@ sealed record PodNamespaces(string Directory)
         KernelSetting.Write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
     }
 
-    static void SetHostname(string hostname)
-    {
-        var name = hostname.Length > HostnameBytes ? hostname[..HostnameBytes] : hostname;
-        SyscallException.Check(Libc.Sethostname(name, (nuint)System.Text.Encoding.UTF8.GetByteCount(name)), "sethostname", name);
-    }
+    static void SetHostname(string name) => SyscallException.Check(Libc.Sethostname(name, (nuint)System.Text.Encoding.UTF8.GetByteCount(name)), "sethostname", name);
 }

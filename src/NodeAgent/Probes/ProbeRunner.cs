@@ -17,6 +17,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
 {
     const int LowestSuccess = 200;
     const int LowestFailure = 400;
+    const int MostRedirects = 10;
     const int MessageLength = 256;
 
     /// <summary>A failure that comes so long after its time is no word of the pod: this process, or its machine, stood still meanwhile.</summary>
@@ -37,7 +38,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         {
             { HttpGet: { } http } => HttpAsync(http, container, podAddress, limit),
             { TcpSocket: { } tcp } => TcpAsync(tcp, container, podAddress, limit),
-            { Exec: { } exec } => ExecAsync(exec, containerId, timeout, cancel),
+            { Exec: { } exec } => ExecAsync(ContainerProcess.ProbeCommand(exec.Command, container), containerId, timeout, cancel),
             { Grpc: { } grpc } => GrpcAsync(grpc, podAddress, limit),
             _ => Task.FromResult(ProbeResult.Failure("the probe says nothing to do")),
         }, cancel);
@@ -50,7 +51,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         {
             { HttpGet: { } http } => HttpAsync(http, container, podAddress, limit),
             { TcpSocket: { } tcp } => TcpAsync(tcp, container, podAddress, limit),
-            { Exec: { } exec } => ExecAsync(exec, containerId, timeout, cancel),
+            { Exec: { } exec } => ExecAsync(exec.Command, containerId, timeout, cancel),
             { Sleep: { } sleep } => SleepAsync(sleep, limit),
             _ => Task.FromResult(ProbeResult.Failure("the hook says nothing to do")),
         }, cancel);
@@ -80,7 +81,24 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         var scheme = action.Scheme == UriScheme.HTTPS ? "https" : "http";
         var path = action.Path.StartsWith('/') ? action.Path : "/" + action.Path;
         using var http = Client();
-        using HttpRequestMessage request = new(HttpMethod.Get, new Uri($"{scheme}://{ProbeTarget.HostOf(action.Host, podAddress)}:{port}{path}"));
+        Uri target = new($"{scheme}://{ProbeTarget.HostOf(action.Host, podAddress)}:{port}{path}");
+        for (var redirects = 0; redirects < MostRedirects; redirects++)
+        {
+            using var request = Request(action, target);
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+            var status = (int)response.StatusCode;
+            // A redirect to another host is a success: the pod has answered, and the node goes nowhere else for it.
+            if (status is not (301 or 302 or 303 or 307 or 308) || response.Headers.Location is not { } location || !Uri.TryCreate(target, location, out var next) || next.Host != target.Host || next.Scheme is not ("http" or "https"))
+                return status is >= LowestSuccess and < LowestFailure ? ProbeResult.Success : ProbeResult.Failure($"HTTP status {status}");
+            target = next;
+        }
+
+        return ProbeResult.Failure($"stopped after {MostRedirects} redirects");
+    }
+
+    static HttpRequestMessage Request(HttpGetAction action, Uri target)
+    {
+        HttpRequestMessage request = new(HttpMethod.Get, target);
         foreach (var header in action.HttpHeaders)
         {
             if (header.Name.Equals("Host", StringComparison.OrdinalIgnoreCase))
@@ -89,9 +107,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
                 request.Headers.TryAddWithoutValidation(header.Name, header.Value);
         }
 
-        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
-        var status = (int)response.StatusCode;
-        return status is >= LowestSuccess and < LowestFailure ? ProbeResult.Success : ProbeResult.Failure($"HTTP status {status}");
+        return request;
     }
 
     async Task<ProbeResult> TcpAsync(TcpSocketAction action, Container container, IPAddress podAddress, CancellationToken cancel)
@@ -116,9 +132,9 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         return ProbeResult.Success;
     }
 
-    async Task<ProbeResult> ExecAsync(ExecAction action, string containerId, TimeSpan timeout, CancellationToken cancel)
+    async Task<ProbeResult> ExecAsync(IReadOnlyList<string> command, string containerId, TimeSpan timeout, CancellationToken cancel)
     {
-        var result = await runtime.ExecAsync(containerId, action.Command, timeout, cancel);
+        var result = await runtime.ExecAsync(containerId, command, timeout, cancel);
         return result.ExitCode == 0 ? ProbeResult.Success : ProbeResult.Failure(Short($"exit status {result.ExitCode}: {result.Output}"));
     }
 
@@ -127,7 +143,6 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
 
     SocketsHttpHandler Handler() => new()
     {
-        // A redirect is a success; where it leads is not the probe's business.
         AllowAutoRedirect = false,
         UseProxy = false,
         SslOptions = new System.Net.Security.SslClientAuthenticationOptions

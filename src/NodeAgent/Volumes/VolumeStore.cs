@@ -58,7 +58,7 @@ sealed class VolumeStore(string directory, string claims)
         var pod = content.Pod;
         List<ContainerMount> mounts = [];
         HashSet<string> shown = [];
-        foreach (var (i, mount) in container.VolumeMounts.Index().OrderBy(each => Inside(each.Item.MountPath).Length))
+        foreach (var (i, mount) in container.VolumeMounts.Index().OrderBy(each => Inside(each.Item.MountPath).Count('/')))
         {
             var volume = pod.Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name)
                 ?? throw new InvalidOperationException($"container {container.Name} mounts volume {mount.Name}, which the pod does not have");

@@ -16,6 +16,15 @@ public sealed class OciConfigTests
         CapabilitySet.Of(new SecurityContext { Capabilities = new Capabilities { Drop = ["ALL"], Add = ["CAP_NET_BIND_SERVICE"] } }));
 
     [Fact]
+    public void One_that_is_dropped_is_gone_also_when_all_are_added() => Assert.Equal(
+        CapabilitySet.Of(new SecurityContext { Privileged = true, Capabilities = new Capabilities { Drop = ["ALL"] } }).Except(["SYS_ADMIN"]),
+        CapabilitySet.Of(new SecurityContext { Capabilities = new Capabilities { Add = ["ALL"], Drop = ["SYS_ADMIN"] } }));
+
+    [Fact]
+    public void A_probes_command_has_the_manifests_variables_and_leaves_the_rest_to_a_shell() => Assert.Equal(
+        ["ping", "6379", "$(date)"], ContainerProcess.ProbeCommand(["ping", "$(PORT)", "$(date)"], new Container { Name = "main", Image = "x", Env = [new EnvVar { Name = "PORT", Value = "6379" }] }));
+
+    [Fact]
     public void A_capability_that_is_none_is_refused() => Assert.Throws<ArgumentException>(() =>
         CapabilitySet.Of(new SecurityContext { Capabilities = new Capabilities { Add = ["NET_BIND"] } }));
 
