@@ -116,7 +116,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_host_that_answers_loses_its_pods_when_its_orchd_does_not_come_back()
+    public async Task A_host_that_answers_loses_its_pods_when_its_orchd_does_not_come_back_and_can_be_drained()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.ApplyAsync(Given.Site("left", replicas: 3));
@@ -125,6 +125,12 @@ public sealed class FailoverTests
 
         await host.KillAsync();
         await ElsewhereAsync(cluster, "left", host);
+
+        // Nobody is there to say that they have ended.
+        var other = cluster.Hosts.First(each => each != host);
+        var drained = (await cluster.OrchAsync("drain", host.Name, other.Name, "--timeout", "60s")).Lines;
+        Assert.Equal([$"node/{host.Name} cordoned", $"node/{other.Name} cordoned"], drained.Take(2));
+        Assert.Contains(drained, line => line.StartsWith($"pod/{pods[0].Name} is given up", StringComparison.Ordinal));
     }
 
     [Fact]

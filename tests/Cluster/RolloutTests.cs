@@ -142,7 +142,7 @@ public sealed class RolloutTests(SharedCluster shared)
                       command: [sleep, "1000"]
                       envFrom: [{configMapRef: {name: moods} }]
                       volumeMounts: [{name: moods, mountPath: /moods}]
-                      readinessProbe: {exec: {command: [grep, -q, good, /moods/MOOD]}, periodSeconds: 1}
+                      readinessProbe: {exec: {command: [busybox, grep, -q, good, /moods/MOOD]}, periodSeconds: 1}
                   volumes: [{name: moods, configMap: {name: moods} }]
             """;
         await Cluster.ApplyAsync(Manifest("good", deadline: 600));

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Tables;
@@ -29,21 +30,23 @@ sealed class Drain(ClusterConnection cluster)
 
     public bool DryRun { get; init; }
 
-    /// <summary>Whether the node took pods before.</summary>
+    /// <summary>Whether a node took pods before.</summary>
     public bool HasCordoned { get; private set; }
 
     /// <exception cref="CliException">Some pods can't go as things are, or they have not gone in time.</exception>
-    public async Task RunAsync(string node, CancellationToken token)
+    public async Task RunAsync(IReadOnlyList<string> nodes, CancellationToken token)
+    {
+        foreach (var node in nodes) Refuse(node, await PodsAsync(node, token)); // before anything is changed
+
+        // All of them first, or the pods of one would move to the next and have to move again.
+        foreach (var node in DryRun ? [] : nodes) HasCordoned |= await CordonCommand.SetAsync(cluster, node, cordon: true, token);
+        foreach (var node in nodes) await EmptyAsync(node, token);
+    }
+
+    async Task EmptyAsync(string node, CancellationToken token)
     {
         var pods = await PodsAsync(node, token);
-        Refuse(node, pods); // before anything is changed
-        if (!DryRun)
-        {
-            HasCordoned = await CordonCommand.SetAsync(cluster, node, cordon: true, token);
-            pods = await PodsAsync(node, token); // some may have come meanwhile
-            Refuse(node, pods);
-        }
-
+        Refuse(node, pods); // some may have come meanwhile
         var going = pods.Where(pod => !IsDaemon(pod)).ToList();
         var asked = new Dictionary<string, Pod>(StringComparer.Ordinal);
         foreach (var pod in going)
@@ -108,6 +111,12 @@ sealed class Drain(ClusterConnection cluster)
                 moved = clock.GetTimestamp();
             }
 
+            // Only its node can say that a pod has ended.
+            if (pods.Where(pod => pod.IsBeingDeleted() && asked.ContainsKey(pod.Metadata.Uid ?? "")).ToList() is [_, ..] leaving && !await IsReadyAsync(node, token))
+            {
+                foreach (var pod in leaving.Where(pod => asked.Remove(pod.Metadata.Uid ?? ""))) Console.WriteLine($"pod/{pod.Name} is given up: {node} is not ready, and stops it when it is back");
+            }
+
             if (asked.Count == 0) return;
             if (Patience > TimeSpan.Zero && clock.GetElapsedTime(began) > Patience)
                 throw new CliException($"node {node} is not drained after {Durations.Text(Patience)}; still there: {Names(asked.Values)}. The pods leave when they can; `orch uncordon {node}` lets them stay");
@@ -120,6 +129,9 @@ sealed class Drain(ClusterConnection cluster)
             await Task.Delay(BetweenLooks, token);
         }
     }
+
+    async Task<bool> IsReadyAsync(string node, CancellationToken token) =>
+        (await cluster.AskAsync(client => client.GetAsync(new GetRequest { Kind = Node.KindName, Name = node }, cancellationToken: token).ResponseAsync)).ToResource() is Node found && found.IsReady();
 
     async Task<IReadOnlyList<Pod>> PodsAsync(string node, CancellationToken token) =>
         [.. (await new Query("", Selector).FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, null), token)).OfType<Pod>().Where(pod => pod.Spec.NodeName == node)]; // it is in the list

@@ -27,7 +27,7 @@ static class DrainCommand
                 Patience = parsed.GetValue(timeout) is { } text ? Spans.Read(text) : TimeSpan.Zero,
                 DryRun = parsed.GetValue(dryRun),
             };
-            foreach (var node in parsed.GetValue(nodes)!) await drain.RunAsync(node, token); // one or more
+            await drain.RunAsync(parsed.GetValue(nodes)!, token); // one or more
             return 0;
         });
         return command;

@@ -39,7 +39,7 @@ static class RebalanceCommand
         var drain = new Drain(cluster) { IgnoreDaemonSets = true, DeleteEmptyDirData = false };
         try
         {
-            await drain.RunAsync(node, token);
+            await drain.RunAsync([node], token);
         }
         finally
         {

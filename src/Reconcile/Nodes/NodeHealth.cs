@@ -79,16 +79,16 @@ public static class NodeHealth
     /// <param name="since">When the node was lost.</param>
     static IEnumerable<Operation> Left(IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)
     {
-        foreach (var pod in pods.Where(pod => !pod.IsBeingDeleted() && !pod.IsTerminal()))
+        foreach (var pod in pods.Where(pod => !pod.IsTerminal()))
         {
-            if (Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
-            else if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now);
+            if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now); // also one that goes: else it is its service's last resort for as long as the node is away
+            if (!pod.IsBeingDeleted() && Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
         }
     }
 
     /// <summary>What was not ready for the node's sake alone is as its agent last said. What has changed meanwhile the agent tells itself.</summary>
     static IEnumerable<Operation> Back(ClusterState state, Node node, DateTimeOffset now) => PodsOf(state, node)
-        .Where(pod => pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost })
+        .Where(pod => !pod.IsBeingDeleted() && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost })
         .Select(pod => Readiness(pod, ConditionStatus.True, null, now));
 
     static UpdateStatus Readiness(Pod pod, ConditionStatus status, string? reason, DateTimeOffset now) => new(pod with

@@ -36,6 +36,15 @@ public sealed class NodeHealthTests
         Assert.Equal(leaves, Leaves(after, Unreachable with { TolerationSeconds = seconds }));
 
     [Fact]
+    public void One_that_leaves_is_not_ready_either_so_that_no_service_falls_back_on_it()
+    {
+        var left = Judged(Given.State(Lost(), Pod()), expired: true);
+        Assert.True(Only(left).IsBeingDeleted());
+        Assert.False(Only(left).IsReady());
+        Assert.False(Only(Judged(left, expired: false)).IsReady());
+    }
+
+    [Fact]
     public void A_daemon_stays_whatever_its_template_says()
     {
         DaemonSet set = new()
