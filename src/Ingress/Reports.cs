@@ -14,6 +14,9 @@ sealed class Reports(IngressOptions options, RequestCounts counts, AwaitedPods a
 
     readonly Channel<long> _applied = Channel.CreateUnbounded<long>(new UnboundedChannelOptions { SingleReader = true });
 
+    /// <summary>When the counts were last taken: they go on while there is no stream.</summary>
+    long _counted = clock.GetTimestamp();
+
     /// <summary>A table is in force from now on.</summary>
     public void Applied(long revision) => _applied.Writer.TryWrite(revision);
 
@@ -23,7 +26,6 @@ sealed class Reports(IngressOptions options, RequestCounts counts, AwaitedPods a
         while (_applied.Reader.TryRead(out _)) continue; // of an earlier stream
         using var ticks = new PeriodicTimer(Tick, clock);
         var (tick, applied, begun) = (ticks.WaitForNextTickAsync(token).AsTask(), AppliedAsync(), awaited.Begun);
-        var last = clock.GetTimestamp();
         for (var passed = 0; ;)
         {
             await Task.WhenAny(tick, applied, begun);
@@ -38,8 +40,8 @@ sealed class Reports(IngressOptions options, RequestCounts counts, AwaitedPods a
                 tick = ticks.WaitForNextTickAsync(token).AsTask();
                 if (++passed % TicksPerMetrics == 0)
                 {
-                    request.Metrics = Measured(clock.GetElapsedTime(last).TotalSeconds);
-                    last = clock.GetTimestamp();
+                    request.Metrics = Measured(clock.GetElapsedTime(_counted).TotalSeconds);
+                    _counted = clock.GetTimestamp();
                 }
             }
 
