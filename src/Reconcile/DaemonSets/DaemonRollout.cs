@@ -54,7 +54,7 @@ sealed class DaemonRollout(DaemonSet set, string revision, IReadOnlyList<Node> n
             }
 
             var rolls = _surge > 0 && set.Spec.UpdateStrategy.Type == UpdateStrategyType.RollingUpdate;
-            if (!rolls || doubled >= _surge || !Living(node).Any() || Living(node).Any(IsNew)) continue;
+            if (!rolls || doubled >= _surge || !Living(node).Any() || byNode[node.Name].Any(IsNew)) continue;
             doubled++;
             yield return node;
         }
