@@ -112,9 +112,9 @@ sealed class Drain(ClusterConnection cluster)
             }
 
             // Only its node can say that a pod has ended.
-            if (pods.Where(pod => pod.IsBeingDeleted() && asked.ContainsKey(pod.Metadata.Uid ?? "")).ToList() is [_, ..] leaving && !await IsReadyAsync(node, token))
+            if (pods.Where(pod => pod.IsBeingDeleted() && asked.ContainsKey(pod.Metadata.Uid ?? "")).ToList() is [_, ..] leaving && !await ServesAsync(node, token))
             {
-                foreach (var pod in leaving.Where(pod => asked.Remove(pod.Metadata.Uid ?? ""))) Console.WriteLine($"pod/{pod.Name} is given up: {node} is not ready, and stops it when it is back");
+                foreach (var pod in leaving.Where(pod => asked.Remove(pod.Metadata.Uid ?? ""))) Console.WriteLine($"pod/{pod.Name} is given up: {node} is lost, and stops it when it is back");
             }
 
             if (asked.Count == 0) return;
@@ -130,8 +130,8 @@ sealed class Drain(ClusterConnection cluster)
         }
     }
 
-    async Task<bool> IsReadyAsync(string node, CancellationToken token) =>
-        (await cluster.AskAsync(client => client.GetAsync(new GetRequest { Kind = Node.KindName, Name = node }, cancellationToken: token).ResponseAsync)).ToResource() is Node found && found.IsReady();
+    async Task<bool> ServesAsync(string node, CancellationToken token) =>
+        (await cluster.AskAsync(client => client.GetAsync(new GetRequest { Kind = Node.KindName, Name = node }, cancellationToken: token).ResponseAsync)).ToResource() is Node found && found.Serves();
 
     async Task<IReadOnlyList<Pod>> PodsAsync(string node, CancellationToken token) =>
         [.. (await new Query("", Selector).FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, null), token)).OfType<Pod>().Where(pod => pod.Spec.NodeName == node)]; // it is in the list

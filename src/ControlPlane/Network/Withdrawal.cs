@@ -2,7 +2,6 @@ using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.ControlPlane.Network;
@@ -29,7 +28,7 @@ sealed class Withdrawal(ClusterStore store, Spread spread, TimeProvider clock)
         while (true)
         {
             var applied = await spread.WaitAsync(state.Revision, token);
-            if (store.Current.All<Node>(Node.KindName).Where(NodeHealth.Serves).All(node => applied.Contains(node.Name))) return;
+            if (store.Current.All<Node>(Node.KindName).Where(node => node.Serves()).All(node => applied.Contains(node.Name))) return;
             await Task.Delay(Pause, clock, token);
         }
     }

@@ -19,6 +19,9 @@ public sealed record Node() : Resource<NodeSpec, NodeStatus>("v1", KindName)
 
     public bool IsReady() => Status.Conditions.IsTrue(NodeConditions.Ready);
 
+    /// <summary>Whether its pods are counted on: it is ready, or its machine answers and its agent is awaited.</summary>
+    public bool Serves() => IsReady() || Status.Conditions.Find(NodeConditions.Ready)?.Reason == NodeConditions.AgentSilent;
+
     /// <summary>What keeps pods away: what users say, and what the node is short of. Source: Kubernetes, "Taint Nodes by Condition".</summary>
     public IEnumerable<Taint> Taints() => Status.Conditions.Count < 2 ? Spec.Taints : Spec.Taints.Concat(NodeConditions.Pressures.Where(Status.Conditions.IsTrue).Select(NodeConditions.TaintOf));
 }
@@ -95,6 +98,10 @@ public sealed record NodeStatus
 public static class NodeConditions
 {
     public const string Ready = "Ready";
+
+    /// <summary>Why a node is not ready whose agent may yet come back from a restart.</summary>
+    public const string AgentSilent = "AgentSilent";
+
     public const string MemoryPressure = "MemoryPressure";
     public const string DiskPressure = "DiskPressure";
     public const string PidPressure = "PIDPressure";

@@ -24,11 +24,6 @@ public static class NodeHealth
     /// <summary>Why a node, and a pod that stays on it, is not ready.</summary>
     const string Lost = "NodeLost";
 
-    const string Silent = "AgentSilent";
-
-    /// <summary>Whether the pods of a node are counted on.</summary>
-    public static bool Serves(Node node) => node.IsReady() || node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == Silent;
-
     /// <summary>Whether a node's lease was seen to run out, and it has not been seen to be back. Its beats get no answer then.</summary>
     public static bool IsSilent(Node node) => node.Status.Conditions.Find(NodeConditions.Ready) is { Status: ConditionStatus.Unknown };
 
@@ -36,17 +31,17 @@ public static class NodeHealth
     public static Plan Judge(ClusterState state, Node node, LeaseObservation? lease, DateTimeOffset now)
     {
         if (lease is null || (!lease.Expired && lease.Epoch != node.Status.SessionEpoch)) return Plan.Nothing;
-        var awaited = lease.IsAwaited && Serves(node);
+        var awaited = lease.IsAwaited && node.Serves();
         var (status, reason, message) = (lease.Expired, awaited) switch
         {
             (false, _) => (ConditionStatus.True, "AgentReady", "the node's agent renews its lease"),
-            (true, true) => (ConditionStatus.Unknown, Silent, "the node's agent has stopped renewing its lease, but its machine answers: its pods stay for the time of a restart"),
+            (true, true) => (ConditionStatus.Unknown, NodeConditions.AgentSilent, "the node's agent has stopped renewing its lease, but its machine answers: its pods stay for the time of a restart"),
             (true, false) => (ConditionStatus.Unknown, Lost, "the node's agent has stopped renewing its lease"),
         };
         var condition = new Condition { Type = NodeConditions.Ready, Status = status, Reason = reason, Message = message, LastTransitionTime = now };
         var present = node.Status.Conditions.Find(NodeConditions.Ready);
         var operations = new List<Operation>();
-        if (present?.Status != status || (present.Reason == Silent && !awaited))
+        if (present?.Status != status || (present.Reason == NodeConditions.AgentSilent && !awaited))
         {
             operations.Add(new UpdateStatus(node with { Status = node.Status with { Conditions = node.Status.Conditions.With(condition) } }));
             if (!lease.Expired) operations.AddRange(Back(state, node, now));
@@ -91,8 +86,10 @@ public static class NodeHealth
         .Where(pod => !pod.IsBeingDeleted() && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost })
         .Select(pod => Readiness(pod, ConditionStatus.True, null, now));
 
-    static UpdateStatus Readiness(Pod pod, ConditionStatus status, string? reason, DateTimeOffset now) => new(pod with
+    // Without its spec: all pods of a node are in one command.
+    static UpdateStatus Readiness(Pod pod, ConditionStatus status, string? reason, DateTimeOffset now) => new(new Pod
     {
+        Metadata = new ObjectMeta { Name = pod.Name, Namespace = pod.Namespace, Uid = pod.Metadata.Uid, ResourceVersion = pod.Metadata.ResourceVersion },
         Status = pod.Status with { Conditions = pod.Status.Conditions.With(new Condition { Type = PodConditions.Ready, Status = status, Reason = reason, LastTransitionTime = now }) },
     });
 

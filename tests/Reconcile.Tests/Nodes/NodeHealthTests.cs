@@ -80,12 +80,12 @@ public sealed class NodeHealthTests
     {
         var state = Judged(Living(Pod()), Awaited);
         Assert.False(Only(state, "n1").IsReady());
-        Assert.True(NodeHealth.Serves(Only(state, "n1")));
+        Assert.True(Only(state, "n1").Serves());
         Assert.True(Only(state).IsReady() && !Only(state).IsBeingDeleted());
         Assert.Same(state, Judged(state, Awaited with { Lost = TimeSpan.FromSeconds(Fence) }));
 
         state = Judged(state, expired: true);
-        Assert.False(NodeHealth.Serves(Only(state, "n1")));
+        Assert.False(Only(state, "n1").Serves());
         Assert.True(Only(state).IsBeingDeleted());
         Assert.Same(state, Judged(state, Awaited)); // a machine that answers again brings nothing back
     }
