@@ -8,7 +8,7 @@ public static class Eventually
     /// <summary>Long, because it is reached only when something is broken or the machine is very busy.</summary>
     static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    static readonly TimeSpan ShortestRest = TimeSpan.FromMilliseconds(20), LongestRest = TimeSpan.FromMilliseconds(300);
+    static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20), LongestRest = TimeSpan.FromMilliseconds(300);
 
     public static Task HoldsAsync(Func<bool> condition, string what, Func<string>? known = null) =>
         HoldsAsync(() => Task.FromResult(condition()), what, known);
@@ -20,17 +20,21 @@ public static class Eventually
         where T : class => GetAsync(() => Task.FromResult(value()), what, known);
 
     /// <exception cref="TimeoutException">There was no value in time.</exception>
-    public static async Task<T> GetAsync<T>(Func<Task<T?>> value, string what, Func<string>? known = null)
+    public static Task<T> GetAsync<T>(Func<Task<T?>> value, string what, Func<string>? known = null)
+        where T : class => LookAsync(value, what, known, static _ => LookAgain);
+
+    /// <summary>The same for looks that are costly: they get rarer the longer it takes, or they would take a processor from what they wait for.</summary>
+    public static Task<T> SparinglyAsync<T>(Func<Task<T?>> value, string what, Func<string> known)
+        where T : class => LookAsync(value, what, known, static waited => TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, LookAgain.Ticks, LongestRest.Ticks)));
+
+    static async Task<T> LookAsync<T>(Func<Task<T?>> value, string what, Func<string>? known, Func<TimeSpan, TimeSpan> rest)
         where T : class
     {
         for (var waited = Stopwatch.StartNew(); ;)
         {
             if (await value() is { } found) return found;
             if (waited.Elapsed > Deadline) throw new TimeoutException($"gave up waiting for {what}\n{known?.Invoke()}");
-            await Task.Delay(Rest(waited.Elapsed));
+            await Task.Delay(rest(waited.Elapsed));
         }
     }
-
-    // A look is often a run of orch and a TLS handshake: one after the other, they take a processor from what they wait for.
-    static TimeSpan Rest(TimeSpan waited) => TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, ShortestRest.Ticks, LongestRest.Ticks));
 }

@@ -119,13 +119,13 @@ public sealed class TestCluster : IAsyncDisposable
 
     public async Task<string> StatusOfPageAsync(LanHost through, string site) => (await PageAsync(through, site)) is { Lines: [.., var status] } ? status : "";
 
-    public Task HoldsAsync(Func<Task<bool>> condition, string what) => GuardAsync(() => Eventually.HoldsAsync(condition, what, _lan.LogTails));
+    public Task HoldsAsync(Func<Task<bool>> condition, string what) => GetAsync(async () => await condition() ? "yes" : null, what);
 
     public async Task<T> GetAsync<T>(Func<Task<T?>> value, string what)
         where T : class
     {
         T? found = null;
-        await GuardAsync(async () => found = await Eventually.GetAsync(value, what, _lan.LogTails));
+        await GuardAsync(async () => found = await Eventually.SparinglyAsync(value, what, _lan.LogTails)); // a look is a run of orch, and a TLS handshake
         return found!; // else GuardAsync has thrown
     }
 
