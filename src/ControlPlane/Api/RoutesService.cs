@@ -27,7 +27,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         if (!await requestStream.MoveNext(context.CancellationToken)) return;
         if (!await HearsAsync(context.CancellationToken)) throw Deaf(); // its table may be older than the ingress's own
         Connected(requestStream.Current.Ingress);
-        using var follower = followers.Add(node: null);
+        using var follower = followers.AddIngress(context.Caller().Name);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         var listening = ListenAsync(context.Caller().Name, follower, requestStream, over.Token);
         try

@@ -16,7 +16,7 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
     /// <summary>How long a server that does not answer may still feed an ingress, which has to notice that it is silent, and to find another one.</summary>
     static readonly TimeSpan Lingering = TimeSpan.FromSeconds(7);
 
-    /// <summary>Between questions to a server that refuses them.</summary>
+    /// <summary>Between questions to a server that refuses them, and for an ingress that is between two servers.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Since when a server has answered nothing: one that is gone for long holds nobody up again.</summary>
@@ -25,13 +25,17 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
     /// <returns>The nodes among those who have applied the revision.</returns>
     public async Task<IReadOnlySet<string>> WaitAsync(long revision, CancellationToken token)
     {
-        var answers = await Task.WhenAll(ServerInfo.All(store.Current).Where(server => server.Name != options.ServerName).Select(server => AskAsync(server, revision, token))
-            .Append(followers.AppliedAsync(revision, token)));
-        return answers.SelectMany(nodes => nodes).ToHashSet(StringComparer.Ordinal);
+        while (true)
+        {
+            var answers = await Task.WhenAll(ServerInfo.All(store.Current).Where(server => server.Name != options.ServerName).Select(server => AskAsync(server, revision, token))
+                .Append(followers.AppliedAsync(revision, token)));
+            if (!answers.SelectMany(each => each.IngressesAway).Except(answers.SelectMany(each => each.Ingresses)).Any()) return answers.SelectMany(each => each.Nodes).ToHashSet(StringComparer.Ordinal);
+            await Task.Delay(Pause, clock, token);
+        }
     }
 
     // A server that does not answer feeds nobody for long: who hears nothing from it goes to another one, or loses its lease.
-    async Task<IReadOnlyList<string>> AskAsync(ServerInfo server, long revision, CancellationToken token)
+    async Task<AppliedReply> AskAsync(ServerInfo server, long revision, CancellationToken token)
     {
         while (true)
         {
@@ -40,11 +44,11 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
             {
                 var reply = await peers.At(new Uri(server.Api)).AppliedAsync(new AppliedRequest { Revision = revision }, deadline: clock.GetUtcNow().UtcDateTime + AskTimeout, cancellationToken: token);
                 _silent.TryRemove(server.Name, out _);
-                return reply.Nodes;
+                return reply;
             }
             catch (RpcException) when (!token.IsCancellationRequested)
             {
-                if (clock.GetElapsedTime(_silent.GetOrAdd(server.Name, asked)) >= Lingering) return [];
+                if (clock.GetElapsedTime(_silent.GetOrAdd(server.Name, asked)) >= Lingering) return new AppliedReply();
                 await Task.Delay(Pause, clock, token);
             }
         }

@@ -7,7 +7,7 @@ using Orchestrator.Reconcile.Services;
 namespace Orchestrator.ControlPlane.Network;
 
 /// <summary>
-/// Waits until nobody sends anything new to a pod: it is ready in no slice, or only where a service names its pods to the end, and every living node and every connected ingress, whichever server feeds
+/// Waits until nobody sends anything new to a pod: it is ready in no slice, or only where a service names its pods to the end, and every living node and every ingress, whichever server feeds
 /// it, has applied that. A lost node is not waited for; one whose agent is away is, for as long as its pods serve.
 /// </summary>
 sealed class Withdrawal(ClusterStore store, Spread spread, TimeProvider clock)

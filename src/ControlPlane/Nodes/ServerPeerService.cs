@@ -10,12 +10,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// <summary>What servers ask of each other: the store's part, and calls to the nodes whose sessions are held here.</summary>
 sealed class ServerPeerService(ClusterStore store, NodeCalls calls, HeardMetrics metrics, Followers followers) : PeerService(store)
 {
-    public override async Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context)
-    {
-        AppliedReply reply = new();
-        reply.Nodes.AddRange(await followers.AppliedAsync(request.Revision, context.CancellationToken));
-        return reply;
-    }
+    public override Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context) => followers.AppliedAsync(request.Revision, context.CancellationToken);
 
     public override Task<MetricsReply> Metrics(MetricsRequest request, ServerCallContext context) => Task.FromResult(metrics.Reply());
 

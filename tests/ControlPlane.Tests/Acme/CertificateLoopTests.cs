@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -34,10 +33,7 @@ public sealed class CertificateLoopTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        ImmutableArray<StoreMember> members = [new(ScriptedLog.Here, new Uri("http://127.0.0.1:1"))];
-        var options = new StoreOptions("/nowhere", ScriptedLog.Here, members) { HistoryRevisions = 100, OperationTimeout = TimeSpan.FromSeconds(5) };
-        _store = await ClusterStore.OpenAsync(
-            options, _ => throw new InvalidOperationException("there is no other server"), TimeProvider.System, () => Guid.NewGuid().ToString(), state => Task.FromResult<IStateLog>(new ScriptedLog(state)));
+        _store = await ScriptedLog.OpenStoreAsync();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
