@@ -73,7 +73,7 @@ public sealed class AgentRestartTests
         Assert.Equal(staying.Select(pod => pod.Uid).Order(), after.Values.Where(pod => (string?)pod["status"]!["phase"] == "Running").Select(pod => (string)pod["metadata"]!["uid"]!).Order()); // every object has both
 
         // Every line is there once and in order.
-        foreach (var pod in pods.Where((_, i) => i % 10 == 0).Concat(ending))
+        foreach (var pod in pods)
         {
             var lines = (await cluster.OrchAsync("logs", pod.Name)).Lines;
             Assert.Equal(Enumerable.Range(1, lines.Count).Select(n => $"line {n}"), lines);
