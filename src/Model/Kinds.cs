@@ -48,7 +48,7 @@ public static class Kinds
         new("v1", Meta.Namespace.KindName, "namespaces", ["ns"], false, true, ModelJson.SchemaOf<Meta.Namespace>()),
         new("networking.k8s.io/v1", NetworkPolicy.KindName, "networkpolicies", ["netpol"], true, true, ModelJson.SchemaOf<NetworkPolicy>()),
         new("v1", Node.KindName, "nodes", ["no"], false, true, ModelJson.SchemaOf<Node>()),
-        new("v1", PersistentVolume.KindName, "persistentvolumes", ["pv"], false, false, ModelJson.SchemaOf<PersistentVolume>()),
+        new("v1", PersistentVolume.KindName, "persistentvolumes", ["pv"], false, true, ModelJson.SchemaOf<PersistentVolume>()),
         new("v1", PersistentVolumeClaim.KindName, "persistentvolumeclaims", ["pvc"], true, true, ModelJson.SchemaOf<PersistentVolumeClaim>()),
         new("v1", Pod.KindName, "pods", ["po"], true, true, ModelJson.SchemaOf<Pod>()),
         new("policy/v1", PodDisruptionBudget.KindName, "poddisruptionbudgets", ["pdb"], true, true, ModelJson.SchemaOf<PodDisruptionBudget>()),

@@ -138,8 +138,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 if (change.After is null)
                     foreach (var waiting in state.In<StatefulSet>(StatefulSet.KindName, resource.Namespace)) yield return new Work(Controller.StatefulSets, waiting.Namespace, waiting.Name); // a pod may wait for a new one
                 break;
-            case PersistentVolume { Spec.ClaimRef: { } bound }:
-                yield return new Work(Controller.Claims, bound.Namespace, bound.Name);
+            case PersistentVolume or StorageClass:
+                foreach (var claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName).Where(each => (each.Spec.VolumeName ?? resource.Name) == resource.Name))
+                    yield return new Work(Controller.Claims, claim.Namespace, claim.Name);
                 yield return Volumes;
                 break;
             case ConfigMap or Secret:
@@ -234,7 +235,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Ingresses => IngressReconciler.Reconcile(state, now),
         Controller.Gateways => GatewayReconciler.Reconcile(state, now),
         Controller.LoadBalancers => LoadBalancerReconciler.Reconcile(state, ipv6),
-        Controller.Volumes => ClaimReconciler.Release(state),
+        Controller.Volumes => ClaimReconciler.Phases(state),
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => TaintReconciler.Reconcile(state, now),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),

@@ -3,7 +3,6 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Storage;
 using Orchestrator.Scheduler.Policies;
 using Orchestrator.Scheduler.Sharing;
 using Orchestrator.Scheduler.Topology;
@@ -54,7 +53,7 @@ sealed record Cluster(Fleet Fleet, Quotas Quotas, FairShare Shares, Budgets Budg
             Seed = seed,
             Priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName)),
             ProfileOf = name => namespaces.GetValueOrDefault(name)?.Metadata.Annotations.GetValueOrDefault(ProfileAnnotation) is { } profile && Profiles.Names.Contains(profile) ? profile : Profiles.BinPack,
-            Volumes = new VolumePlaces(key => state.Find(key) as PersistentVolumeClaim),
+            Volumes = new VolumePlaces(state),
             LabelsOfNamespace = name => Namespace.LabelsOf(name, namespaces.GetValueOrDefault(name)),
         };
     }

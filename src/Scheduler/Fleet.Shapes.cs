@@ -36,7 +36,7 @@ sealed partial class Fleet
         var its = _settings.Priorities.ClassOf(spec);
         var priority = its?.Value ?? spec.Priority ?? 0;
         var mayPreempt = (spec.PreemptionPolicy ?? its?.PreemptionPolicy) != PreemptionPolicy.Never;
-        var volumes = _settings.Volumes?.NodesFor(pod);
+        var volumes = _settings.Volumes?.ReachOf(pod);
 
         _signature.Clear().Add(identity.Number).Add(owner).Add(profile).Add(priority).Add(mayPreempt ? 1 : 0);
         foreach (var column in ask.Columns) _signature.Add(column).Add(ask.Values[column]);
@@ -124,7 +124,7 @@ sealed partial class Fleet
         return _identities[_signature.Text.ToString()] = new Identity(_identities.Count, pod.Namespace, pod.Metadata.Labels);
     }
 
-    Constraint ConstraintOf(PodSpec spec, IReadOnlyCollection<string>? volumes)
+    Constraint ConstraintOf(PodSpec spec, VolumeReach? volumes)
     {
         _signature.Clear();
         AddConstraint(spec, volumes);
@@ -133,7 +133,7 @@ sealed partial class Fleet
         return _constraints[_signature.Text.ToString()] = new Constraint(spec, volumes, this);
     }
 
-    void AddConstraint(PodSpec spec, IReadOnlyCollection<string>? volumes)
+    void AddConstraint(PodSpec spec, VolumeReach? volumes)
     {
         AddTolerations(_signature.Add(spec.NodeSelector), spec);
         var required = spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution;
@@ -142,8 +142,9 @@ sealed partial class Fleet
         var preferred = spec.Affinity?.NodeAffinity?.PreferredDuringSchedulingIgnoredDuringExecution ?? [];
         _signature.Add(preferred.Count);
         foreach (var each in preferred) _signature.Add(each.Weight).Add(each.Preference);
-        _signature.Add(volumes?.Count ?? -1);
-        foreach (var node in volumes ?? []) _signature.Add(node);
+        _signature.Add(volumes?.Nodes.Count ?? -1);
+        foreach (var node in volumes?.Nodes ?? []) _signature.Add(node);
+        if (volumes?.Obstacle is { } obstacle) _signature.Add(obstacle);
         if (!HasImages) return;
         foreach (var container in spec.Containers) _signature.Add(container.Image);
     }

@@ -42,6 +42,55 @@ public sealed class VolumeTests(SharedCluster shared)
         Assert.Contains(" Retain ", (await Cluster.OrchAsync("get", $"pv/{Path.GetFileName(staying)}")).Lines[1], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_retained_volume_goes_to_the_claim_that_names_it_once_its_own_is_gone()
+    {
+        await Cluster.ApplyAsync($"{Claim("former", "unknown")}\n---\n{Writer("former")}");
+        var directory = await DirectoryAsync("former");
+        await File.WriteAllTextAsync(Path.Combine(directory, "will"), "inherited\n");
+        var node = (await PodView.FindAsync(Cluster, "former"))?.Node;
+
+        // Saying that it is bound does not make it so.
+        var heir = Claim("heir", "unknown", Path.GetFileName(directory)).Replace("name: heir", $"name: heir, annotations: {{volume.kubernetes.io/selected-node: {node}}}", StringComparison.Ordinal);
+        await Cluster.ApplyAsync($"{heir}\n---\n{Writer("heir")}");
+        Assert.Contains("is bound to default/former", (await Cluster.OrchAsync("why", "pod/heir")).Output, StringComparison.Ordinal);
+
+        await Cluster.OrchAsync("delete", "pod/former", "pvc/former");
+        Assert.Equal(directory, await DirectoryAsync("heir"));
+        Assert.Equal(["inherited"], (await Cluster.OrchAsync("exec", "heir", "--", "cat", "/data/will")).Lines);
+        Assert.Contains("spec.volumeName: can't be changed", (await Cluster.TryApplyAsync(Claim("heir", "unknown", "another"))).Error, StringComparison.Ordinal);
+        await Cluster.OrchAsync("delete", "pod/heir", "pvc/heir");
+    }
+
+    [Fact]
+    public async Task A_pod_goes_to_the_node_of_a_local_volume_and_waits_there_for_its_directory()
+    {
+        var (host, disk) = (Cluster.Hosts[^1], Path.Combine(Cluster.Lan.Directory, "disk"));
+        await Cluster.ApplyAsync($$"""
+            apiVersion: v1
+            kind: PersistentVolume
+            metadata: {name: disk}
+            spec:
+              capacity: {storage: 1Gi}
+              accessModes: [ReadWriteOnce]
+              storageClassName: disks
+              local: {path: {{disk}} }
+              nodeAffinity:
+                required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [{{host.Name}}]}]}]}
+            ---
+            {{Claim("local", "disks")}}
+            ---
+            {{Writer("local")}}
+            """);
+        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("describe", "pod/local")).Output.Contains($"{disk}: no directory is there", StringComparison.Ordinal), "the word of what it waits for");
+        Assert.Equal(host.Name, (await PodView.FindAsync(Cluster, "local"))?.Node);
+
+        Directory.CreateDirectory(disk);
+        await Cluster.HoldsAsync(() => Task.FromResult(File.Exists(Path.Combine(disk, "file"))), "what the pod writes");
+        await Cluster.OrchAsync("delete", "pod/local", "pvc/local", "pv/disk");
+        Assert.True(File.Exists(Path.Combine(disk, "file")));
+    }
+
     async Task<string> DirectoryAsync(string claim)
     {
         await Cluster.HoldsAsync(async () => await PodView.FindAsync(Cluster, claim) is { Ready: true }, $"{claim} runs");
@@ -49,11 +98,11 @@ public sealed class VolumeTests(SharedCluster shared)
         return Cluster.Hosts.Select(host => Path.Combine(host.DataDirectory, "agent", "claims", volume)).Single(Directory.Exists);
     }
 
-    static string Claim(string name, string storageClass) => $$$"""
+    static string Claim(string name, string storageClass, string volume = "") => $$$"""
         apiVersion: v1
         kind: PersistentVolumeClaim
         metadata: {name: {{{name}}}}
-        spec: {accessModes: [ReadWriteOnce], storageClassName: {{{storageClass}}}, resources: {requests: {storage: 1Mi} } }
+        spec: {volumeName: "{{{volume}}}", accessModes: [ReadWriteOnce], storageClassName: {{{storageClass}}}, resources: {requests: {storage: 1Mi} } }
         """;
 
     static string Writer(string claim) => $$$"""

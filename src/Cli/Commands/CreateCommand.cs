@@ -19,7 +19,7 @@ static class CreateCommand
         return new Command("create", "Create a ConfigMap, a Secret or a namespace without a manifest.")
         {
             Of(shared, "configmap", "of any content", "Create a ConfigMap of files and words.", ConfigMap.KindName, type: false),
-            new Command("secret", "Create a Secret.") { generic, tls },
+            new Command("secret", "Create a Secret.") { generic, tls, DockerRegistry(shared) },
             Namespace(shared),
         };
     }
@@ -57,6 +57,25 @@ static class CreateCommand
         {
             var content = Content.Of([], [$"{SecretTypes.TlsChain}={parsed.GetValue(certificate)}", $"{SecretTypes.TlsKey}={parsed.GetValue(key)}"], []);
             return making.MakeAsync(parsed, content.Secret(SecretTypes.Tls), parsed.GetValue(name)!, token); // required
+        });
+        return command;
+    }
+
+    static Command DockerRegistry(SharedOptions shared)
+    {
+        var name = new Argument<string>("name") { Description = "its name" };
+        var server = new Option<string>("--docker-server") { Description = "the registry, as in names of images", DefaultValueFactory = _ => "docker.io" };
+        var user = new Option<string>("--docker-username") { Description = "who logs in", Required = true };
+        var password = new Option<string>("--docker-password") { Description = "the password or token", Required = true };
+        var making = new Making(shared);
+        var command = new Command("docker-registry", "Create a Secret for a pod's imagePullSecrets.") { name, server, user, password };
+        making.AddTo(command);
+        command.SetAction((parsed, token) =>
+        {
+            var login = new JsonObject { ["username"] = parsed.GetValue(user), ["password"] = parsed.GetValue(password) };
+            var config = new JsonObject { ["auths"] = new JsonObject { [parsed.GetRequiredValue(server)] = login } };
+            var content = Content.Of([$"{SecretTypes.DockerConfigJsonKey}={config.ToJsonString()}"], [], []);
+            return making.MakeAsync(parsed, content.Secret(SecretTypes.DockerConfigJson), parsed.GetRequiredValue(name), token);
         });
         return command;
     }

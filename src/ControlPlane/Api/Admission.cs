@@ -108,13 +108,6 @@ static class Admission
             ? $"is {read}, but {wanted.Key} is of {present}: somebody has changed it since; read it again, or leave this out to have your way"
             : null;
 
-    /// <summary>An object as somebody wants it to be, with what only the cluster writes as that has it: no manifest says which volume a claim has.</summary>
-    public static Resource WithOwn(Resource wanted, Resource live) => (wanted, live) switch
-    {
-        (PersistentVolumeClaim claim, PersistentVolumeClaim bound) => claim.WithVolumeOf(bound),
-        _ => wanted,
-    };
-
     /// <summary>A service with its address and ports, and the state with it, for those of the same request that come after it.</summary>
     /// <param name="state">With those that came before it.</param>
     public static (Resource Resource, ClusterState State, IReadOnlyList<(string Path, string Message)> Problems) Numbered(ClusterState state, Resource resource, Ipv6Plan? ipv6)
@@ -131,10 +124,12 @@ static class Admission
         return [.. Limits.Of(state, @namespace).Where(old => ours.TrueForAll(each => each.Name != old.Name)), .. ours];
     }
 
-    /// <summary>An object as it is created: a pod held back by what it depends on, with the priority of its class and the defaults of the LimitRanges, and what it breaks of their bounds.</summary>
+    /// <summary>An object as it is created: a claim unbound; a pod held back by what it depends on, with the priority of its class and the defaults of the LimitRanges, and what it breaks of their bounds.</summary>
     /// <param name="requested">What else is asked for: its classes and LimitRanges hold as well.</param>
     public static (Resource Resource, IReadOnlyList<(string Path, string Message)> Broken) Created(ClusterState state, IReadOnlyCollection<Resource> requested, Resource resource)
     {
+        if (resource is PersistentVolumeClaim claim) return (claim.Unbound(), []);
+        if (resource is PersistentVolume volume) return (volume with { Status = new() { Phase = VolumeChoice.PhaseOf(state, volume) } }, []);
         if (resource is not Pod pod) return (resource, []);
         var limits = LimitsOf(state, requested, pod.Namespace);
         var priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName).Concat(requested.OfType<PriorityClass>()));

@@ -103,9 +103,10 @@ sealed partial class ClusterService
                 continue;
             }
 
-            var kept = Admission.WithOwn(wanted, live);
+            var kept = Manifests.Merging.Apply.WithOwn(wanted, live);
             (var changed, supposed, var taken) = Admission.Numbered(supposed, kept with { Metadata = kept.Metadata with { Uid = live.Metadata.Uid, ResourceVersion = live.Metadata.ResourceVersion } }, options.Ipv6);
-            problems.AddRange(Manifests.Merging.Apply.Fixed(changed, live).Concat(isRepeated ? [] : Manifests.Merging.Apply.OfPod(changed, live)).Concat(taken).Select(problem => new ProblemMessage { Index = i, Path = problem.Path, Message = problem.Message }));
+            problems.AddRange(Manifests.Merging.Apply.Fixed(changed, live).Concat(isRepeated ? [] : Manifests.Merging.Apply.OfPod(changed, live))
+                .Concat(Manifests.Merging.Apply.OfClaim(wanted, live)).Concat(taken).Select(problem => new ProblemMessage { Index = i, Path = problem.Path, Message = problem.Message }));
             decided.Add(new Update(changed));
         }
 

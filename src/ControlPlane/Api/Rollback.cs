@@ -5,6 +5,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ControlPlane.Api;
 
@@ -28,7 +29,7 @@ static class Rollback
 
     /// <summary>Whether an object says what users want, and not what the cluster made of that or found out.</summary>
     public static bool IsUserWritten(Resource resource) =>
-        resource is not Node and not Record && resource.Metadata.Controller() is null && Kinds.Find(resource.Kind)!.UserWritten; // stored kinds are in the list
+        resource is not (Node or PersistentVolume or Record) && resource.Metadata.Controller() is null && Kinds.Find(resource.Kind)!.UserWritten; // stored kinds are in the list
 
     public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid)
     {
@@ -42,6 +43,7 @@ static class Rollback
             {
                 case { Before: null, After: { } lost }:
                     var created = Anew(lost, newUid());
+                    if (created is PersistentVolumeClaim claim && claim.NodeName() is not null) created = Asking(now, claim);
                     steps.Add(new Step(Action.Created, null, created));
                     operations.Add(new Create(created));
                     break;
@@ -50,7 +52,7 @@ static class Rollback
                     operations.Add(new Expect(added.Key, added.Metadata.Revision()));
                     operations.Add(new Delete(added.Key, added.Metadata.Uid));
                     break;
-                case { Before: { } live, After: { } past } when Admission.WithOwn(past, live) is var old && !SaysTheSame(live, old):
+                case { Before: { } live, After: { } past } when Apply.WithOwn(past, live) is var old && !SaysTheSame(live, old):
                     Change(live, old);
                     break;
             }
@@ -95,6 +97,10 @@ static class Rollback
             Metadata = anew.Metadata with { Uid = uid, ResourceVersion = null, Generation = null, DeletionTimestamp = null, DeletionGracePeriodSeconds = null },
         };
     }
+
+    /// <summary>A claim that comes back asks for the volume that it had, if that was retained; else it begins empty.</summary>
+    static PersistentVolumeClaim Asking(ClusterState now, PersistentVolumeClaim claim) =>
+        now.Find<PersistentVolume>(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? "") is { Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain } ? claim.Unbound() : claim.On(null, null);
 
     static bool SaysTheSame(Resource live, Resource old) =>
         live is Pod { Spec: var present } && old is Pod { Spec: var past }

@@ -38,7 +38,7 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
             if (refused.Count > 0) limit.CancelAfter(Again);
             try
             {
-                await store.ChangeAsync(state.Revision, static change => change.Key.Kind is PersistentVolume.KindName or Pod.KindName, limit.Token);
+                await store.ChangeAsync(state.Revision, static change => change.Key.Kind is PersistentVolume.KindName or PersistentVolumeClaim.KindName or Pod.KindName, limit.Token);
             }
             catch (OperationCanceledException) when (!token.IsCancellationRequested)
             {

@@ -42,7 +42,7 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         {
             var state = store.Current;
             var placed = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node).ToList();
-            var references = placed.SelectMany(pod => pod.Contents()).ToHashSet();
+            var references = placed.SelectMany(pod => pod.Contents(state)).ToHashSet();
 
             // First, so that no pod begins without what it refers to.
             var contents = ContentsOf(state, references);

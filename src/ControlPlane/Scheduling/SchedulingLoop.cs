@@ -27,7 +27,7 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
 
     /// <summary>The kinds whose changes may let a pod be placed.</summary>
     static readonly string[] Kinds =
-        [Pod.KindName, Node.KindName, Namespace.KindName, PriorityClass.KindName, PodDisruptionBudget.KindName, ResourceQuota.KindName, PodGroup.KindName, PersistentVolumeClaim.KindName];
+        [Pod.KindName, Node.KindName, Namespace.KindName, PriorityClass.KindName, PodDisruptionBudget.KindName, ResourceQuota.KindName, PodGroup.KindName, PersistentVolumeClaim.KindName, PersistentVolume.KindName, StorageClass.KindName];
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {

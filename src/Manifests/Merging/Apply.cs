@@ -10,6 +10,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Schema;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Manifests.Merging;
 
@@ -50,8 +51,9 @@ public static class Apply
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => Dated(taint, (Node)live))] } };
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
-        var problems = Fixed(resource, live).Concat(OfPod(resource, live)).Concat(ObjectValidation.Check(resource, kind)).ToList();
+        var problems = Fixed(resource, live).Concat(OfPod(resource, live)).Concat(OfClaim(resource, live)).Concat(ObjectValidation.Check(resource, kind)).ToList();
         if (problems.Count > 0) return new Impossible(problems);
+        resource = WithOwn(resource, live);
         return ModelJson.Same(resource, live) ? new Unchanged(live) : new ToUpdate(resource);
     }
 
@@ -85,6 +87,20 @@ public static class Apply
         if (live is Pod running && after is Pod { Spec: var spec } && !ModelJson.Same(spec with { SchedulingGates = running.Spec.SchedulingGates }, running.Spec))
             yield return ("spec", "of a pod can't be changed; delete the pod and apply it again, or have a Deployment make new ones");
     }
+
+    /// <summary>A claim keeps the volume that it is bound to.</summary>
+    public static IEnumerable<(string Path, string Message)> OfClaim(Resource after, Resource live)
+    {
+        if (live is PersistentVolumeClaim bound && bound.NodeName() is not null && after is PersistentVolumeClaim { Spec.VolumeName: { } other } && other != bound.Spec.VolumeName)
+            yield return ("spec.volumeName", $"can't be changed, as the claim is bound to {bound.Spec.VolumeName}; make another claim for {other}");
+    }
+
+    /// <summary>An object as somebody wants it to be, with what only the cluster writes as that has it: no manifest binds a claim or undoes that.</summary>
+    public static Resource WithOwn(Resource wanted, Resource live) => (wanted, live) switch
+    {
+        (PersistentVolumeClaim claim, PersistentVolumeClaim bound) => claim.WithVolumeOf(bound),
+        _ => wanted,
+    };
 
     static IEnumerable<(string Path, string Message)> Sealed(Resource after, Resource live)
     {

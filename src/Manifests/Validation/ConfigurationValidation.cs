@@ -46,7 +46,7 @@ static partial class ConfigurationValidation
                 findings.Require(present.Contains("username") || present.Contains("password"), "data", $"needs username or password, as type {secret.Type} says");
                 break;
             case SecretTypes.DockerConfigJson:
-                Json(".dockerconfigjson");
+                Json(SecretTypes.DockerConfigJsonKey);
                 break;
             case SecretTypes.DockerConfig:
                 Json(".dockercfg");

@@ -42,6 +42,9 @@ static class ObjectValidation
             case PersistentVolumeClaim claim:
                 VolumeValidation.Claim(findings, "spec", claim.Spec);
                 break;
+            case PersistentVolume volume:
+                VolumeValidation.Persistent(findings, volume);
+                break;
             case StatefulSet set:
                 WorkloadValidation.StatefulSet(findings, set.Name, set.Spec);
                 break;

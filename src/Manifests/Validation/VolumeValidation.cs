@@ -43,6 +43,25 @@ static class VolumeValidation
     {
         findings.Require(spec.AccessModes.Count > 0, $"{path}.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Resources.Requests.TryGetValue(ResourceNames.Storage, out var amount) && amount.Value > 0, $"{path}.resources.requests.storage", "says how much, such as 1Gi");
+        if (spec.VolumeName is { } name) Names.Subdomain(findings, $"{path}.volumeName", name);
+    }
+
+    public static void Persistent(Findings findings, PersistentVolume volume)
+    {
+        var spec = volume.Spec;
+        findings.Require(spec.AccessModes.Count > 0, "spec.accessModes", "needs one, such as ReadWriteOnce");
+        findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
+        findings.Require(volume.NodeName() is not null, "spec.nodeAffinity",
+            $"must name the one node that has the directory: required: {{nodeSelectorTerms: [{{matchExpressions: [{{key: {PersistentVolume.Hostname}, operator: In, values: [NODE]}}]}}]}}");
+        if (spec.Local is not { Path: var directory })
+        {
+            findings.Require(PersistentVolume.IsProvisioned(volume.Name), "spec.local", "is required: a volume is a directory of a node here, such as local: {path: /mnt/disk1}");
+            return;
+        }
+
+        findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name", $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
+        findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path", "must be an absolute path, without ..");
+        findings.Require(spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Retain, "spec.persistentVolumeReclaimPolicy", "must be Retain: the cluster removes no directory that it has not made");
     }
 
     public static void Class(Findings findings, StorageClass storageClass)

@@ -52,6 +52,10 @@ public static class SecretTypes
     public const string TlsChain = "tls.crt", TlsKey = "tls.key";
 
     public const string DockerConfigJson = "kubernetes.io/dockerconfigjson";
+
+    /// <summary>The key of a Secret of type <see cref="DockerConfigJson"/>: a file as <c>docker login</c> writes it.</summary>
+    public const string DockerConfigJsonKey = ".dockerconfigjson";
+
     public const string DockerConfig = "kubernetes.io/dockercfg";
     public const string BasicAuth = "kubernetes.io/basic-auth";
     public const string SshAuth = "kubernetes.io/ssh-auth";

@@ -1,16 +1,37 @@
 using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Storage;
 
-/// <summary>The directory of a claim on its node. The cluster makes it; its policy says what becomes of the directory when its claim is deleted. Source: Kubernetes core/v1 PersistentVolume.</summary>
+/// <summary>
+/// A directory of one node, for one claim at a time: made by the cluster for a claim, or one that is there already (<c>local</c>). Source: Kubernetes core/v1 PersistentVolume.
+/// </summary>
 public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, PersistentVolumeStatus>("v1", KindName)
 {
     public const string KindName = "PersistentVolume";
+
+    /// <summary>How the names of those begin that the cluster makes, and of no others.</summary>
+    public const string ProvisionedPrefix = "pvc-";
+
+    /// <summary>The label by which its affinity names its node.</summary>
+    public const string Hostname = "kubernetes.io/hostname";
+
+    /// <summary>Whether the volume of this name is a directory that the node's agent makes.</summary>
+    public static bool IsProvisioned(string name) => name.StartsWith(ProvisionedPrefix, StringComparison.Ordinal);
+
+    /// <summary>The node that it is on; null when its affinity says anything else than one node's name.</summary>
+    public string? NodeName() =>
+        Spec.NodeAffinity?.Required?.NodeSelectorTerms is [{ MatchExpressions: [{ Key: Hostname, Operator: NodeSelectorOperator.In, Values: [var node] }] }] ? node : null;
+
+    /// <summary>Whether it is this very claim's, and not that of an earlier one of the name.</summary>
+    public bool IsBoundTo(PersistentVolumeClaim claim) => Spec.ClaimRef is { Uid: { } uid } reference && uid == claim.Metadata.Uid && reference.Key == claim.Key;
 }
 
+[KnownUpstream("awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume", "flocker", "gcePersistentDisk", "glusterfs", "hostPath", "iscsi",
+    "mountOptions", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO", "storageos", "volumeAttributesClassName", "volumeMode", "vsphereVolume")]
 public sealed record PersistentVolumeSpec
 {
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
@@ -24,7 +45,19 @@ public sealed record PersistentVolumeSpec
     public ClaimReference? ClaimRef { get; init; }
 
     /// <summary>Where it is.</summary>
+    [Immutable]
     public VolumeNodeAffinity? NodeAffinity { get; init; }
+
+    /// <summary>Null for one that the cluster has made.</summary>
+    [Immutable]
+    public LocalVolume? Local { get; init; }
+}
+
+/// <summary>A directory that the node has already, such as a disk's mount point. The cluster neither makes nor removes it.</summary>
+[KnownUpstream("fsType")]
+public sealed record LocalVolume
+{
+    public required string Path { get; init; }
 }
 
 public enum ReclaimPolicy
@@ -36,13 +69,15 @@ public enum ReclaimPolicy
     Delete,
 }
 
+[KnownUpstream("apiVersion", "fieldPath", "kind", "resourceVersion")]
 public sealed record ClaimReference
 {
     public required string Namespace { get; init; }
 
     public required string Name { get; init; }
 
-    public required string Uid { get; init; }
+    /// <summary>Null while the volume is only reserved for a claim of this name.</summary>
+    public string? Uid { get; init; }
 
     [JsonIgnore]
     public ResourceKey Key => new(PersistentVolumeClaim.KindName, Namespace, Name);
@@ -64,4 +99,7 @@ public enum VolumePhase
 
     /// <summary>Its claim is gone; what is in it is not, or not yet.</summary>
     Released,
+
+    /// <summary>No claim has had it, or it was freed of its <c>claimRef</c>.</summary>
+    Available,
 }

@@ -22,21 +22,27 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
     public bool IsInUse(State.ClusterState state) =>
         state.In<Pod>(Pod.KindName, Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(Key));
 
-    /// <summary>The node that its volume is on; null as long as no pod has used it.</summary>
+    /// <summary>The node that its volume is on; null as long as it is not bound.</summary>
     public string? NodeName() => Spec.VolumeName is null ? null : Metadata.Annotations.GetValueOrDefault(NodeAnnotation);
 
-    /// <summary>This claim on the volume that <paramref name="bound"/> has, and on its node.</summary>
-    public PersistentVolumeClaim WithVolumeOf(PersistentVolumeClaim bound)
+    /// <summary>This claim on the volume that <paramref name="live"/> has, and on its node; on none if that has none.</summary>
+    public PersistentVolumeClaim WithVolumeOf(PersistentVolumeClaim live) => live.NodeName() is { } node ? On(live.Spec.VolumeName, node) : Unbound();
+
+    /// <summary>This claim as anybody may ask for it: it may name a volume, but only the cluster says that it has it.</summary>
+    public PersistentVolumeClaim Unbound() => On(Spec.VolumeName, null);
+
+    /// <summary>This claim with another volume.</summary>
+    /// <param name="node">The volume's; null when it is only asked for.</param>
+    public PersistentVolumeClaim On(string? volume, string? node)
     {
-        var node = bound.Metadata.Annotations.GetValueOrDefault(NodeAnnotation);
-        if (Spec.VolumeName == bound.Spec.VolumeName && Metadata.Annotations.GetValueOrDefault(NodeAnnotation) == node) return this;
+        if (Spec.VolumeName == volume && Metadata.Annotations.GetValueOrDefault(NodeAnnotation) == node) return this;
         var annotations = Metadata.Annotations.Where(each => each.Key != NodeAnnotation).ToDictionary();
         if (node is not null) annotations[NodeAnnotation] = node;
-        return this with { Metadata = Metadata with { Annotations = annotations }, Spec = Spec with { VolumeName = bound.Spec.VolumeName } };
+        return this with { Metadata = Metadata with { Annotations = annotations }, Spec = Spec with { VolumeName = volume } };
     }
 }
 
-[KnownUpstream("dataSource", "dataSourceRef", "selector", "volumeAttributesClassName", "volumeMode")]
+[KnownUpstream("dataSource", "dataSourceRef", "volumeAttributesClassName", "volumeMode")]
 public sealed record PersistentVolumeClaimSpec
 {
     public IReadOnlyList<AccessMode> AccessModes { get; init => field = value ?? []; } = [];
@@ -46,9 +52,11 @@ public sealed record PersistentVolumeClaimSpec
     /// <summary>The StorageClass that says what becomes of its volume; one that is not there means that it is retained.</summary>
     public string? StorageClassName { get; init; }
 
-    /// <summary>Its volume, once it has one.</summary>
-    [SystemWritten]
-    public string? VolumeName { get; init; }
+    /// <summary>Only volumes with such labels will do, and none is made for it.</summary>
+    public LabelSelector? Selector { get; init; }
+
+    /// <summary>Its volume, or the one that it asks for.</summary>
+    public string? VolumeName { get; init => field = value is "" ? null : value; }
 }
 
 /// <summary>How much is asked for. It is kept for the record: a directory of a node has no limit of its own.</summary>
@@ -75,7 +83,7 @@ public sealed record PersistentVolumeClaimStatus
 
 public enum ClaimPhase
 {
-    /// <summary>No pod has used it yet.</summary>
+    /// <summary>No pod has used it yet, or the volume that it asks for is not to be had.</summary>
     Pending,
     Bound,
 

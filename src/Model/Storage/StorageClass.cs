@@ -5,14 +5,17 @@ using Orchestrator.Model.Schema;
 namespace Orchestrator.Model.Storage;
 
 /// <summary>
-/// What becomes of the volumes of claims that name it. All classes are provisioned alike, as directories of the first pod's node. Source: Kubernetes storage.k8s.io/v1 StorageClass.
+/// What becomes of the volumes of claims that name it. They are provisioned as directories of the first pod's node. Source: Kubernetes storage.k8s.io/v1 StorageClass.
 /// </summary>
 [KnownUpstream("allowVolumeExpansion", "allowedTopologies", "mountOptions", "parameters")]
 public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
 {
     public const string KindName = "StorageClass";
 
-    /// <summary>Who makes the volumes, by its own word; always the node here.</summary>
+    /// <summary>The provisioner of a class whose claims wait for volumes that are there.</summary>
+    public const string NoProvisioner = "kubernetes.io/no-provisioner";
+
+    /// <summary>Who makes the volumes, by its own word: the node for all but <see cref="NoProvisioner"/>.</summary>
     [JsonPropertyOrder(1)]
     public required string Provisioner { get; init; }
 

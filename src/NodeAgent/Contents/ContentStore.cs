@@ -7,7 +7,7 @@ using Orchestrator.NodeAgent.Journal;
 namespace Orchestrator.NodeAgent.Contents;
 
 /// <summary>
-/// The ConfigMaps, Secrets and claims that this node's pods refer to, as the control plane last told them; kept on disk, for root alone, so that a
+/// The ConfigMaps, Secrets, claims and volumes that this node's pods refer to, as the control plane last told them; kept on disk, for root alone, so that a
 /// node that is cut off can start containers again.
 /// </summary>
 sealed class ContentStore(PodJournal journal)
@@ -48,14 +48,29 @@ sealed class ContentStore(PodJournal journal)
 
     /// <summary>The volume of a claim on this node.</summary>
     /// <exception cref="MissingContentException">There is no such claim, or it has no volume here, or not yet.</exception>
-    public string VolumeOf(string @namespace, string name, string node)
+    public (string Name, LocalVolume? Local) VolumeOf(string @namespace, string name, string node)
     {
-        if (_contents.GetValueOrDefault(new ResourceKey(PersistentVolumeClaim.KindName, @namespace, name)) is not PersistentVolumeClaim claim)
+        var contents = _contents;
+        if (contents.GetValueOrDefault(new ResourceKey(PersistentVolumeClaim.KindName, @namespace, name)) is not PersistentVolumeClaim claim)
             throw new MissingContentException($"persistentvolumeclaim \"{name}\" not found");
         if (claim.NodeName() is not { } where)
             throw new MissingContentException($"persistentvolumeclaim \"{name}\" is not bound yet");
-        return where == node ? claim.Spec.VolumeName! : throw new MissingContentException($"persistentvolumeclaim \"{name}\" has its volume on node {where}"); // bound, so it has one
+        if (where != node)
+            throw new MissingContentException($"persistentvolumeclaim \"{name}\" has its volume on node {where}");
+        var volume = claim.Spec.VolumeName!; // bound, so it has one
+        if (PersistentVolume.IsProvisioned(volume))
+            return (volume, null); // found by its name alone, also under servers of a release that tells of no volumes
+        return contents.GetValueOrDefault(new ResourceKey(PersistentVolume.KindName, "", volume)) is PersistentVolume told && told.IsBoundTo(claim)
+            ? (volume, told.Spec.Local)
+            : throw new MissingContentException($"persistentvolumeclaim \"{name}\" has lost its volume {volume}");
     }
+
+    /// <summary>The texts of a pod's imagePullSecrets. As with the kubelet, one that is not there is passed over: the image may need none.</summary>
+    public IEnumerable<(string Secret, string DockerConfig)> PullSecretsOf(Pod pod) =>
+        from secret in pod.Spec.ImagePullSecrets
+        let content = Of(pod, Secret.KindName, secret.Name, SecretTypes.DockerConfigJsonKey, optional: true)
+        where content is not null
+        select (secret.Name, System.Text.Encoding.UTF8.GetString(content));
 
     static string Word(string kind) => kind.ToLowerInvariant();
 }

@@ -13,6 +13,7 @@ public sealed class ImageStore : IDisposable
     readonly BlobStore _blobs;
     readonly LayerStore _layers;
     readonly ImageNames _names;
+    readonly RegistryOptions _registries;
     readonly RegistryClient _registry;
     readonly ConcurrentDictionary<string, SemaphoreSlim> _pulling = new();
     readonly SemaphoreSlim _door = new(1, 1);
@@ -28,6 +29,7 @@ public sealed class ImageStore : IDisposable
         _blobs = new BlobStore(directory);
         _layers = new LayerStore(directory, _blobs, limits);
         _names = new ImageNames(directory);
+        _registries = registries;
         _registry = new RegistryClient(registries, limits);
     }
 
@@ -36,18 +38,21 @@ public sealed class ImageStore : IDisposable
     /// Null policy: Always for the tag "latest", else IfNotPresent.
     /// </summary>
     /// <exception cref="ImageException">It can't be had; the message names the node, the image and the cause.</exception>
-    internal async Task<LocalImage> EnsureAsync(string image, ImagePullPolicy? policy, CancellationToken cancel)
+    internal Task<LocalImage> EnsureAsync(string image, ImagePullPolicy? policy, CancellationToken cancel) => EnsureAsync(image, policy, [], cancel);
+
+    /// <summary>The same for a pod with imagePullSecrets.</summary>
+    internal async Task<LocalImage> EnsureAsync(string image, ImagePullPolicy? policy, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
     {
         using var work = await BeginAsync(cancel);
         try
         {
             var name = ImageName.Parse(image);
             var wanted = policy ?? DefaultPolicy(name);
-            var found = await FindOrPullAsync(name, wanted, cancel);
+            var found = await FindOrPullAsync(name, wanted, secrets, cancel);
             var local = await TryReadAsync(name, found, cancel);
             // Somebody has deleted what the name stands for: that is as if it had never been here.
             if (local is null && wanted == ImagePullPolicy.IfNotPresent)
-                local = await TryReadAsync(name, await FindOrPullAsync(name, ImagePullPolicy.Always, cancel), cancel);
+                local = await TryReadAsync(name, await FindOrPullAsync(name, ImagePullPolicy.Always, secrets, cancel), cancel);
             _names.Touch(name, _time.GetUtcNow());
             return local ?? throw Gone(name, found);
         }
@@ -191,7 +196,7 @@ public sealed class ImageStore : IDisposable
     internal static ImagePullPolicy DefaultPolicy(ImageName name) =>
         name is { Digest: null, Tag: "latest" } ? ImagePullPolicy.Always : ImagePullPolicy.IfNotPresent;
 
-    async Task<Digest> FindOrPullAsync(ImageName name, ImagePullPolicy policy, CancellationToken cancel)
+    async Task<Digest> FindOrPullAsync(ImageName name, ImagePullPolicy policy, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
     {
         if (policy != ImagePullPolicy.Always && _names.Find(name) is { } known)
             return known;
@@ -204,13 +209,42 @@ public sealed class ImageStore : IDisposable
         {
             if (policy == ImagePullPolicy.IfNotPresent && _names.Find(name) is { } meanwhile)
                 return meanwhile;
-            var manifest = await new ImagePull(_registry, _blobs, _limits).RunAsync(name, cancel);
+            var manifest = await PullAsync(name, secrets, cancel);
             _names.Set(name, manifest, imported: false);
             return manifest;
         }
         finally
         {
             turn.Release();
+        }
+    }
+
+    async Task<Digest> PullAsync(ImageName name, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
+    {
+        List<string> tried = [];
+        foreach (var (secret, text) in secrets)
+        {
+            try
+            {
+                var credentials = RegistryAuth.Read(text);
+                if (!credentials.ContainsKey(name.Registry)) continue;
+                // A client of its own: a token that this password has got must not serve the next pod.
+                using RegistryClient own = new(_registries with { Credentials = credentials }, _limits);
+                return await new ImagePull(own, _blobs, _limits).RunAsync(name, cancel);
+            }
+            catch (Exception refused) when (refused is FormatException or ImageException { Fault: ImageFault.Unauthorized or ImageFault.NotFound })
+            {
+                tried.Add($"with secret {secret}: {refused.Message}");
+            }
+        }
+
+        try
+        {
+            return await new ImagePull(_registry, _blobs, _limits).RunAsync(name, cancel);
+        }
+        catch (ImageException failed) when (tried.Count > 0)
+        {
+            throw new ImageException(failed.Fault, $"{string.Join("; ", tried)}; without: {failed.Message}", failed);
         }
     }
 

@@ -34,7 +34,7 @@ sealed class VolumeStore(string directory, string claims)
             else if (volume.HostPath is { } host)
                 HostPaths.Check(host, volume.Name);
             else if (volume.PersistentVolumeClaim is { } claim)
-                MakeDirectory(ClaimPath(content, claim), claim.ReadOnly ? null : GroupOf(pod)); // who only reads must not take the files from who writes them
+                MakeClaimed(content, claim);
             else if (PodContent.IsIn(volume))
                 Show(content, volume, path);
             else
@@ -110,10 +110,21 @@ sealed class VolumeStore(string directory, string claims)
         Tree.Delete(path);
     }
 
+    void MakeClaimed(PodContent content, ClaimVolume claim)
+    {
+        var path = ClaimPath(content, claim);
+        if (content.VolumeOf(claim) is (var name, not null))
+            HostPaths.Check(new HostPathVolume { Path = path, Type = "Directory" }, name); // never made: its disk may not be mounted yet
+        else
+            MakeDirectory(path);
+        if (!claim.ReadOnly && GroupOf(content.Pod) is { } group) // who only reads must not take the files from who writes them
+            Ownership.Give(path, group);
+    }
+
     static void Show(PodContent content, Volume volume, string path)
     {
         var files = content.FilesOf(volume);
-        MakeDirectory(path, null);
+        MakeDirectory(path);
         if (PodContent.IsSecret(volume) && !MountTable.IsMountPoint(path))
             MountMemory(path, "mode=0755");
         ContentDirectory.Write(path, files, GroupOf(content.Pod));
@@ -123,14 +134,14 @@ sealed class VolumeStore(string directory, string claims)
     {
         if (Directory.Exists(path) && (volume.Medium != Memory || MountTable.IsMountPoint(path)))
             return;
-        MakeDirectory(path, null);
+        MakeDirectory(path);
         if (volume.Medium == Memory)
             MountMemory(path, volume.SizeLimit is { } size ? $"mode=1777,size={size.Units}" : "mode=1777");
         if (group is { } gid)
             Ownership.Give(path, gid);
     }
 
-    static void MakeDirectory(string path, uint? group)
+    static void MakeDirectory(string path)
     {
         PrivateDirectory.Make(Path.GetDirectoryName(path)!); // a path of ours has a parent
         if (!Directory.Exists(path))
@@ -138,9 +149,6 @@ sealed class VolumeStore(string directory, string claims)
             Directory.CreateDirectory(path);
             File.SetUnixFileMode(path, Everyone);
         }
-
-        if (group is { } gid)
-            Ownership.Give(path, gid);
     }
 
     internal static void MountMemory(string path, string options)
@@ -151,7 +159,11 @@ sealed class VolumeStore(string directory, string claims)
 
     static uint? GroupOf(Pod pod) => pod.Spec.SecurityContext?.FsGroup is { } group ? checked((uint)group) : null;
 
-    string ClaimPath(PodContent content, ClaimVolume claim) => Path.Combine(_claims, content.VolumeOf(claim));
+    string ClaimPath(PodContent content, ClaimVolume claim)
+    {
+        var (name, local) = content.VolumeOf(claim);
+        return local?.Path ?? Path.Combine(_claims, name);
+    }
 
     string PathOf(string podUid, string volume) => Path.Combine(_directory, podUid, volume);
 }

@@ -170,7 +170,7 @@ public static class StatefulSetReconciler
         {
             Metadata = claim.Metadata with { Name = ClaimName(claim, pod), Namespace = set.Namespace, Uid = ids.Uid(), Labels = LabelsOf(claim) },
             Spec = claim.Spec,
-        });
+        }.Unbound());
 
         Dictionary<string, string> LabelsOf(ClaimTemplate claim)
         {

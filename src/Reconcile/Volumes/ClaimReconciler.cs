@@ -5,65 +5,73 @@ using Orchestrator.Model.Storage;
 namespace Orchestrator.Reconcile.Volumes;
 
 /// <summary>
-/// Gives a claim its volume on the node of the first pod that uses it, lets one go that is to go when no pod uses it any more, and tells volumes from claims that are gone. Source:
+/// Gives a claim the volume that it names, or one on the node of the first pod that uses it, lets one go that is to go when no pod uses it any more, and tells volumes from claims that are gone. Source:
 /// Kubernetes, "Volume Binding Mode" (WaitForFirstConsumer) and "Storage Object in Use Protection".
 /// </summary>
 public static class ClaimReconciler
 {
-    internal const string Hostname = "kubernetes.io/hostname";
-
     public static Plan Reconcile(ClusterState state, PersistentVolumeClaim claim)
     {
         if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "goes, as no pod uses it any more");
-        if (claim.Spec.VolumeName is { } name)
-        {
-            var phase = state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is null ? ClaimPhase.Lost : ClaimPhase.Bound;
-            return claim.Status.Phase == phase ? Plan.Nothing : new Plan([Observed(claim, phase)], phase == ClaimPhase.Bound ? $"bound to {name}" : $"its volume {name} is gone");
-        }
-
+        if (claim.Spec.VolumeName is { } name) return Named(state, claim, name);
         if (FirstUser(state, claim)?.Spec.NodeName is not { } node) return Plan.Nothing;
+        var offered = VolumeChoice.Offered(state, claim);
+        if (offered.FirstOrDefault(each => each.NodeName() == node) is { } there) return Bind(claim, there);
+
+        // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
+        if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
         var volume = VolumeOf(state, claim, node);
-        var bound = claim with
-        {
-            Metadata = claim.Metadata with { Annotations = new Dictionary<string, string>(claim.Metadata.Annotations) { [PersistentVolumeClaim.NodeAnnotation] = node } },
-            Spec = claim.Spec with { VolumeName = volume.Name },
-        };
-        return new Plan([new Create(volume), new Update(bound)], $"gets {volume.Name} on {node}");
+        return new Plan([new Create(volume), new Update(claim.On(volume.Name, node))], $"gets {volume.Name} on {node}");
     }
 
-    /// <summary>The volumes whose claims are gone.</summary>
-    public static Plan Release(ClusterState state)
+    /// <summary>The volumes whose claims have come or gone.</summary>
+    public static Plan Phases(ClusterState state)
     {
-        var released = state.All<PersistentVolume>(PersistentVolume.KindName)
-            .Where(volume => volume.Status.Phase == VolumePhase.Bound && volume.Spec.ClaimRef is { } claim
-                && state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, claim.Namespace, claim.Name)?.Metadata.Uid != claim.Uid)
-            .ToList();
-        return released.Count == 0
-            ? Plan.Nothing
-            : new Plan([.. released.Select(volume => new UpdateStatus(volume with { Status = new PersistentVolumeStatus { Phase = VolumePhase.Released } }))],
-                $"released: {string.Join(", ", released.Select(volume => volume.Name))}");
+        List<PersistentVolume> changed =
+        [
+            .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
+               let phase = VolumeChoice.PhaseOf(state, volume)
+               where phase != volume.Status.Phase
+               select volume with { Status = new PersistentVolumeStatus { Phase = phase } },
+        ];
+        return changed.Count == 0 ? Plan.Nothing : new Plan([.. changed.Select(volume => new UpdateStatus(volume))], string.Join(", ", changed.Select(volume => $"{volume.Name} is {volume.Status.Phase}")));
     }
+
+    static Plan Named(ClusterState state, PersistentVolumeClaim claim, string name)
+    {
+        if (VolumeChoice.Refusal(state, claim, name) is { } refusal) return claim.NodeName() is null ? Plan.Nothing : Observed(claim, claim.Status with { Phase = ClaimPhase.Lost }, refusal);
+        var volume = state.Find<PersistentVolume>(PersistentVolume.KindName, "", name)!; // else it is refused
+        return volume.IsBoundTo(claim) && claim.NodeName() == volume.NodeName()
+            ? Observed(claim, new PersistentVolumeClaimStatus { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity }, $"bound to {name}")
+            : Bind(claim, volume);
+    }
+
+    // Both in one command, each at the revision that was seen: of two claims only one gets it.
+    static Plan Bind(PersistentVolumeClaim claim, PersistentVolume volume) => new(
+        [new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }), new Update(claim.On(volume.Name, volume.NodeName()))], $"gets {volume.Name} on {volume.NodeName()}");
 
     static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
         .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))
         .OrderBy(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).FirstOrDefault();
 
-    static UpdateStatus Observed(PersistentVolumeClaim claim, ClaimPhase phase) =>
-        new(claim with { Status = new PersistentVolumeClaimStatus { Phase = phase, Capacity = claim.Spec.Resources.Requests } });
+    static Plan Observed(PersistentVolumeClaim claim, PersistentVolumeClaimStatus status, string because) =>
+        claim.Status.Phase == status.Phase ? Plan.Nothing : new Plan([new UpdateStatus(claim with { Status = status })], because);
+
+    static ClaimReference ReferenceTo(PersistentVolumeClaim claim) => new() { Namespace = claim.Namespace, Name = claim.Name, Uid = claim.Metadata.Uid };
 
     static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node) => new()
     {
-        Metadata = new() { Name = $"pvc-{claim.Metadata.Uid}" },
+        Metadata = new() { Name = PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid },
         Spec = new PersistentVolumeSpec
         {
             Capacity = claim.Spec.Resources.Requests,
             AccessModes = claim.Spec.AccessModes,
             StorageClassName = claim.Spec.StorageClassName,
-            PersistentVolumeReclaimPolicy = claim.Spec.StorageClassName is { } name && state.Find<StorageClass>(StorageClass.KindName, "", name) is { } named ? named.ReclaimPolicy : ReclaimPolicy.Retain,
-            ClaimRef = new ClaimReference { Namespace = claim.Namespace, Name = claim.Name, Uid = claim.Metadata.Uid ?? "" },
+            PersistentVolumeReclaimPolicy = VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy ?? ReclaimPolicy.Retain,
+            ClaimRef = ReferenceTo(claim),
             NodeAffinity = new VolumeNodeAffinity
             {
-                Required = new NodeSelector { NodeSelectorTerms = [new NodeSelectorTerm { MatchExpressions = [new NodeSelectorRequirement { Key = Hostname, Operator = NodeSelectorOperator.In, Values = [node] }] }] },
+                Required = new NodeSelector { NodeSelectorTerms = [new NodeSelectorTerm { MatchExpressions = [new NodeSelectorRequirement { Key = PersistentVolume.Hostname, Operator = NodeSelectorOperator.In, Values = [node] }] }] },
             },
         },
     };

@@ -19,7 +19,7 @@ public static class Reclaim
     [
         .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
            where volume is { Status.Phase: VolumePhase.Released, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete } && !IsUsed(state, volume)
-           let node = NodeOf(volume)
+           let node = volume.NodeName()
            select new ReclaimedVolume(volume, node is not null && state.Find<Node>(Node.KindName, "", node) is not null ? node : null),
     ];
 
@@ -33,12 +33,11 @@ public static class Reclaim
 
     static bool IsUsed(ClusterState state, PersistentVolume volume)
     {
-        if (volume.Spec.ClaimRef is not { } reference) return false;
+        // Its status may be behind; and a claim may be on it that was brought back from the history.
+        if (volume.Spec.ClaimRef is not { Uid: not null } reference) return true;
+        if (state.In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, reference.Namespace).Any(each => each.Spec.VolumeName == volume.Name && each.NodeName() is not null)) return true;
         var claim = reference.Key;
         var next = state.Find<PersistentVolumeClaim>(claim.Kind, claim.Namespace, claim.Name)?.Metadata.CreationTimestamp;
         return state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Spec.NodeName is not null && Uses(pod, claim, next));
     }
-
-    static string? NodeOf(PersistentVolume volume) =>
-        volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms.SelectMany(term => term.MatchExpressions).FirstOrDefault(each => each.Key == ClaimReconciler.Hostname)?.Values is [var node, ..] ? node : null;
 }

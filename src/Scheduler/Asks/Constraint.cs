@@ -1,6 +1,7 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Scheduler.Filters;
+using Orchestrator.Scheduler.Topology;
 
 namespace Orchestrator.Scheduler.Asks;
 
@@ -11,7 +12,6 @@ namespace Orchestrator.Scheduler.Asks;
 sealed class Constraint
 {
     readonly PodSpec _spec;
-    readonly IReadOnlyCollection<string>? _volumeNodes;
     Dictionary<string, int>? _excluded;
 
     /// <summary>The nodes that will do, in the fleet's order.</summary>
@@ -20,9 +20,9 @@ sealed class Constraint
     /// <summary>How much each of these nodes is preferred, at the same place; null when all alike.</summary>
     public int[]? Bonus { get; }
 
-    public Constraint(PodSpec spec, IReadOnlyCollection<string>? volumeNodes, Fleet fleet)
+    public Constraint(PodSpec spec, VolumeReach? volumes, Fleet fleet)
     {
-        (_spec, _volumeNodes) = (spec, volumeNodes);
+        (_spec, Volumes) = (spec, volumes);
         var eligible = new List<int>();
         foreach (var node in Candidates(fleet))
             if (Refuses(fleet.Nodes[node]) == Rule.None) eligible.Add(node);
@@ -42,7 +42,7 @@ sealed class Constraint
             if (!node.Metadata.Labels.TryGetValue(name, out var actual) || actual != value) return Rule.NodeSelector;
         if (_spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required && !Matches(required, node)) return Rule.NodeAffinity;
         if (Untolerated(node) is not null) return Rule.TaintToleration;
-        return _volumeNodes is null || _volumeNodes.Contains(node.Name) ? Rule.None : Rule.VolumeBinding;
+        return Volumes is null || Volumes.Nodes.Contains(node.Name) ? Rule.None : Rule.VolumeBinding;
     }
 
     /// <summary>Whether a node belongs to the places of a spread. Source: KEP-3094.</summary>
@@ -84,7 +84,7 @@ sealed class Constraint
 
     public NodeSelector? Required => _spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution;
 
-    public IReadOnlyCollection<string> VolumeNodes => _volumeNodes ?? [];
+    public VolumeReach? Volumes { get; }
 
     static readonly Taint Cordon = new() { Key = "node.kubernetes.io/unschedulable", Effect = TaintEffect.NoSchedule };
 

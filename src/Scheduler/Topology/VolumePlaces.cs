@@ -1,42 +1,95 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Scheduler.Topology;
 
+/// <summary>The nodes from which a pod reaches its volumes, sorted.</summary>
+/// <param name="Obstacle">Why there is none; null when there are some.</param>
+sealed record VolumeReach(IReadOnlyList<string> Nodes, string? Obstacle = null);
+
 /// <summary>
 /// Where pods reach their volumes. A claim that has no volume yet gets one where its first pod goes, so that the others that use it go there, too, though nobody has written it down.
 /// </summary>
-sealed class VolumePlaces(Func<ResourceKey, PersistentVolumeClaim?> find)
+sealed class VolumePlaces(ClusterState state)
 {
-    readonly Dictionary<ResourceKey, List<string>> _users = []; // the nodes of the pods that use it, the first one's first
+    readonly Dictionary<ResourceKey, List<(string Pod, string Node)>> _users = []; // the first one first
+    readonly Dictionary<ResourceKey, string> _promised = []; // the free volumes that claims are about to get
+    readonly Dictionary<ResourceKey, IReadOnlyList<PersistentVolume>> _offered = [];
 
-    /// <summary>The nodes from which a pod can reach its volumes: none when a claim is not there or is about to go, null for all.</summary>
-    public IReadOnlyCollection<string>? NodesFor(Pod pod)
-    {
-        IReadOnlyCollection<string>? nodes = null;
-        foreach (var key in ClaimsOf(pod))
-        {
-            if (find(key) is not { } claim || claim.IsBeingDeleted()) return [];
-            var place = claim.Spec.VolumeName is null ? _users.GetValueOrDefault(key)?.FirstOrDefault() : claim.NodeName();
-            if (place is not null) nodes = nodes is null || nodes.Contains(place) ? [place] : [];
-        }
-
-        return nodes;
-    }
+    /// <summary>Null when every node will do.</summary>
+    public VolumeReach? ReachOf(Pod pod) => pod.Spec.Volumes.Count == 0 ? null : Reach(pod);
 
     public void Take(Pod pod, string node)
     {
         foreach (var key in ClaimsOf(pod))
         {
             if (!_users.TryGetValue(key, out var users)) _users[key] = users = [];
-            users.Add(node);
+            users.Add((pod.Name, node));
+            if (users.Count == 1) Promise(key, node);
         }
     }
 
     public void Release(Pod pod, string node)
     {
-        foreach (var key in ClaimsOf(pod)) _users.GetValueOrDefault(key)?.Remove(node);
+        foreach (var key in ClaimsOf(pod))
+            if (_users.TryGetValue(key, out var users) && users.Remove((pod.Name, node)) && users.Count == 0) _promised.Remove(key);
+    }
+
+    VolumeReach? Reach(Pod pod)
+    {
+        HashSet<string> places = [];
+        List<PersistentVolumeClaim> choosing = [];
+        foreach (var key in ClaimsOf(pod))
+        {
+            if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"there is no claim {key.Name}");
+            var users = _users.GetValueOrDefault(key) ?? [];
+            if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
+            if ((NodeOf(claim) ?? users.FirstOrDefault().Node) is { } place) places.Add(place);
+            else if (Free(claim).Any()) choosing.Add(claim);
+            else if (!VolumeChoice.CanBeProvisioned(state, claim)) return new([], $"claim {key.Name} waits for a free PersistentVolume that fits it");
+        }
+
+        if (places.Count == 0 && choosing.Count == 0) return null;
+        var candidates = places.Count > 0 ? places : Free(choosing[0]).Select(volume => volume.NodeName()).OfType<string>().Distinct();
+        List<string> nodes = places.Count > 1 ? [] : [.. candidates.Where(node => HasOneForEach(node, choosing)).Order(StringComparer.Ordinal)];
+        return new(nodes, nodes.Count == 0 ? "no one node has volumes for all its claims" : null);
+    }
+
+    /// <param name="other">Another pod that uses the claim, if there is one.</param>
+    string? Obstacle(PersistentVolumeClaim claim, string? other)
+    {
+        if (claim.IsBeingDeleted()) return "is being deleted";
+        if (other is not null && claim.Spec.AccessModes.Contains(AccessMode.ReadWriteOncePod)) return $"is ReadWriteOncePod, and pod {other} has it";
+        return claim.NodeName() is null && claim.Spec.VolumeName is { } name && VolumeChoice.Refusal(state, claim, name) is { } refusal ? $"is not bound: {refusal}" : null;
+    }
+
+    string? NodeOf(PersistentVolumeClaim claim) =>
+        claim.Spec.VolumeName is { } name ? claim.NodeName() ?? state.Find<PersistentVolume>(PersistentVolume.KindName, "", name)?.NodeName() : null;
+
+    bool HasOneForEach(string node, List<PersistentVolumeClaim> claims)
+    {
+        HashSet<string> taken = [];
+        foreach (var claim in claims)
+        {
+            var free = Free(claim).Where(volume => !taken.Contains(volume.Name)).ToList();
+            if (free.Find(volume => volume.NodeName() == node) is { } there) taken.Add(there.Name);
+            else if (free.Count > 0 || !VolumeChoice.CanBeProvisioned(state, claim)) return false;
+        }
+
+        return true;
+    }
+
+    void Promise(ResourceKey key, string node)
+    {
+        if (state.Find(key) is PersistentVolumeClaim { Spec.VolumeName: null } claim && Free(claim).FirstOrDefault(volume => volume.NodeName() == node) is { } there) _promised[key] = there.Name;
+    }
+
+    IEnumerable<PersistentVolume> Free(PersistentVolumeClaim claim)
+    {
+        if (!_offered.TryGetValue(claim.Key, out var offered)) _offered[claim.Key] = offered = VolumeChoice.Offered(state, claim);
+        return offered.Where(volume => !_promised.ContainsValue(volume.Name));
     }
 
     /// <summary>Most pods have no volumes, and nothing should be made for them.</summary>

@@ -94,6 +94,19 @@ public sealed class RollbackTests
         Assert.Empty(Decide(then).Steps);
     }
 
+    [Theory]
+    [InlineData(ReclaimPolicy.Retain, "pvc-data")]
+    [InlineData(ReclaimPolicy.Delete, null)]
+    public void A_claim_that_comes_back_asks_for_its_volume_unless_that_is_being_deleted(ReclaimPolicy policy, string? asked)
+    {
+        var claim = new PersistentVolumeClaim { Metadata = Meta("data") }.On("pvc-data", "n1");
+        Do(new Create(claim), new Create(new PersistentVolume { Metadata = new() { Name = "pvc-data" }, Spec = new() { PersistentVolumeReclaimPolicy = policy } }));
+        var then = _state;
+        Do(new Delete(claim.Key));
+        var back = Assert.IsType<PersistentVolumeClaim>(Assert.Single(Decide(then).Steps).After);
+        Assert.Equal((asked, null), (back.Spec.VolumeName, back.NodeName()));
+    }
+
     [Fact]
     public void A_namespace_that_is_gone_comes_back_before_what_was_in_it()
     {

@@ -1,0 +1,52 @@
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.Model.Storage;
+
+/// <summary>Which volumes a claim can get. The scheduler goes by it for a pod's node, the reconciler for the volume there. Source: Kubernetes, "Persistent Volumes", Binding.</summary>
+public static class VolumeChoice
+{
+    /// <summary>For a claim that names none: those that are reserved for it, or else the free ones of its class; the smallest first.</summary>
+    public static IReadOnlyList<PersistentVolume> Offered(ClusterState state, PersistentVolumeClaim claim)
+    {
+        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && Fits(volume, claim))
+            .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
+        if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
+        return fitting.FindAll(volume => volume.Spec.ClaimRef is null && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
+            && claim.Spec.Selector?.Matches(volume.Metadata.Labels) != false
+            && !state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName).Any(other => other.Spec.VolumeName == volume.Name));
+    }
+
+    /// <summary>Whether a directory is made for a claim that is offered none.</summary>
+    public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
+        claim.Spec.Selector is null && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner;
+
+    /// <summary>Null when the claim names none, or one that is not there.</summary>
+    public static StorageClass? ClassOf(ClusterState state, PersistentVolumeClaim claim) =>
+        claim.Spec.StorageClassName is { } name ? state.Find<StorageClass>(StorageClass.KindName, "", name) : null;
+
+    /// <summary>
+    /// Why a claim can't have the volume that it names; null when it can. One that was retained goes to another claim of its namespace without more ado: its files were open to that namespace before.
+    /// </summary>
+    public static string? Refusal(ClusterState state, PersistentVolumeClaim claim, string name)
+    {
+        if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"there is no volume {name}";
+        if (volume.IsBoundTo(claim)) return null;
+        return volume.Spec.ClaimRef switch
+        {
+            { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
+            { } other when PhaseOf(state, volume) == VolumePhase.Bound => $"volume {name} is bound to {other.Namespace}/{other.Name}",
+            { Uid: not null } when volume.Spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Delete => $"volume {name} is being deleted",
+            { } other when other.Namespace != claim.Namespace => $"volume {name} has files of namespace {other.Namespace}; take its claimRef away to hand them over",
+            _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim asks, or lacks one of its accessModes",
+        };
+    }
+
+    /// <summary>Where a volume stands with the claims of now, whatever its status says yet.</summary>
+    public static VolumePhase PhaseOf(ClusterState state, PersistentVolume volume) => volume.Spec.ClaimRef is not { Uid: not null } reference ? VolumePhase.Available
+        : state.Find(reference.Key) is PersistentVolumeClaim claim && volume.IsBoundTo(claim) ? VolumePhase.Bound : VolumePhase.Released;
+
+    // A directory that the cluster has made is as large as its disk, whatever its first claim asked for.
+    static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) => volume.Spec.Local is null
+        || (volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage) >= claim.Spec.Resources.Requests.GetValueOrDefault(ResourceNames.Storage) && claim.Spec.AccessModes.All(volume.Spec.AccessModes.Contains));
+}

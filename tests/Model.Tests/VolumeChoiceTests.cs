@@ -1,0 +1,49 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Values;
+
+namespace Orchestrator.Model.Tests;
+
+/// <summary>Whose files a claim gets to see.</summary>
+public sealed class VolumeChoiceTests
+{
+    static readonly PersistentVolumeClaim Claim = new() { Metadata = new ObjectMeta { Name = "data", Namespace = "shop", Uid = "new" } };
+
+    [Theory]
+    [InlineData("shop", "old", ReclaimPolicy.Retain, null)]
+    [InlineData("shop", "old", ReclaimPolicy.Delete, "volume disk is being deleted")]
+    [InlineData("bank", "old", ReclaimPolicy.Retain, "volume disk has files of namespace bank; take its claimRef away to hand them over")]
+    [InlineData("bank", null, ReclaimPolicy.Retain, "volume disk is reserved for bank/data")]
+    [InlineData("shop", null, ReclaimPolicy.Retain, null)]
+    public void A_named_volume_is_had_only_when_it_was_kept_for_the_namespace(string @namespace, string? uid, ReclaimPolicy policy, string? refusal)
+    {
+        var volume = Volume("disk", new() { PersistentVolumeReclaimPolicy = policy, ClaimRef = new() { Namespace = @namespace, Name = "data", Uid = uid } });
+        Assert.Equal(refusal, VolumeChoice.Refusal(ClusterState.Empty.With(volume).With(Claim), Claim, "disk"));
+    }
+
+    [Fact]
+    public void A_claim_is_offered_what_is_reserved_for_it_and_nothing_else() =>
+        Assert.Equal(["mine"], Offered(Claim, Volume("free", new()), Volume("mine", new() { ClaimRef = new() { Namespace = "shop", Name = "data" } })));
+
+    [Fact]
+    public void It_is_offered_none_of_another_class_or_that_another_claim_names()
+    {
+        var other = (Claim with { Metadata = Claim.Metadata with { Name = "other" } }).On("named", null);
+        Assert.Equal(["free"], Offered(Claim, Volume("free", new()), Volume("fast", new() { StorageClassName = "fast" }), Volume("named", new()), other));
+    }
+
+    [Fact]
+    public void One_with_a_selector_gets_only_a_volume_with_those_labels()
+    {
+        Dictionary<string, string> labels = new() { ["disk"] = "ssd" };
+        var choosy = Claim with { Spec = new() { Selector = new LabelSelector { MatchLabels = labels } } };
+        Assert.Equal(["ssd"], Offered(choosy, Volume("free", new()), new PersistentVolume { Metadata = new() { Name = "ssd", Labels = labels } }));
+        Assert.False(VolumeChoice.CanBeProvisioned(ClusterState.Empty, choosy));
+    }
+
+    static IEnumerable<string> Offered(PersistentVolumeClaim claim, params Resource[] there) =>
+        VolumeChoice.Offered(there.Aggregate(ClusterState.Empty, (state, each) => state.With(each)), claim).Select(volume => volume.Name);
+
+    static PersistentVolume Volume(string name, PersistentVolumeSpec spec) => new() { Metadata = new() { Name = name }, Spec = spec };
+}
