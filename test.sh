@@ -56,6 +56,7 @@ export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # what people run, 
 dotnet build Orchestrator.sln -v quiet -nologo || { echo "0 passed, 1 failed"; exit 1; }
 
 passed=0 failed=0 skipped=0
+rm -f artifacts/leftovers.log
 output=$(mktemp)
 trap 'rm -f "$output"' EXIT
 for project in "${projects[@]}"; do
@@ -76,6 +77,7 @@ for project in "${projects[@]}"; do
   passed=$((passed + $(sed -E 's/.*Passed: +([0-9]+).*/\1/' <<<"$line")))
   skipped=$((skipped + $(sed -E 's/.*Skipped: +([0-9]+).*/\1/' <<<"$line")))
 done
+[ ! -s artifacts/leftovers.log ] || { echo "clusters that did not end cleanly:"; cat artifacts/leftovers.log; }
 [ -n "$earlier" ] || echo "left out: an upgrade from an earlier commit (./test.sh --upgrade=COMMIT)"
 echo "left out: a cluster of virtual machines (./test.sh --vm)"
 $conformance || echo "left out: orun below other engines and under other suites (./test.sh --conformance)"

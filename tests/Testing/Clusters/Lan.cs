@@ -78,7 +78,12 @@ public sealed class Lan : IAsyncDisposable
         left.AddRange(await Leftovers.FindAsync(Id, _namespaces));
         var tails = left.Count > 0 ? LogTails() : "";
         System.IO.Directory.Delete(Directory, recursive: true);
-        if (left.Count > 0) throw new LeftoverException($"{string.Join('\n', left)}\n{tails}");
+        if (left.Count == 0) return;
+
+        // Of an exception at the end of a fixture, the runner tells only the type.
+        var report = $"{string.Join('\n', left)}\n{tails}";
+        await File.AppendAllTextAsync(RepoRoot.Below("artifacts", "leftovers.log"), report);
+        throw new LeftoverException(report);
     }
 
     // On a machine of its own, a node's pods get more of the processors than its daemon. Here the threads of all daemons stand beside one cgroup with the pods of all hosts, which would starve among them
