@@ -22,4 +22,16 @@ public sealed class HangUpTests
 
         Assert.DoesNotContain(host.LogText().Split('\n'), line => line.Contains(" ERR ", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public async Task A_server_that_is_stopped_is_no_error_of_its_agents()
+    {
+        await using var cluster = await TestCluster.StartApartAsync();
+        var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
+
+        Assert.Equal(0, await server.StopAsync());
+
+        await cluster.HoldsAsync(() => Task.FromResult(node.LogText().Contains("ended: Connection refused", StringComparison.Ordinal)), "the agent's next try");
+        Assert.DoesNotContain(node.LogText().Split('\n'), line => line.Contains(" ERR ", StringComparison.Ordinal));
+    }
 }

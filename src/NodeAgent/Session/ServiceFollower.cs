@@ -67,7 +67,8 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
             catch (Exception e) when (e is RpcException or IOException or System.Text.Json.JsonException or TimeoutException or OperationCanceledException)
             {
                 if (cancel.IsCancellationRequested) return;
-                LogTrouble(log, e.Reason());
+                if (e is RpcException) LogBrokenOff(log, e.Reason()); // as at every stop of a server: nothing is wrong with this node
+                else LogTrouble(log, e.Reason());
             }
 
             await Task.Delay(Pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -169,4 +170,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
 
     [LoggerMessage(141, LogLevel.Error, "the services can't be followed, and are tried again: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
+
+    [LoggerMessage(142, LogLevel.Warning, "the news of the services has stopped; the last ones stay in force: {Why}")]
+    private static partial void LogBrokenOff(ILogger log, string why);
 }
