@@ -46,8 +46,8 @@ public sealed class AgentRestartTests
         const int Count = 50;
         await using var cluster = await TestCluster.StartAsync(hosts: 1);
         var host = cluster.Hosts[0];
-        // Each counts until it is asked to stop, and ends with the last digit of its number.
-        await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; n=0; while :; do n=$((n + 1)); echo line $n; sleep 0.2; done", labels: "{app: counter}", cpu: "1m"))));
+        // Each counts until it is asked to stop, and ends with the last digit of its number. It rests on a pipe that stays empty: sleep would be 250 new processes a second.
+        await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; busybox mkfifo /rest || exit; while :; do n=$((n + 1)); echo line $n; read -t 0.2 <>/rest; done", labels: "{app: counter}", cpu: "1m"))));
         var pods = await PodView.ReadyAsync(cluster, "counter", Count);
         var before = host.FirstProcesses();
         for (var left = Cases.Or(20) - 1; left > 0; left--)

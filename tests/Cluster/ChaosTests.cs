@@ -17,7 +17,7 @@ public sealed class ChaosTests
 
     static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
-    /// <summary>A look is six runs of orch: without a rest between them they take the processors from the cluster that they wait for.</summary>
+    /// <summary>A look is four runs of orch: without a rest between them they take the processors from the cluster that they wait for.</summary>
     static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(400);
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class ChaosTests
 
             // New pods for those that were started again, whose back-off would soon be minutes.
             await cluster.HoldsAsync(
-                async () => (await PodsAsync()).Where(pod => pod.Restarts > 0).Select(pod => pod.Name).ToList() is not [_, ..] worn || (await cluster.TryOrchAsync(["delete", "pods", .. worn])).ExitCode == 0, "the deletions");
+                async () => (await PodView.AllAsync(cluster)).Where(pod => pod.Restarts > 0).Select(pod => pod.Name).ToList() is not [_, ..] worn || (await cluster.TryOrchAsync(["delete", "pods", .. worn])).ExitCode == 0, "the deletions");
             await SettledAsync($"{what}, and new pods");
         }
 
@@ -102,17 +102,13 @@ public sealed class ChaosTests
             if (File.Exists(doubles)) Assert.Fail($"after {after}: {File.ReadAllText(doubles)}{string.Concat(cluster.Hosts.Select(host => $"--- the log of {host.Name}\n{host.LogText()}"))}");
         }
 
-        async Task<List<PodView>> PodsAsync() => [.. await PodView.OfAppAsync(cluster, "many"), .. await PodView.OfAppAsync(cluster, "single")];
-
         // Exactly what there should be, seen by orch and by the cgroups of the hosts.
         async Task<string?> TroubleAsync()
         {
-            if (await cluster.ReadyNodesAsync() != cluster.Hosts.Count) return "not all nodes are ready";
-
             // A node whose orchd has just been started again is still ready by its old lease.
             foreach (var host in cluster.Hosts)
-                if ((await cluster.TryOrchAtAsync(host, "get", "nodes")).ExitCode != 0) return $"{host.Name} does not answer";
-            var pods = await PodsAsync();
+                if (await cluster.ReadyNodesAsync(host) is var ready && ready != cluster.Hosts.Count) return $"{host.Name} tells of {ready} ready nodes";
+            var pods = await PodView.AllAsync(cluster);
             if (pods.Count != Replicas + Numbered || !pods.All(pod => pod.Ready && !pod.GoesAway)) return $"pods: {string.Join(", ", pods)}";
             foreach (var pod in pods)
             {

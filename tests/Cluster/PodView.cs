@@ -15,8 +15,10 @@ sealed record PodView(string Name, string Uid, string App, string? Node, string?
         return [.. JsonNode.Parse(result.Output)!["items"]!.AsArray().OfType<JsonNode>().Select(Read)]; // a list is printed as one
     }
 
-    public static async Task<PodView?> FindAsync(TestCluster cluster, string name) =>
-        (await cluster.ListAsync("pods")).Select(Read).FirstOrDefault(pod => pod.Name == name);
+    /// <summary>Of the default namespace.</summary>
+    public static async Task<IReadOnlyList<PodView>> AllAsync(TestCluster cluster) => [.. (await cluster.ListAsync("pods")).Select(Read)];
+
+    public static async Task<PodView?> FindAsync(TestCluster cluster, string name) => (await AllAsync(cluster)).FirstOrDefault(pod => pod.Name == name);
 
     /// <summary>Waits until just so many pods of an app are ready and no other is there.</summary>
     public static Task<IReadOnlyList<PodView>> ReadyAsync(TestCluster cluster, string app, int count, string @namespace = "default") => cluster.GetAsync(async () =>

@@ -98,7 +98,9 @@ public sealed class TestCluster : IAsyncDisposable
         return [.. JsonNode.Parse(result.Output)!["items"]!.AsArray().OfType<JsonNode>()]; // a list is printed as one
     }
 
-    public async Task<int> ReadyNodesAsync() => (await TryOrchAsync("get", "nodes", "--no-headers")).Lines.Count(line => line.Contains(" Ready ", StringComparison.Ordinal));
+    /// <summary>As these servers tell, or any; none when no server answers.</summary>
+    public async Task<int> ReadyNodesAsync(params IReadOnlyList<LanHost> servers) =>
+        (await Shell.TryAsync(OrchCommand(["get", "nodes", "--no-headers"], servers))).Lines.Count(line => line.Contains(" Ready ", StringComparison.Ordinal));
 
     /// <summary>Waits until another server knows a host's node not to be ready.</summary>
     public Task MissedAsync(LanHost host) => HoldsAsync(
