@@ -37,6 +37,18 @@ public sealed partial class TidyTests
     }
 
     [Fact]
+    public void No_two_messages_of_a_room_have_the_same_event_id()
+    {
+        var found = from file in Sources()
+                    from Match match in EventId().Matches(File.ReadAllText(file))
+                    let path = Path.GetRelativePath(RepoRoot.Path, file)
+                    group path by (Room: path.Split('/')[1], Id: match.Groups[1].Value) into same
+                    where same.Count() > 1
+                    select $"{same.Key.Id}: {string.Join(", ", same)}";
+        Assert.Empty(found);
+    }
+
+    [Fact]
     public void Every_text_file_ends_with_a_line_end_and_has_no_tabs_or_trailing_blanks()
     {
         var found = new List<string>();
@@ -123,6 +135,9 @@ public sealed partial class TidyTests
 
     [GeneratedRegex(@"\b(class|record|struct|interface) \w*(Manager|Helper|Util|Utils|Impl)\b")]
     private static partial Regex VagueName();
+
+    [GeneratedRegex(@"\[LoggerMessage\((\d+),")]
+    private static partial Regex EventId();
 
     [GeneratedRegex(@"^\s*(while|for|do)\b")]
     private static partial Regex LoopStart();

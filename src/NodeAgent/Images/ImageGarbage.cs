@@ -61,12 +61,12 @@ sealed partial class ImageGarbage(ImageStore images, Func<ImagesInUse> used, Fun
         return true;
     }
 
-    [LoggerMessage(170, LogLevel.Information, "removed images that no pod uses: {Images}; the disk is {Percent} % full now")]
+    [LoggerMessage(200, LogLevel.Information, "removed images that no pod uses: {Images}; the disk is {Percent} % full now")]
     private static partial void LogGone(ILogger log, string images, int percent);
 
-    [LoggerMessage(171, LogLevel.Warning, "the disk of the images is {Percent} % full, and no more image can be removed: all are in use, were used just now, or were imported")]
+    [LoggerMessage(201, LogLevel.Warning, "the disk of the images is {Percent} % full, and no more image can be removed: all are in use, were used just now, or were imported")]
     private static partial void LogFull(ILogger log, int percent);
 
-    [LoggerMessage(172, LogLevel.Error, "unused images can't be removed, which is tried again: {Problem}")]
+    [LoggerMessage(202, LogLevel.Error, "unused images can't be removed, which is tried again: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

@@ -75,12 +75,12 @@ sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, str
         }
     }
 
-    [LoggerMessage(161, LogLevel.Information, "answers for {Address} on the link")]
+    [LoggerMessage(190, LogLevel.Information, "answers for {Address} on the link")]
     private static partial void LogTaken(ILogger log, IPAddress address);
 
-    [LoggerMessage(162, LogLevel.Information, "no longer answers for {Address}")]
+    [LoggerMessage(191, LogLevel.Information, "no longer answers for {Address}")]
     private static partial void LogGone(ILogger log, IPAddress address);
 
-    [LoggerMessage(163, LogLevel.Error, "addresses of services can't be announced: {Problem}")]
+    [LoggerMessage(192, LogLevel.Error, "addresses of services can't be announced: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

@@ -146,9 +146,9 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
 
     public void Dispose() => _turn.Dispose();
 
-    [LoggerMessage(163, LogLevel.Warning, "pod {Namespace}/{Pod} begins under the policies that are known here: the newest have not come")]
+    [LoggerMessage(196, LogLevel.Warning, "pod {Namespace}/{Pod} begins under the policies that are known here: the newest have not come")]
     private static partial void LogLate(ILogger log, string @namespace, string pod);
 
-    [LoggerMessage(161, LogLevel.Error, "the network policies can't be followed, and are tried again: {Problem}")]
+    [LoggerMessage(195, LogLevel.Error, "the network policies can't be followed, and are tried again: {Problem}")]
     private static partial void LogRefused(ILogger log, string problem);
 }
