@@ -69,7 +69,7 @@ static class Rollback
                 return;
             }
 
-            var restored = old with { Metadata = old.Metadata with { Uid = live.Metadata.Uid, ResourceVersion = live.Metadata.ResourceVersion } };
+            var restored = old with { Metadata = old.Metadata with { Uid = live.Metadata.Uid, ResourceVersion = live.Metadata.ResourceVersion, OwnerReferences = live.Metadata.OwnerReferences } };
             if (!Apply.Fixed(restored, live).Any())
             {
                 steps.Add(new Step(Action.Configured, live, restored));
@@ -86,7 +86,7 @@ static class Rollback
         }
     }
 
-    /// <summary>The object as a user would apply it for the first time.</summary>
+    /// <summary>The object as a user would apply it for the first time. With an owner that is gone it would be taken away again at once.</summary>
     static Resource Anew(Resource old, string uid)
     {
         var anew = old.WithoutStatus();
@@ -94,7 +94,7 @@ static class Rollback
         if (anew is Pod pod) anew = pod with { Spec = pod.Spec with { NodeName = null } };
         return anew with
         {
-            Metadata = anew.Metadata with { Uid = uid, ResourceVersion = null, Generation = null, DeletionTimestamp = null, DeletionGracePeriodSeconds = null },
+            Metadata = anew.Metadata with { Uid = uid, ResourceVersion = null, Generation = null, DeletionTimestamp = null, DeletionGracePeriodSeconds = null, OwnerReferences = [] },
         };
     }
 

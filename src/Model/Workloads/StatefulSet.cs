@@ -18,7 +18,6 @@ public sealed record StatefulSet() : Resource<StatefulSetSpec, StatefulSetStatus
     public const string PodIndexLabel = "apps.kubernetes.io/pod-index";
 }
 
-[KnownUpstream("persistentVolumeClaimRetentionPolicy")]
 public sealed record StatefulSetSpec
 {
     [Default("1")]
@@ -48,9 +47,30 @@ public sealed record StatefulSetSpec
 
     public StatefulSetOrdinals? Ordinals { get; init; }
 
-    /// <summary>Claims that each pod has of its own, as volumes of their names. They stay when pods go.</summary>
+    /// <summary>Claims that each pod has of its own, as volumes of their names. They stay when pods are made anew.</summary>
     [Immutable]
     public IReadOnlyList<ClaimTemplate> VolumeClaimTemplates { get; init => field = value ?? []; } = [];
+
+    /// <summary>Null to keep all claims.</summary>
+    public ClaimRetentionPolicy? PersistentVolumeClaimRetentionPolicy { get; init; }
+}
+
+/// <summary>What becomes of the claims of pods that are no longer wanted. What becomes of their files then, the volume's reclaim policy says. Source: KEP-1847.</summary>
+public sealed record ClaimRetentionPolicy
+{
+    /// <summary>When the set is deleted.</summary>
+    [Default("\"Retain\"")]
+    public ClaimRetention WhenDeleted { get; init; }
+
+    /// <summary>When it is scaled in.</summary>
+    [Default("\"Retain\"")]
+    public ClaimRetention WhenScaled { get; init; }
+}
+
+public enum ClaimRetention
+{
+    Retain,
+    Delete,
 }
 
 /// <summary>What a StatefulSet makes claims from.</summary>

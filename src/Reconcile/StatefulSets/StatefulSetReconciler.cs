@@ -4,7 +4,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.StatefulSets;
@@ -20,10 +19,11 @@ public static class StatefulSetReconciler
         var pods = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToDictionary(pod => pod.Name, StringComparer.Ordinal);
         var inUse = pods.Values.Select(TemplateRevisions.NameOn).Append(set.Status.CurrentRevision).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
-        var step = new Step(state, set, pods, revisions, now, ids);
+        var claims = new SetClaims(state, set);
+        var step = new Step(state, set, pods, claims, revisions, now, ids);
         step.Decide();
         var status = Observed(set, pods.Values, revisions, now);
-        List<Operation> operations = [.. revisions.Operations, .. step.Operations];
+        List<Operation> operations = [.. revisions.Operations, .. claims.Ownership(pods.Keys.Order(StringComparer.Ordinal)), .. step.Operations];
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set with { Status = status }));
         var next = new[] { pods.Values.NextAvailable(set.Spec.MinReadySeconds, now), step.NextCheck }.Where(time => time > now).Min();
         return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", step.Because), next);
@@ -52,7 +52,7 @@ public static class StatefulSetReconciler
     }
 
     /// <summary>What is done next: make, then take away, then renew; each only when there is nothing to do of the one before.</summary>
-    sealed class Step(ClusterState state, StatefulSet set, IReadOnlyDictionary<string, Pod> pods, TemplateRevisions revisions, DateTimeOffset now, Ids ids)
+    sealed class Step(ClusterState state, StatefulSet set, IReadOnlyDictionary<string, Pod> pods, SetClaims claims, TemplateRevisions revisions, DateTimeOffset now, Ids ids)
     {
         /// <summary>Steps taken together, so that one command stays small.</summary>
         const int BatchSize = 250;
@@ -84,6 +84,7 @@ public static class StatefulSetReconciler
 
             foreach (var pod in pods.Values.Where(pod => OrdinalOf(pod) is var ordinal && (ordinal < _start || ordinal >= end)).OrderByDescending(OrdinalOf))
             {
+                Operations.AddRange(claims.ScaledAway(pod.Name));
                 Remove(pod, "is one too many");
                 if (_ordered) return;
             }
@@ -95,12 +96,8 @@ public static class StatefulSetReconciler
         bool Make(int ordinal)
         {
             var name = $"{set.Name}-{ordinal}";
-            if (!pods.TryGetValue(name, out var pod) || pod.Spec.NodeName is null)
-            {
-                // Also for one that waits: its claim may have gone meanwhile.
-                foreach (var claim in Claims(name).Where(claim => state.Find(claim.Key) is null)) Operations.Add(new Create(claim));
-            }
-
+            if (!pods.TryGetValue(name, out var pod) && claims.AreCondemned(name)) return false;
+            if (pod?.Spec.NodeName is null) Operations.AddRange(claims.Missing(name, ids)); // also for one that waits: its claim may have gone meanwhile
             if (pod is null)
             {
                 Operations.Add(new Create(New(name, ordinal)));
@@ -157,29 +154,13 @@ public static class StatefulSetReconciler
                 (StatefulSet.PodIndexLabel, ordinal.ToString(CultureInfo.InvariantCulture)));
             var own = set.Spec.VolumeClaimTemplates.Select(claim => new Volume
             {
-                Name = claim.Metadata.Name, PersistentVolumeClaim = new ClaimVolume { ClaimName = ClaimName(claim, name) },
+                Name = claim.Metadata.Name, PersistentVolumeClaim = new ClaimVolume { ClaimName = SetClaims.NameOf(claim, name) },
             }).ToList();
             var others = template.Spec.Volumes.Where(volume => own.TrueForAll(each => each.Name != volume.Name));
             // Not in the revision's template: the name that a pod has below its service is no reason to make it anew.
             var below = string.IsNullOrEmpty(set.Spec.ServiceName) ? template.Spec.Subdomain : set.Spec.ServiceName;
             return NewPods.Of(state, template with { Spec = template.Spec with { Hostname = name, Subdomain = below, Volumes = [.. others, .. own] } }, set, name, ids);
         }
-
-        // Without an owner: they stay when the set goes, as in Kubernetes, and are found by the labels of its selector.
-        IEnumerable<PersistentVolumeClaim> Claims(string pod) => set.Spec.VolumeClaimTemplates.Select(claim => new PersistentVolumeClaim
-        {
-            Metadata = claim.Metadata with { Name = ClaimName(claim, pod), Namespace = set.Namespace, Uid = ids.Uid(), Labels = LabelsOf(claim) },
-            Spec = claim.Spec,
-        }.Unbound());
-
-        Dictionary<string, string> LabelsOf(ClaimTemplate claim)
-        {
-            var labels = new Dictionary<string, string>(claim.Metadata.Labels);
-            foreach (var (name, value) in set.Spec.Selector.MatchLabels) labels[name] = value;
-            return labels;
-        }
-
-        static string ClaimName(ClaimTemplate claim, string pod) => $"{claim.Metadata.Name}-{pod}";
 
         void Remove(Pod pod, string why)
         {

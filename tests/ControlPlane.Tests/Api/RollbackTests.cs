@@ -108,6 +108,19 @@ public sealed class RollbackTests
     }
 
     [Fact]
+    public void A_claim_is_not_given_back_to_the_set_that_it_went_with()
+    {
+        var claim = new PersistentVolumeClaim { Metadata = Meta("data") with { OwnerReferences = [new() { ApiVersion = "apps/v1", Kind = "StatefulSet", Name = "db", Uid = "gone" }] } };
+        Do(new Create(claim));
+        var then = _state;
+        Do(new Update(claim with { Metadata = Meta("data") with { Labels = new Dictionary<string, string> { ["kept"] = "yes" } } }));
+        Assert.Empty(Assert.Single(Decide(then).Steps).After!.Metadata.OwnerReferences); // it is configured
+
+        Do(new Delete(claim.Key));
+        Assert.Empty(Assert.Single(Decide(then).Steps).After!.Metadata.OwnerReferences); // it is created
+    }
+
+    [Fact]
     public void A_namespace_that_is_gone_comes_back_before_what_was_in_it()
     {
         var shop = new Namespace { Metadata = new ObjectMeta { Name = "shop", Uid = "ns" } };

@@ -37,7 +37,19 @@ public sealed class IdentityTests
         Assert.Equal("fast", claim.Metadata.Labels["disk"]);
     }
 
-    static List<Resource> Created(StatefulSet set) => [.. StatefulSetReconciler.Reconcile(Given.State(set), set, Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource)];
+    [Theory]
+    [InlineData("db", 1)]
+    [InlineData("an earlier set", 0)]
+    public void No_pod_is_made_for_a_claim_that_is_about_to_go_with_an_earlier_set(string owner, int made)
+    {
+        var claim = new PersistentVolumeClaim
+        {
+            Metadata = new ObjectMeta { Name = "data-db-0", Namespace = "default", Uid = "c", OwnerReferences = [new() { ApiVersion = "apps/v1", Kind = StatefulSet.KindName, Name = "db", Uid = owner }] },
+        };
+        Assert.Equal(made, Created(Set("db"), claim).OfType<Pod>().Count());
+    }
+
+    static List<Resource> Created(StatefulSet set, params Resource[] others) => [.. StatefulSetReconciler.Reconcile(Given.State([set, .. others]), set, Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource)];
 
     static StatefulSet Set(string? service) => new()
     {
