@@ -9,9 +9,12 @@ static class HangUps
     /// <summary>Source: grpc-dotnet, HttpContextStreamWriter, which has no exception of its own for it.</summary>
     const string CallIsOver = "Can't write the message because the request is complete.";
 
+    /// <summary>Source: Kestrel, Http2Stream. It tells the call of its end on another thread, which on a busy machine comes after the reading of the question has failed.</summary>
+    const string CallWasReset = "The client reset the request stream.";
+
     public static bool IsOne(LogEvent said) => said.Exception switch
     {
-        InvalidOperationException { Message: CallIsOver } => IsFrom(said, "Grpc."),
+        InvalidOperationException { Message: CallIsOver } or IOException { Message: CallWasReset } => IsFrom(said, "Grpc."),
         IOException { InnerException: SocketException } => IsFrom(said, "DotNext."), // a member that has waited long enough, or has ended
         _ => false,
     };
