@@ -23,6 +23,7 @@ seeds of the simulation|sum||100000
 simulated days|sum||365
 kills of containers, daemons and hosts|sum||10000
 kills of orchd beside 50 containers|sum||1000
+of them with a change of release|sum||
 pods that came and went|sum||20000
 growth of an agent in memory|max|%|5
 cold starts|sum||100
@@ -48,6 +49,14 @@ use() { # PROJECT: its tests are run from here on
   [[ $1 = Simulation || $1 = Cluster || -n ${ORCH_MEMBER:-} ]] && return
   ORCH_MEMBER=$(native_member)
   export ORCH_MEMBER
+}
+
+mix() { # the tests of a cluster get the orchd of EARLIER, if that is named
+  [ -n "${EARLIER:-}" ] || return 0
+  local tree
+  tree=$(tree_of "$EARLIER")
+  "$tree/build.sh"
+  export ORCH_EARLIER=$tree/artifacts/bin/orchd
 }
 
 run() { # FILTER VARIABLE=VALUE...
@@ -96,13 +105,11 @@ part() {
     slow-disk) use Faults; repeat 'seconds beside a slow disk' run whose_disk_gets_slow ORCH_CASES=100 ;;
     restores) use Faults; repeat restores run RestoreTests ORCH_CASES=25 ;;
     upgrades)
-      tree=$(tree_of "${EARLIER:?names the commit to upgrade from}")
-      "$tree/build.sh"
-      use Cluster
-      repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ORCH_EARLIER="$tree/artifacts/bin/orchd" ;;
+      : "${EARLIER:?names the commit to upgrade from}"
+      use Cluster; mix; repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ;;
     simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
     replicas) use Cluster; repeat 'kills of containers, daemons and hosts' run ChaosTests ;;
-    agents) use Cluster; repeat 'kills of orchd beside 50 containers' run Fifty_containers ORCH_CASES=50 ;;
+    agents) use Cluster; mix; repeat 'kills of orchd beside 50 containers' run Fifty_containers ORCH_CASES=50 ;;
     churn) use Cluster; repeat 'pods that came and went' run Each_end_is_told ORCH_CASES=20000 ;;
     cold-starts) use Cluster; repeat 'cold starts' run Every_orchd_killed ORCH_CASES=20 ;;
     all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation replicas agents churn cold-starts; do part "$each"; done ;;

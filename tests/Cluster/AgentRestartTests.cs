@@ -40,11 +40,13 @@ public sealed class AgentRestartTests
         List<(int Process, string Started)> Processes() => [.. pods.SelectMany(pod => host.FirstProcesses(pod.Uid)).Order()];
     }
 
+    /// <summary>With ORCH_EARLIER, the orchd that comes back is of the other release each time.</summary>
     [Fact]
     public async Task Fifty_containers_lose_no_line_and_no_end_when_orchd_is_killed_and_are_known_again_within_seconds()
     {
         const int Count = 50;
-        await using var cluster = await TestCluster.StartAsync(hosts: 1);
+        var earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER");
+        await using var cluster = await TestCluster.StartAsync(earlier ?? Programs.Orchd, hosts: 1, []);
         var host = cluster.Hosts[0];
         // Each counts until it is asked to stop, and ends with the last digit of its number. It rests on a pipe that stays empty: sleep would be 250 new processes a second.
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; busybox mkfifo /rest || exit; while :; do n=$((n + 1)); echo line $n; read -t 0.2 <>/rest; done", labels: "{app: counter}", cpu: "1m"))));
@@ -53,7 +55,7 @@ public sealed class AgentRestartTests
         for (var left = Cases.Or(20) - 1; left > 0; left--)
         {
             await host.KillAsync();
-            cluster.Start(host);
+            StartAgain();
             await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("logs", "--tail", "1", "counter-0")).ExitCode == 0, "the agent's answer");
         }
 
@@ -64,7 +66,7 @@ public sealed class AgentRestartTests
         foreach (var (process, _) in ending.SelectMany(pod => host.FirstProcesses(pod.Uid))) Signals.Send(process, RunningProgram.Terminate);
         await cluster.HoldsAsync(() => Task.FromResult(ending.TrueForAll(pod => host.Containers(pod.Uid).Count == 0)), "the end of five");
 
-        cluster.Start(host);
+        StartAgain();
         await cluster.HoldsAsync(async () => (await cluster.ListAsync("pods", "-l", "app=counter")).Count(pod => (string?)pod["status"]?["phase"] == "Failed") == ending.Count, "their ends to be known");
         var after = (await cluster.ListAsync("pods", "-l", "app=counter")).ToDictionary(pod => (string)pod["metadata"]!["name"]!); // every object has one
         Assert.All(ending, pod => Assert.Equal(7, (int)after[pod.Name]["status"]!["containerStatuses"]![0]!["state"]!["terminated"]!["exitCode"]!)); // it has ended
@@ -81,5 +83,12 @@ public sealed class AgentRestartTests
         }
 
         Figures.Note("kills of orchd beside 50 containers", Cases.Or(20));
+        if (earlier is not null) Figures.Note("of them with a change of release", Cases.Or(20));
+
+        void StartAgain()
+        {
+            if (earlier is not null) host.Orchd = host.Orchd == earlier ? Programs.Orchd : earlier;
+            cluster.Start(host);
+        }
     }
 }
