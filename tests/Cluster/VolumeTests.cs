@@ -87,13 +87,53 @@ public sealed class VolumeTests(SharedCluster shared)
 
         Directory.CreateDirectory(disk);
         await Cluster.HoldsAsync(() => Task.FromResult(File.Exists(Path.Combine(disk, "file"))), "what the pod writes");
-        await Cluster.OrchAsync("delete", "pod/local", "pvc/local", "pv/disk");
+        await Cluster.OrchAsync("delete", "--wait=false", "pv/disk");
+        Assert.Contains(" Terminating ", (await Cluster.OrchAsync("get", "pv/disk")).Lines[1], StringComparison.Ordinal); // its claim has it still
+
+        await Cluster.OrchAsync("delete", "pv/disk", "pvc/local", "pod/local");
         Assert.True(File.Exists(Path.Combine(disk, "file")));
     }
 
-    async Task<string> DirectoryAsync(string claim)
+    [Fact]
+    public async Task The_files_of_a_StatefulSet_go_with_a_pod_that_is_one_too_many_and_with_the_set_when_all_policies_say_so()
     {
-        await Cluster.HoldsAsync(async () => await PodView.FindAsync(Cluster, claim) is { Ready: true }, $"{claim} runs");
+        await Cluster.ApplyAsync("""
+            apiVersion: storage.k8s.io/v1
+            kind: StorageClass
+            metadata: {name: scratch}
+            provisioner: orchestrator/local
+            ---
+            apiVersion: apps/v1
+            kind: StatefulSet
+            metadata: {name: cache}
+            spec:
+              serviceName: cache
+              replicas: 2
+              persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
+              selector: {matchLabels: {app: cache}}
+              template:
+                metadata: {labels: {app: cache}}
+                spec:
+                  terminationGracePeriodSeconds: 0
+                  containers:
+                    - {name: main, image: "hello:1", command: [sleep, "1000"], resources: {requests: {cpu: 10m, memory: 8Mi}}, volumeMounts: [{name: data, mountPath: /data}]}
+              volumeClaimTemplates:
+                - metadata: {name: data}
+                  spec: {accessModes: [ReadWriteOnce], storageClassName: scratch, resources: {requests: {storage: 1Mi}}}
+            """);
+        var (first, second) = (await DirectoryAsync("data-cache-0", "cache-0"), await DirectoryAsync("data-cache-1", "cache-1"));
+
+        await Cluster.OrchAsync("scale", "statefulset/cache", "--replicas", "1");
+        await Cluster.HoldsAsync(() => Task.FromResult(!Directory.Exists(second)), "the second pod's directory goes");
+        Assert.True(Directory.Exists(first));
+
+        await Cluster.OrchAsync("delete", "statefulset/cache");
+        await Cluster.HoldsAsync(() => Task.FromResult(!Directory.Exists(first)), "the first pod's directory goes");
+    }
+
+    async Task<string> DirectoryAsync(string claim, string? pod = null)
+    {
+        await Cluster.HoldsAsync(async () => await PodView.FindAsync(Cluster, pod ?? claim) is { Ready: true }, $"{pod ?? claim} runs");
         var volume = (string)(await Cluster.ListAsync("pvc")).Single(each => (string)each["metadata"]!["name"]! == claim)["spec"]!["volumeName"]!; // bound before its pod ran
         return Cluster.Hosts.Select(host => Path.Combine(host.DataDirectory, "agent", "claims", volume)).Single(Directory.Exists);
     }

@@ -88,7 +88,7 @@ sealed partial class Story
                 foreach (var pod in _cluster.Pods.Where(pod => pod.Spec.NodeName == on)) _cluster.Write(new Update(Eviction.Ask(pod, _cluster.Now)));
                 return "";
             case ["delete", var target]:
-                return Refusal(_cluster.Write(new Delete(Key(target))));
+                return Refusal(_cluster.Write(Delete.Asked(Key(target))));
             case ["promote", var target, .. var full]:
                 var canary = _cluster.State.All<ReplicaSet>(ReplicaSet.KindName).First(set => Canary.StepOf(set) is not null); // a story promotes what there is
                 var promoted = Find(target);

@@ -75,7 +75,7 @@ sealed partial class ClusterService
             if (!objects.TryGetValue(i, out var wanted))
             {
                 var gone = operations[i].Delete;
-                decided.Add(new Delete(KeyOf(gone.Kind, gone.Namespace, gone.Name)));
+                decided.Add(Model.State.Delete.Asked(KeyOf(gone.Kind, gone.Namespace, gone.Name)));
                 continue;
             }
 

@@ -31,7 +31,7 @@ sealed partial class ClusterService(ClusterStore store, NodeCalls calls, Cluster
         var key = KeyOf(request.Kind, request.Namespace, request.Name);
         if (key == new ResourceKey(Namespace.KindName, "", Namespace.Default)) throw RpcErrors.Invalid($"namespace {Namespace.Default} is always there and can't be deleted");
         if (request is { HasGracePeriodSeconds: true, GracePeriodSeconds: < 0 or > int.MaxValue }) throw RpcErrors.Invalid($"a grace of {request.GracePeriodSeconds} s is none; it is from 0 to {int.MaxValue}");
-        var delete = new Delete(key, request.Uid.Length == 0 ? null : request.Uid, request.HasGracePeriodSeconds ? request.GracePeriodSeconds : null);
+        var delete = Model.State.Delete.Asked(key) with { Uid = request.Uid.Length == 0 ? null : request.Uid, GraceSeconds = request.HasGracePeriodSeconds ? request.GracePeriodSeconds : null };
         var alone = IsMemberOnly(key);
         var result = await store.WriteAsync(Command(context, request.RequestId, alone ? [.. ShutOut(key)] : [delete, .. ShutOut(key)]), context.CancellationToken);
         if (result is not Applied applied) throw RpcErrors.Of(result);

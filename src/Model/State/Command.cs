@@ -57,7 +57,14 @@ public sealed record UpdateStatus(Resource Resource) : Operation;
 /// </summary>
 /// <param name="Uid">When set, only the object with this uid.</param>
 /// <param name="GraceSeconds">For a pod: null takes the pod's own grace, 0 removes it at once.</param>
-public sealed record Delete(ResourceKey Key, string? Uid = null, long? GraceSeconds = null) : Operation;
+public sealed record Delete(ResourceKey Key, string? Uid = null, long? GraceSeconds = null) : Operation
+{
+    /// <summary>True: a volume that a claim has is only marked. It is said and not taken for granted, since releases that don't have the word remove such a volume at once.</summary>
+    public bool? OnceReleased { get; init; }
+
+    /// <summary>What a user means by deleting an object.</summary>
+    public static Delete Asked(ResourceKey key) => new(key) { OnceReleased = key.Kind == Storage.PersistentVolume.KindName ? true : null };
+}
 
 /// <summary>Changes nothing, and refuses the whole command unless the object is as its writer has seen it.</summary>
 /// <param name="Revision">The revision at which the object last changed; 0 when there must be none.</param>

@@ -124,11 +124,12 @@ public static class StateMachine
             return Stored(state, home with { Metadata = home.Metadata with { DeletionTimestamp = command.Time }, Status = home.Status with { Phase = Namespace.Terminating } }, revision);
         }
 
-        if (stored is PersistentVolumeClaim claim && claim.IsInUse(state))
+        // Pods keep their claims until they end, whoever asks, and claims their volumes.
+        if ((stored is PersistentVolumeClaim claim && claim.IsInUse(state))
+            || (stored is PersistentVolume volume && delete.OnceReleased == true && VolumeChoice.PhaseOf(state, volume) == VolumePhase.Bound))
         {
-            // Its pods keep what they have until they end, whoever asks.
-            if (claim.IsBeingDeleted()) return Step.To(state, delete.Key);
-            return Stored(state, claim with { Metadata = claim.Metadata with { DeletionTimestamp = command.Time } }, revision);
+            if (stored.Metadata.DeletionTimestamp is not null) return Step.To(state, delete.Key);
+            return Stored(state, stored with { Metadata = stored.Metadata with { DeletionTimestamp = command.Time } }, revision);
         }
 
         if (stored is not Pod { Spec.NodeName: not null } pod || pod.IsTerminal() || delete.GraceSeconds == 0)

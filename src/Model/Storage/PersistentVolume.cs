@@ -26,6 +26,9 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     public string? NodeName() =>
         Spec.NodeAffinity?.Required?.NodeSelectorTerms is [{ MatchExpressions: [{ Key: Hostname, Operator: NodeSelectorOperator.In, Values: [var node] }] }] ? node : null;
 
+    /// <summary>Whether it was deleted while a claim had it, and goes after that.</summary>
+    public bool IsBeingDeleted() => Metadata.DeletionTimestamp is not null;
+
     /// <summary>Whether it is this very claim's, and not that of an earlier one of the name.</summary>
     public bool IsBoundTo(PersistentVolumeClaim claim) => Spec.ClaimRef is { Uid: { } uid } reference && uid == claim.Metadata.Uid && reference.Key == claim.Key;
 }

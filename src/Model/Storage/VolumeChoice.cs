@@ -9,7 +9,7 @@ public static class VolumeChoice
     /// <summary>For a claim that names none: those that are reserved for it, or else the free ones of its class; the smallest first.</summary>
     public static IReadOnlyList<PersistentVolume> Offered(ClusterState state, PersistentVolumeClaim claim)
     {
-        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && Fits(volume, claim))
+        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && Fits(volume, claim))
             .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
         if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
         return fitting.FindAll(volume => volume.Spec.ClaimRef is null && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
@@ -36,7 +36,7 @@ public static class VolumeChoice
         {
             { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
             { } other when PhaseOf(state, volume) == VolumePhase.Bound => $"volume {name} is bound to {other.Namespace}/{other.Name}",
-            { Uid: not null } when volume.Spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Delete => $"volume {name} is being deleted",
+            _ when volume.IsBeingDeleted() || IsReclaimed(volume) => $"volume {name} is being deleted",
             { } other when other.Namespace != claim.Namespace => $"volume {name} has files of namespace {other.Namespace}; take its claimRef away to hand them over",
             _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim asks, or lacks one of its accessModes",
         };
@@ -45,6 +45,9 @@ public static class VolumeChoice
     /// <summary>Where a volume stands with the claims of now, whatever its status says yet.</summary>
     public static VolumePhase PhaseOf(ClusterState state, PersistentVolume volume) => volume.Spec.ClaimRef is not { Uid: not null } reference ? VolumePhase.Available
         : state.Find(reference.Key) is PersistentVolumeClaim claim && volume.IsBoundTo(claim) ? VolumePhase.Bound : VolumePhase.Released;
+
+    /// <summary>Whether its files go when the claim that it has or had is gone.</summary>
+    public static bool IsReclaimed(PersistentVolume volume) => volume.Spec is { ClaimRef.Uid: not null, PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete };
 
     // A directory that the cluster has made is as large as its disk, whatever its first claim asked for.
     static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) => volume.Spec.Local is null

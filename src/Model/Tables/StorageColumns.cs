@@ -23,7 +23,7 @@ static class StorageColumns
 
     public static readonly Column VolumePolicy = new("RECLAIM POLICY", static (resource, _) => ((PersistentVolume)resource).Spec.PersistentVolumeReclaimPolicy.ToString());
 
-    public static readonly Column VolumeStatus = new("STATUS", static (resource, _) => ((PersistentVolume)resource).Status.Phase.ToString());
+    public static readonly Column VolumeStatus = new("STATUS", static (resource, _) => resource is PersistentVolume { Status.Phase: var phase } volume && !volume.IsBeingDeleted() ? phase.ToString() : "Terminating");
 
     public static readonly Column VolumeClaim = new("CLAIM", static (resource, _) => ((PersistentVolume)resource).Spec.ClaimRef is { } claim ? $"{claim.Namespace}/{claim.Name}" : "");
 

@@ -24,9 +24,12 @@ public static class ClaimReconciler
         return new Plan([new Create(volume), new Update(claim.On(volume.Name, node))], $"gets {volume.Name} on {node}");
     }
 
-    /// <summary>The volumes whose claims have come or gone.</summary>
+    /// <summary>The volumes whose claims have come or gone. One that was deleted meanwhile goes now, unless <see cref="Reclaim"/> takes it with its files.</summary>
     public static Plan Phases(ClusterState state)
     {
+        if (state.All<PersistentVolume>(PersistentVolume.KindName).FirstOrDefault(IsOver) is { } over)
+            return new Plan([new Expect(over.Key, over.Metadata.Revision()), new Delete(over.Key)], $"{over.Name} goes, as no claim has it any more");
+
         List<PersistentVolume> changed =
         [
             .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
@@ -35,6 +38,8 @@ public static class ClaimReconciler
                select volume with { Status = new PersistentVolumeStatus { Phase = phase } },
         ];
         return changed.Count == 0 ? Plan.Nothing : new Plan([.. changed.Select(volume => new UpdateStatus(volume))], string.Join(", ", changed.Select(volume => $"{volume.Name} is {volume.Status.Phase}")));
+
+        bool IsOver(PersistentVolume volume) => volume.IsBeingDeleted() && !VolumeChoice.IsReclaimed(volume) && VolumeChoice.PhaseOf(state, volume) != VolumePhase.Bound;
     }
 
     static Plan Named(ClusterState state, PersistentVolumeClaim claim, string name)
