@@ -49,9 +49,13 @@ sealed partial class ControlPlaneSession(
             {
                 return;
             }
+            catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled })
+            {
+                LogSessionEnded(log, server, cancel.IsCancellationRequested ? "this agent stops" : "the server did not answer in time");
+                _patience.RanOut();
+            }
             catch (Exception e)
             {
-                if (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }) _patience.RanOut();
                 LogSessionEnded(log, server, e.Reason());
             }
 
