@@ -27,7 +27,7 @@ sealed class Soak(TimeSpan length) : Scenario
 
     readonly List<Sample> _samples = [];
     IReadOnlyList<(int Process, string Started)> _steady = [];
-    int _turns;
+    int _turns, _failedTurns;
 
     public override string Name => "soak";
 
@@ -67,7 +67,7 @@ sealed class Soak(TimeSpan length) : Scenario
 
     public override async Task MeanwhileAsync(LoadedCluster cluster, CancellationToken token)
     {
-        await foreach (var ended in Task.WhenEach(TurnAsync(cluster, token), SampleAsync(cluster.Cluster.Hosts, token))) await ended;
+        await foreach (var ended in Task.WhenEach(TurnsAsync(cluster, token), SampleAsync(cluster.Cluster.Hosts, token))) await ended;
     }
 
     public override IReadOnlyList<Finding> Findings(LoadedCluster cluster)
@@ -77,10 +77,12 @@ sealed class Soak(TimeSpan length) : Scenario
         return
         [
             new("rollouts, and as many jobs", _turns, "turns"),
+            new("of them with a command that failed", _failedTurns, "turns", 0),
             new("load average of the machine", _samples.Average(sample => sample.Load), "tasks"),
             new("daemons that ended", hosts.Count(host => !host.Runs), "daemons", 0),
             new("containers that ended unasked", _steady.Except(Containers(cluster)).Count(), "containers", 0),
             new("nodes taken for lost", Lines("NodeLost"), "nodes", 0),
+            new("nodes that were not ready, and kept their pods", Lines("AgentSilent"), "nodes", 0),
             new("errors in the logs", Lines(" ERR "), "lines", 0),
             new("memory of the daemons at the end", Quarter(3, sample => sample.Kibibytes) / 1024, "MiB"),
             new("growth of their memory in the last quarter", Growth(sample => sample.Kibibytes), "%", most),
@@ -99,21 +101,35 @@ sealed class Soak(TimeSpan length) : Scenario
     static async Task ApplyAsync(LoadedCluster cluster, long number, CancellationToken token) => await cluster.Api(number).ApplyAsync(
         new ApplyRequest { Objects = { ByteString.CopyFrom(Manifests.ConfigMap($"soak-{number / Cycle % Names}", $"{number}")) }, RequestId = $"soak-{number}" }, LoadedCluster.Options(token));
 
-    // Under new names each time: whatever is remembered by name would pile up.
-    async Task TurnAsync(LoadedCluster cluster, CancellationToken token)
+    async Task TurnsAsync(LoadedCluster cluster, CancellationToken token)
     {
-        for (var all = cluster.Cluster; !token.IsCancellationRequested; _turns++)
+        for (; !token.IsCancellationRequested; _turns++)
         {
-            var errand = $"errand-{_turns}";
-            await all.OrchAsync("rollout", "restart", $"deployment/{Rolled}");
-            await all.ApplyAsync(Manifests.Errand(errand));
-            await all.OrchAsync("exec", $"deployment/{Steady}", "--", "sh", "-c", "exit");
-            await all.OrchAsync("wait", "job/errand", "-n", errand, "--for", "condition=Complete", "--timeout", "180s");
-            await all.OrchAsync("logs", "job/errand", "-n", errand);
-            await all.OrchAsync("delete", "namespace", errand);
-            await cluster.RolledOutAsync(Rolled);
+            try
+            {
+                await TurnAsync(cluster, $"errand-{_turns}"); // under a new name each time: whatever is remembered by name would pile up
+            }
+            catch (ShellException failed)
+            {
+                // It is counted, and the run goes on: the rest of a day still has something to tell.
+                _failedTurns++;
+                await Console.Error.WriteLineAsync($"  {DateTime.Now:HH:mm:ss} {failed.Message}");
+            }
+
             await Task.Delay(BetweenTurns, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    static async Task TurnAsync(LoadedCluster cluster, string errand)
+    {
+        var all = cluster.Cluster;
+        await all.OrchAsync("rollout", "restart", $"deployment/{Rolled}");
+        await all.ApplyAsync(Manifests.Errand(errand));
+        await all.OrchAsync("exec", $"deployment/{Steady}", "--", "sh", "-c", "exit");
+        await all.OrchAsync("wait", "job/errand", "-n", errand, "--for", "condition=Complete", "--timeout", "180s");
+        await all.OrchAsync("logs", "job/errand", "-n", errand);
+        await all.OrchAsync("delete", "namespace", errand);
+        await cluster.RolledOutAsync(Rolled);
     }
 
     async Task SampleAsync(IReadOnlyList<LanHost> hosts, CancellationToken token)
