@@ -16,6 +16,7 @@ static class HangUps
     {
         InvalidOperationException { Message: CallIsOver } or IOException { Message: CallWasReset } => IsFrom(said, "Grpc."),
         IOException { InnerException: SocketException } => IsFrom(said, "DotNext."), // a member that has waited long enough, or has ended
+        ObjectDisposedException { ObjectName: var name } => name.EndsWith("+MemberStream", StringComparison.Ordinal) && IsFrom(said, "DotNext."), // closed here, as the member fell silent in the midst of a message
         _ => false,
     };
 
