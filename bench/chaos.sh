@@ -32,6 +32,7 @@ operations checked|sum||
 watched changes checked|sum||'
 
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 # a dozen processes share the processors, and none shall spin on them
+export ORCH_FULL=1
 out=$PWD/artifacts/chaos
 mkdir -p "$out"
 ledger=${LEDGER:-$out/ledger-$(sources src tests)}

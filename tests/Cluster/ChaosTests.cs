@@ -1,4 +1,3 @@
-using System.Globalization;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
@@ -15,6 +14,9 @@ public sealed class ChaosTests
     /// <summary>Containers that are killed with each failure of a host.</summary>
     const int Along = 9;
 
+    /// <summary>The ways in which a host fails.</summary>
+    const int Kinds = 5;
+
     static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
     /// <summary>A look is four runs of orch: without a rest between them they take the processors from the cluster that they wait for.</summary>
@@ -23,7 +25,7 @@ public sealed class ChaosTests
     [Fact]
     public async Task Whatever_fails_the_cluster_comes_back_to_what_it_should_run_and_nothing_ever_runs_twice_that_must_not()
     {
-        var seed = int.Parse(Environment.GetEnvironmentVariable("ORCH_SEED") ?? Random.Shared.Next(1_000_000).ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+        var seed = Cases.Seed;
         var random = new Random(seed);
         await using var cluster = await TestCluster.StartAsync();
         await cluster.OrchAsync("image", "import", await TestImage.Backend.ArchiveAsync());
@@ -32,14 +34,15 @@ public sealed class ChaosTests
         await cluster.ApplyAsync(Witnessed(witness));
         List<string> told = [];
         await SettledAsync("the beginning");
-        for (var failures = 0; failures < Cases.Or(200);)
+        int[] kinds = [.. Enumerable.Range(0, Kinds).OrderBy(_ => random.Next())]; // each once before any is repeated
+        for (var failures = 0; failures < Cases.Or(Kinds * (Along + 1), 200);)
         {
             int[] containers = [.. cluster.Hosts.SelectMany(each => each.FirstProcesses()).Select(first => first.Process)];
             random.Shuffle(containers);
             var killed = containers.Take(Along).ToList();
             foreach (var container in killed) Signals.Send(container, RunningProgram.Kill);
             failures += killed.Count + 1;
-            var what = $"seed {seed}, failure {failures}: {await FailAsync(random.Next(5), cluster.Hosts[random.Next(cluster.Hosts.Count)])}";
+            var what = $"seed {seed}, failure {failures}: {await FailAsync(told.Count < Kinds ? kinds[told.Count] : random.Next(Kinds), cluster.Hosts[random.Next(cluster.Hosts.Count)])}";
             told.Add(what);
             await SettledAsync(what);
             Figures.Note("kills of containers, daemons and hosts", killed.Count + 1);

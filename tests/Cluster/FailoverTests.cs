@@ -191,7 +191,7 @@ public sealed class FailoverTests
         await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(cluster.Hosts[0], "staying.example") == "200", "the page");
         var processes = cluster.Hosts.SelectMany(host => host.FirstProcesses()).ToList();
         Assert.Equal(3, processes.Count);
-        for (var round = 0; round < Cases.Or(3); round++)
+        for (var round = 0; round < Cases.Or(1, 3); round++)
         {
             await cluster.HoldsAsync(async () => (await cluster.TryApplyAsync(Given.Service($"acknowledged-{round}"))).ExitCode == 0, "a change before");
             await Task.WhenAll(cluster.Hosts.Select(host => host.KillAsync()));

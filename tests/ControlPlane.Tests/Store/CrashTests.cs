@@ -8,7 +8,7 @@ public sealed class CrashTests
     public async Task What_two_of_three_acknowledged_survives_when_all_are_killed_and_the_leader_comes_back_last()
     {
         await using var cluster = await StoreProcesses.StartAsync();
-        for (var round = 0; round < Cases.Or(20); round++)
+        for (var round = 0; round < Cases.Or(3, 20); round++)
         {
             var outcome = await CrashSchedule.RunAsync(cluster, round);
             Assert.InRange(outcome.Acknowledged, 40, int.MaxValue);
@@ -77,7 +77,7 @@ public sealed class CrashTests
         var hung = cluster.All.First(process => process != leader);
         hung.Pause();
         StoreProcess[] others = [.. cluster.All.Where(process => process != hung)];
-        for (var round = 0; round < 6; round++)
+        for (var round = 0; round < (Cases.Full ? 6 : 3); round++)
         {
             leader = await cluster.LeaderAsync(others);
             await leader.KillAsync();

@@ -10,17 +10,17 @@ namespace Orchestrator.Faults.Processes;
 public sealed class FailpointTests(ITestOutputHelper output)
 {
     [Theory]
-    [InlineData("panic")]
-    [InlineData("sleep")]
-    [InlineData("error")]
-    public async Task Nothing_is_lost_wherever_a_member_meets(string what)
+    [InlineData("panic", 0)]
+    [InlineData("sleep", 1)]
+    [InlineData("error", 2)]
+    public async Task Nothing_is_lost_wherever_a_member_meets(string what, int row)
     {
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 20);
-        var trial = new Trial(cluster, output);
+        var trial = new Trial(cluster, output, Cases.Seed);
         var places = new Places(cluster, trial);
         await trial.RunAsync(async () =>
         {
-            foreach (var place in Enum.GetValues<Failpoint>()) await places.RunAsync(place, what);
+            foreach (var place in Cases.Share(Enum.GetValues<Failpoint>(), row, rows: 3)) await places.RunAsync(place, what);
         });
         Figures.Note("runs through all failpoints");
     }

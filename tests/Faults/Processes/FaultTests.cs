@@ -14,16 +14,16 @@ public sealed class FaultTests(ITestOutputHelper output)
 {
     const int Operations = 5_000;
 
-    /// <summary>Every fault comes once. ORCH_CASES says to how many histories they are dealt, each of a new cluster.</summary>
+    /// <summary>Every fault comes once, in a full run for each size. ORCH_CASES says to how many histories they are dealt, each of a new cluster.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
     public async Task Nothing_is_lost_stale_or_done_twice_whatever_befalls_members_links_and_disks(int servers)
     {
-        var seed = Trial.Number("ORCH_SEED") ?? Random.Shared.Next();
-        output.WriteLine($"ORCH_SEED={seed}");
-        var random = new Random(seed);
-        foreach (var faults in Nemesis.Faults.OrderBy(_ => random.Next()).Index().GroupBy(each => each.Index % Cases.Or(5), each => each.Item))
+        output.WriteLine($"ORCH_SEED={Cases.Seed}");
+        var random = new Random(Cases.Seed);
+        var share = Cases.Share(Nemesis.Faults, row: servers == 3 ? 0 : 1, rows: 2);
+        foreach (var faults in share.OrderBy(_ => random.Next()).Index().GroupBy(each => each.Index % Cases.Or(1, 5), each => each.Item))
         {
             await RunAsync(servers, random, rate: 1_000, async (trial, nemesis) =>
             {
@@ -42,9 +42,9 @@ public sealed class FaultTests(ITestOutputHelper output)
     [Fact]
     public Task Nothing_is_lost_when_all_lose_their_power_each_at_a_time_of_its_own() => RunAsync(servers: 3, Random.Shared, rate: 400, async (trial, nemesis) =>
     {
-        for (var left = Cases.Or(10); left > 0; left--) await nemesis.BringAsync(Nemesis.Blackout);
+        for (var left = Cases.Or(2, 10); left > 0; left--) await nemesis.BringAsync(Nemesis.Blackout);
         Assert.DoesNotContain("damaged", trial.Known(), StringComparison.Ordinal);
-        Figures.Note("power cuts of all members", Cases.Or(10));
+        Figures.Note("power cuts of all members", Cases.Or(2, 10));
     });
 
     async Task RunAsync(int servers, Random random, int rate, Func<Trial, Nemesis, Task> harm)

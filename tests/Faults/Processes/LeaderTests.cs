@@ -14,14 +14,14 @@ public sealed class LeaderTests(ITestOutputHelper output)
     /// <summary>More than come while a member is away, far fewer than come in all.</summary>
     const int History = 10_000;
 
-    static int Kills => Cases.Or(50);
+    static int Kills => Cases.Or(5, 50);
 
-    static long Changes => Trial.Number("ORCH_CHANGES") ?? 1_000_000;
+    static long Changes => Trial.Number("ORCH_CHANGES") ?? (Cases.Full ? 1_000_000 : 50_000);
 
     static int Operations => Trial.Number("ORCH_OPERATIONS") ?? 0;
 
     [Fact]
-    public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_die_and_a_million_changes_are_watched()
+    public async Task Nothing_is_lost_stale_or_done_twice_while_leaders_die_and_many_changes_are_watched()
     {
         await using var cluster = await StoreProcesses.StartAsync(snapshotEvery: 200, history: History, count: Trial.Number("ORCH_SERVERS") ?? 3);
         var trial = new Trial(cluster, output) { Rate = null };

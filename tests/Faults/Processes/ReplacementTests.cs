@@ -17,7 +17,7 @@ public sealed class ReplacementTests(ITestOutputHelper output)
         var members = new Members(cluster, trial);
         await trial.RunAsync(async () =>
         {
-            for (var left = Cases.Or(10); left > 0; left--) await members.ReplaceAsync(cluster.All[random.Next(cluster.All.Length)], KillDuringAsync);
+            for (var left = Cases.Or(2, 10); left > 0; left--) await members.ReplaceAsync(cluster.All[random.Next(cluster.All.Length)], KillDuringAsync);
         });
 
         async Task KillDuringAsync(string verb, string port)
