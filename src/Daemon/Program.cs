@@ -4,15 +4,7 @@ using Orchestrator.Daemon.Hosting;
 
 SocketThreads.OnePerCore();
 WorkerThreads.EnoughToWait();
-var root = new RootCommand("The daemon of the orchestrator: control plane, node agent and ingress.")
-{
-    ServerCommand.Create(),
-    AgentCommand.Create(),
-    IngressCommand.Create(),
-    DevCommand.Create(),
-    ResetCommand.Create(),
-};
-root.Subcommands.Add(ConfigCommand.Create(root));
+var root = CommandTree.Create();
 return await StartFailures.Guarded(() =>
 {
     var parsed = root.Parse(Configuration.Complete(root, args, Environment.GetEnvironmentVariables()));

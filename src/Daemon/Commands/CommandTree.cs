@@ -1,0 +1,21 @@
+using System.CommandLine;
+
+namespace Orchestrator.Daemon.Commands;
+
+/// <summary>All commands of orchd.</summary>
+static class CommandTree
+{
+    public static RootCommand Create()
+    {
+        var root = new RootCommand("The daemon of the orchestrator: control plane, node agent and ingress.")
+        {
+            ServerCommand.Create(),
+            AgentCommand.Create(),
+            IngressCommand.Create(),
+            DevCommand.Create(),
+            ResetCommand.Create(),
+        };
+        root.Subcommands.Add(ConfigCommand.Create(root));
+        return root;
+    }
+}
