@@ -1,0 +1,44 @@
+using System.Formats.Tar;
+using System.Globalization;
+using System.IO.Compression;
+using Orchestrator.Testing;
+
+namespace Orchestrator.Compatibility;
+
+/// <summary>A folder of Releases/: what the programs of a released version wrote. Its keys are throwaway test keys.</summary>
+public sealed record Release(string Name)
+{
+    static readonly string Root = RepoRoot.Below("tests", "Compatibility", "Releases");
+
+    public static TheoryData<string> Names => [.. new DirectoryInfo(Root).GetDirectories().Select(each => each.Name)];
+
+    /// <summary>The time at which tests run controllers and agent, so that the fixtures do not age.</summary>
+    public DateTimeOffset RecordedAt => DateTimeOffset.Parse(Lines("recorded-at.txt")[0], CultureInfo.InvariantCulture);
+
+    public string Text(string file) => File.ReadAllText(Path.Combine(Root, Name, file));
+
+    public string[] Lines(string file)
+    {
+        var lines = Text(file).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.True(lines.Length > 0, $"{file} of release {Name} is empty");
+        return lines;
+    }
+
+    /// <summary>Extracts a private copy of files.tar.gz.</summary>
+    internal ReleaseFiles Extract()
+    {
+        var directory = Directory.CreateTempSubdirectory("orch-release-").FullName;
+        using var file = File.OpenRead(Path.Combine(Root, Name, "files.tar.gz"));
+        using var archive = new GZipStream(file, CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(archive, directory, overwriteFiles: false);
+        return new ReleaseFiles(directory);
+    }
+
+    /// <summary>Fails with all problems, one per line and not truncated.</summary>
+    public void AssertNoProblems(string summary, IEnumerable<string> problems)
+    {
+        var lines = problems.Select(problem => $"\n  {problem}").ToList();
+        if (lines.Count > 0)
+            Assert.Fail($"Incompatible with release {Name}: {summary}{string.Concat(lines)}");
+    }
+}
