@@ -42,12 +42,23 @@ sealed class OfflineCluster(ClusterState state, DateTimeOffset now)
         return [.. manifest.Objects.Select(each => each.Written)];
     }
 
-    public void Apply(IEnumerable<JsonNode> objects)
+    /// <summary>Applies one object. Returns the reasons if it is refused.</summary>
+    public IReadOnlyList<string> Apply(JsonNode resource)
     {
-        List<ReadOnlyMemory<byte>> request = [.. objects.Select(each => Encoding.UTF8.GetBytes(each.ToJsonString()))];
-        var decision = Admission.Decide(_state, request, _ids.Uid, ipv6: null);
-        Assert.True(decision.Problems.Count == 0, $"The apply is refused:\n{string.Join('\n', decision.Problems)}");
-        Commit(decision.Operations);
+        var decision = Admission.Decide(
+            _state,
+            [Encoding.UTF8.GetBytes(resource.ToJsonString())],
+            _ids.Uid,
+            ipv6: null
+        );
+        if (decision.Problems.Count == 0)
+            Commit(decision.Operations);
+        return
+        [
+            .. decision.Problems.Select(problem =>
+                $"{JsonLoss.NameOf(resource)} would be refused: {problem.Path}: {problem.Message}"
+            ),
+        ];
     }
 
     /// <summary>Runs every controller once, as a new leader does. Returns whether anything was written.</summary>

@@ -5,7 +5,7 @@ using Orchestrator.Testing;
 
 namespace Orchestrator.Compatibility;
 
-/// <summary>A folder of Releases/: what the programs of a released version wrote. Its keys are throwaway test keys.</summary>
+/// <summary>A folder of Releases/: what the programs of a release wrote. Its keys are throwaway test keys.</summary>
 public sealed record Release(string Name)
 {
     static readonly string Root = RepoRoot.Below("tests", "Compatibility", "Releases");

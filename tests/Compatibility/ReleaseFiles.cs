@@ -24,14 +24,14 @@ sealed class ReleaseFiles(string root) : IDisposable
         }
     }
 
-    /// <summary>Options for a store in a directory below this one, for offline use: nothing listens at the endpoint.</summary>
+    /// <summary>Options for offline use of a store below this directory: nothing listens at the endpoint.</summary>
     public StoreOptions Store(string directory = "data/store")
     {
         var self = new IPEndPoint(IPAddress.Loopback, 1);
         return new StoreOptions(this[directory], self, [new StoreMember(self, new Uri($"https://{self}"))]);
     }
 
-    /// <summary>Loads the snapshot and replays the log, as a server does at its start, and writes backup-of-store.</summary>
+    /// <summary>Loads the snapshot and replays the log, as a starting server does. Writes backup-of-store.</summary>
     public async Task<StoreContent> OpenStoreAsync(string directory = "data/store")
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));

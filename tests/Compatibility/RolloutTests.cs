@@ -97,14 +97,13 @@ public sealed class RolloutTests
     static List<string> Disruptions(OfflineCluster cluster, IReadOnlyList<JsonNode>? manifests = null)
     {
         var before = Watched(cluster);
-        if (manifests is not null)
-            cluster.Apply(manifests);
+        var refusals = (manifests ?? []).SelectMany(cluster.Apply).ToList();
         for (var pass = 0; pass < MaxPasses; pass++)
         {
             var wrote = cluster.Reconcile();
             var disruptions = Differences(before, Watched(cluster)).Order(StringComparer.Ordinal).ToList();
             if (disruptions.Count > 0 || !wrote)
-                return disruptions;
+                return [.. disruptions, .. refusals];
         }
 
         return [$"the controllers still write after {MaxPasses} passes"];
