@@ -15,7 +15,11 @@ public sealed class UpgradeTests
     {
         await using var cluster = await TestCluster.StartAsync(Earlier, 3, ["--node-lease", "90"]); // longer than a start is waited for: no pod has a reason to move
         await cluster.ApplyAsync(Given.Site("staying", replicas: 3));
+        await cluster.ApplyAsync(Given.StatefulSet("stateful", replicas: 2, version: "1")); // fenced only if an agent is away for longer than the lease
+        await cluster.ApplyAsync(Given.DaemonSet("everywhere"));
         await PodView.ReadyAsync(cluster, "staying", 3);
+        await PodView.ReadyAsync(cluster, "stateful", 2);
+        await PodView.ReadyAsync(cluster, "everywhere", 3);
         foreach (var host in cluster.Hosts) await ServesAsync(host);
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
@@ -27,6 +31,7 @@ public sealed class UpgradeTests
                 // The leader last: so the release that goes leads the other one, each of them in its turn.
                 var leader = await cluster.SomeLeaderAsync();
                 foreach (var host in cluster.Hosts.OrderBy(host => host == leader)) await UnderLoadAsync(ReplaceAsync(host, release), [.. cluster.Hosts.Except([host])]);
+                if (release == Programs.Orchd) await new EarlierClient(cluster, Path.Combine(Path.GetDirectoryName(Earlier)!, "orch")).ManageAWorkloadAsync();
             }
 
             Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");

@@ -1,0 +1,57 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster;
+
+/// <summary>The <c>orch</c> of an earlier release, used against a cluster of this tree's servers.</summary>
+sealed class EarlierClient(TestCluster cluster, string program)
+{
+    const string App = "earlier-client";
+    const string Deployment = $"deployment/{App}";
+
+    /// <summary>Takes a Deployment from apply to delete, and leaves no container of it behind.</summary>
+    public async Task ManageAWorkloadAsync()
+    {
+        var manifest = Given.Site(App, replicas: 1, graceSeconds: 1);
+        Assert.Contains($"{Deployment} created", (await RunAsync(["apply", "-f", "-"], manifest)).Lines);
+        await RunAsync(["rollout", "status", Deployment, "--timeout", "120"]);
+        Assert.Contains($"{Deployment} unchanged", (await RunAsync(["apply", "-f", "-"], manifest)).Lines);
+
+        await RunAsync(["scale", Deployment, "--replicas", "2"]);
+        await RunAsync(["rollout", "status", Deployment, "--timeout", "120"]);
+        var pods = await PodView.ReadyAsync(cluster, App, 2);
+        var listed = JsonNode.Parse((await RunAsync(["get", "pods", "-l", $"app={App}", "-o", "json"])).Output)!;
+        Assert.Equal(
+            pods.Select(pod => pod.Name).Order(),
+            listed["items"]!.AsArray().Select(pod => (string)pod!["metadata"]!["name"]!).Order()
+        );
+
+        var name = pods[0].Name;
+        Assert.Contains("serving on port 8080", (await RunAsync(["logs", name])).Lines);
+        Assert.Equal(name, (await RunAsync(["exec", name, "--", "/bin/hostname"])).Output.Trim());
+        Assert.Contains(App, (await RunAsync(["describe", Deployment])).Output, StringComparison.Ordinal);
+        await cluster.HoldsAsync(
+            async () =>
+                (await TryAsync(["cluster", "status"])).Output.Contains("3 of 3 servers", StringComparison.Ordinal),
+            "the earlier orch to see all servers"
+        );
+
+        await RunAsync(["delete", "-f", "-"], manifest);
+        await cluster.HoldsAsync(
+            async () =>
+                (await RunAsync(["get", "pods", "-l", $"app={App}", "-o", "name"])).Lines.Count == 0
+                && pods.All(pod => cluster.Hosts.All(host => host.Containers(pod.Uid).Count == 0)),
+            $"the pods of {App} to be gone"
+        );
+    }
+
+    async Task<ShellResult> RunAsync(IReadOnlyList<string> arguments, string? input = null) =>
+        (await TryAsync(arguments, input)).Succeeded();
+
+    Task<ShellResult> TryAsync(IReadOnlyList<string> arguments, string? input = null)
+    {
+        var command = cluster.OrchCommand(arguments).Select(word => word == Programs.Orch ? program : word).ToList();
+        Assert.Contains(program, command);
+        return Shell.TryAsync(input, command);
+    }
+}
