@@ -17,9 +17,6 @@ static class ShimStart
     const int MostMilliseconds = 5000, RoundMilliseconds = 10;
     const int PrivateFile = 0x180; // 0600
 
-    // Hexadecimal. The shim lives long and allocates little: with a first generation of 64 KB its heap stays that small.
-    const string SmallHeap = "DOTNET_GCgen0size=10000";
-
     public static void Ensure(string root, string directory, string? cgroup)
     {
         HostProbe.ProtectOwnProgram();
@@ -54,7 +51,7 @@ static class ShimStart
         ops.Add(what, Call.dup3, Slots.Target, ListenerDescriptor, 0);
         ops.Add(what, Call.dup3, Slots.Tree, LockDescriptor, 0);
         ProgramSteps.ExecutePath(ops, what, "/proc/self/exe",
-            ["orun", "--root", root, "shim", "--dir", directory, "--serve"], ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", SmallHeap], FirstClosed);
+            ["orun", "--root", root, "shim", "--dir", directory, "--serve"], ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"], FirstClosed);
         using var born = cgroups?.OpenUnified();
         using var process = Launched.Start(ops.Build(CloneFlags.None),
             [(Slots.Scrap, nothing), (Slots.Target, listener), (Slots.Tree, held)], born);
