@@ -97,6 +97,7 @@ public sealed partial class RaftStateLog : IStateLog
     internal static async Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, Action<Exception> broken, CancellationToken token)
     {
+        LibraryProbe.Run(logs.CreateLogger<RaftStateLog>());
         var held = DataDirectoryLock.Take(options.DataDirectory);
         RaftStateLog log;
         try
