@@ -70,7 +70,7 @@ static class RouteConfigs
         Order = route.Order,
         Match = new RouteMatch
         {
-            Hosts = route.Host.Length == 0 ? null : [HostNames.Shown(route.Host), .. Narrower(HostNames.Shown(route.Host), hosts)],
+            Hosts = route.Host.Length == 0 ? null : HostsOf(route, hosts),
             Path = PatternOf(route),
             Headers = [.. route.Headers.Select(each => new RouteHeader { Name = each.Name, Values = [each.Value], Mode = HeaderMatchMode.ExactHeader, IsCaseSensitive = true })],
             QueryParameters = [.. route.Query.Select(each => new RouteQueryParameter { Name = each.Name, Values = [each.Value], Mode = QueryParameterMatchMode.Exact, IsCaseSensitive = true })],
@@ -114,11 +114,19 @@ static class RouteConfigs
         };
         if (route.ConcurrencyLimit > 0) metadata[ConcurrencyKey] = route.ConcurrencyLimit.ToString(CultureInfo.InvariantCulture);
         if (route.Missing > 0) metadata[MissingKey] = route.Missing.ToString(CultureInfo.InvariantCulture);
+        if (route.Blocked) metadata[BlockedPaths.Key] = route.TextPrefix.ToString();
         if (route.AnyLabels) metadata[AnyLabelsKey] = "";
         if (route.Method.Length > 0) metadata[MethodKey] = route.Method;
         if (route.Door != Door.Any) metadata[DoorKey] = route.Door.ToString();
         if (route.Redirect is { } redirect) metadata[Redirects.Key] = Redirects.Write(redirect);
         return metadata;
+    }
+
+    // A blocked host written with a trailing dot must not fall through to a route for every host.
+    static List<string> HostsOf(Route route, IEnumerable<string> hosts)
+    {
+        List<string> names = [HostNames.Shown(route.Host), .. Narrower(HostNames.Shown(route.Host), hosts)];
+        return route.Blocked ? [.. names, .. names.Select(name => name + ".")] : names;
     }
 
     // The framework looks for a host among the routes that name it most narrowly and no others, so that one with a star names all that it covers.
@@ -153,7 +161,7 @@ static class RouteConfigs
     {
         const string Everywhere = "/{**rest}";
         var plain = route.Path.StartsWith('/') && !route.Path.AsSpan().ContainsAnyExcept(PlainCharacters) && !route.Path.Contains("//", StringComparison.Ordinal);
-        if (!plain) return Everywhere;
+        if (!plain || route.Blocked) return Everywhere; // the pattern would miss other spellings of a blocked path
         return route.PathType switch
         {
             Route.Types.PathType.Exact => route.Path,

@@ -33,8 +33,9 @@ sealed class RouteRules : MatcherPolicy, IEndpointSelectorPolicy
     public static bool Takes(RouteConfig route, string host, string path, string method = "GET", bool tls = false)
     {
         var rules = route.Metadata!; // every route made has some
-        return (route.Match.Hosts is not [var pattern, ..] || TakesHost(pattern, host, rules.ContainsKey(RouteConfigs.AnyLabelsKey)))
-            && TakesPath(rules[RouteConfigs.PathKey], rules[RouteConfigs.ExactKey] == bool.TrueString, path)
+        var blocked = rules.GetValueOrDefault(BlockedPaths.Key);
+        return (route.Match.Hosts is not [var pattern, ..] || TakesHost(pattern, blocked is null ? host : host.TrimEnd('.'), rules.ContainsKey(RouteConfigs.AnyLabelsKey)))
+            && TakesPath(rules[RouteConfigs.PathKey], rules[RouteConfigs.ExactKey] == bool.TrueString, blocked, path)
             && (!rules.TryGetValue(RouteConfigs.MethodKey, out var only) || only.Equals(method, StringComparison.Ordinal))
             && TakesDoor(route, tls);
     }
@@ -47,6 +48,10 @@ sealed class RouteRules : MatcherPolicy, IEndpointSelectorPolicy
         var label = host.Length - (pattern.Length - 1);
         return label > 0 && host[label..].Equals(pattern.AsSpan(1), StringComparison.OrdinalIgnoreCase) && (anyLabels || !host[..label].Contains('.'));
     }
+
+    /// <param name="blocked">The route's metadata under <see cref="BlockedPaths.Key"/>; null for a route that is served.</param>
+    public static bool TakesPath(string rule, bool exact, string? blocked, ReadOnlySpan<char> path) =>
+        blocked is null ? TakesPath(rule, exact, path) : BlockedPaths.Matches(rule, exact, textPrefix: blocked == bool.TrueString, path);
 
     // A prefix matches whole path elements: /shop takes /shop and /shop/cart, and not /shopping.
     public static bool TakesPath(string rule, bool exact, ReadOnlySpan<char> path)

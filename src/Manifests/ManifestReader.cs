@@ -103,6 +103,7 @@ public sealed class ManifestReader
     {
         if (kind.Namespaced && json["metadata"] is JsonObject metadata && !metadata.ContainsKey("namespace")) metadata["namespace"] = _namespace;
         if (Decoded(json, kind) is not { } written || !Report(mapping, path, written, kind)) return;
+        foreach (var (below, message) in AnnotationWarnings.Of(written)) _warnings.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
         PlainText.PutIntoData(json);
         if (Decoded(json, kind) is { } resource) _objects.Add(new ManifestObject(mapping.Place, json, resource) { Source = mapping });
     }

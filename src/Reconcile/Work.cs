@@ -115,6 +115,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 break;
             case Ingress:
                 yield return Ingresses;
+                yield return Gateways; // its restrictions may block HTTPRoutes
                 break;
             case Gateway or HttpRoute:
                 yield return Gateways;

@@ -9,6 +9,7 @@ using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Routes;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.ControlPlane.Api;
@@ -42,6 +43,7 @@ static class Admission
             problems.Add(Problem(twice.Last().Index, "metadata.name", $"{twice.Key} is in the request twice"));
 
         var requested = read.Select(each => each.Object.Resource).ToList();
+        var blocked = BlockWarnings.Of(state, requested);
         var steps = new List<Step>();
         var operations = new List<Operation>();
         var outdated = new List<ProblemMessage>();
@@ -56,7 +58,7 @@ static class Admission
                 problems.Add(Problem(index, "metadata.namespace", $"namespace {@namespace} is being deleted, and nothing new is taken into it; wait until it is gone"));
             if (!known) problems.Add(Problem(index, "metadata.namespace", $"there is no namespace {@namespace}; create it first, or in the same manifest"));
             if (OutdatedBy(state, wanted.Resource) is { } since) outdated.Add(Problem(index, ResourceVersion, since));
-            Add(Apply.Decide(wanted, state.Find(wanted.Resource.Key)), index, [.. warnings, .. Foreign(wanted.Resource), .. Refused(wanted.Resource)]);
+            Add(Apply.Decide(wanted, state.Find(wanted.Resource.Key)), index, [.. warnings, .. Foreign(wanted.Resource), .. blocked[wanted.Resource.Key], .. Refused(wanted.Resource)]);
         }
 
         return new Decision(steps, operations, problems, outdated);

@@ -44,6 +44,8 @@ static class RouteMessages
         Rewrite = route.Does.Rewrite is { } rewrite ? new Contract.Rewrite { Host = rewrite.Hostname ?? "", Path = Of(rewrite.Path) } : null,
         TimeoutMilliseconds = (long)route.Does.Timeout.TotalMilliseconds,
         Missing = route.Missing,
+        Blocked = route.IsBlocked,
+        TextPrefix = route.TextPrefix,
     };
 
     static Contract.NamedValue Of(HttpValueMatch match) => new() { Name = match.Name, Value = match.Value };

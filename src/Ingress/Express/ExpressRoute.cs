@@ -7,10 +7,11 @@ namespace Orchestrator.Ingress.Express;
 sealed class ExpressRoute(RouteConfig route, ClusterConfig? backend, RequestCounts.Count count)
 {
     /// <summary>What a route's metadata say only where it decides on more, or asks for more.</summary>
-    static readonly string[] Rules = [RouteConfigs.MethodKey, RouteConfigs.ConcurrencyKey, RouteConfigs.MissingKey, Redirects.Key];
+    static readonly string[] Rules = [RouteConfigs.MethodKey, RouteConfigs.ConcurrencyKey, RouteConfigs.MissingKey, Redirects.Key, BlockedPaths.Key];
 
     readonly string _path = route.Metadata![RouteConfigs.PathKey]; // every route made has it
     readonly bool _isExact = route.Metadata[RouteConfigs.ExactKey] == bool.TrueString;
+    readonly string? _blocked = route.Metadata.GetValueOrDefault(BlockedPaths.Key);
 
     public int Order { get; } = route.Order ?? 0;
 
@@ -39,5 +40,5 @@ sealed class ExpressRoute(RouteConfig route, ClusterConfig? backend, RequestCoun
 
     public bool TakesHost(ReadOnlySpan<char> host) => Host.Length == 0 || RouteRules.TakesHost(Host, host, route.Metadata!.ContainsKey(RouteConfigs.AnyLabelsKey));
 
-    public bool TakesPath(ReadOnlySpan<char> path) => RouteRules.TakesPath(_path, _isExact, path);
+    public bool TakesPath(ReadOnlySpan<char> path) => RouteRules.TakesPath(_path, _isExact, _blocked, path);
 }

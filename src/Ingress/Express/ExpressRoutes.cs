@@ -18,6 +18,7 @@ sealed class ExpressRoutes(RequestCounts counts) : IConfigChangeListener
         Span<char> text = stackalloc char[LongestHost + LongestPath];
         var name = text[..Encoding.ASCII.GetChars(host, text)];
         if (name.Contains(HostNames.Prefix, StringComparison.OrdinalIgnoreCase)) return null; // its routes have it in letters
+        if (name.EndsWith('.')) return null; // only the pipeline matches it with a blocked host
         var place = text[name.Length..][..Encoding.ASCII.GetChars(path, text[name.Length..])];
         return _table.For(name, place) is { IsOrdinary: true } route ? route : null;
     }

@@ -15,6 +15,9 @@ public sealed record Ingress() : Resource<IngressSpec, IngressStatus>("networkin
     /// <summary>True when it is for the ingresses here; one of another class is for somebody else's.</summary>
     [JsonIgnore]
     public bool IsOurs => Spec.IngressClassName is null or OwnClass;
+
+    /// <summary>The hosts of its rules. An empty one stands for every host, as does an Ingress with only a default backend.</summary>
+    public IEnumerable<string> Hosts() => Spec.Rules.Select(rule => rule.Host ?? "").DefaultIfEmpty("").Distinct();
 }
 
 public sealed record IngressSpec

@@ -55,6 +55,9 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
         return settings;
     }
 
+    /// <summary>Whether ignoring one of these annotations could let requests through that it should keep out. An unknown one could.</summary>
+    public static bool MayRestrict(string key) => key is not (AffinityKey or HealthKey or TimeoutKey);
+
     static bool IsPath(string text) => text.StartsWith('/') && text.Length <= MostCharacters && !text.AsSpan().ContainsAnyExceptInRange('!', '~');
 
     static int? Whole(string text, int most) =>

@@ -25,9 +25,10 @@ public static class GatewayReconciler
             if (!ModelJson.Same(status, gateway.Status)) operations.Add(new UpdateStatus(gateway with { Status = status }));
         }
 
+        var blocks = new RouteBlocks(state, RouteReconciler.OldestFirst(state));
         foreach (var route in GatewayRoutes.OldestFirst(state))
         {
-            var status = Status(state, route, now);
+            var status = Status(state, route, string.Join("; ", blocks.Explain(route).Select(each => each.Message)), now);
             if (!ModelJson.Same(status, route.Status)) operations.Add(new UpdateStatus(route with { Status = status }));
         }
 
@@ -56,7 +57,7 @@ public static class GatewayReconciler
             ? $"{string.Join(", ", other)} is served at the ports where the ingresses listen, whatever port it names"
             : null;
 
-    static HttpRouteStatus Status(ClusterState state, HttpRoute route, DateTimeOffset now)
+    static HttpRouteStatus Status(ClusterState state, HttpRoute route, string blocked, DateTimeOffset now)
     {
         var missing = (from rule in route.Spec.Rules
                        from reference in rule.BackendRefs
@@ -75,7 +76,9 @@ public static class GatewayReconciler
                        ParentRef = parent,
                        ControllerName = RouteParentStatus.Controller,
                        Conditions = before
-                           .With(Holds(RouteParentStatus.Accepted, attachment.Problem is null, attachment.Reason, attachment.Problem, now))
+                           .With(attachment.Problem is null && blocked.Length > 0
+                               ? Holds(RouteParentStatus.Accepted, false, "UnsupportedValue", blocked, now)
+                               : Holds(RouteParentStatus.Accepted, attachment.Problem is null, attachment.Reason, attachment.Problem, now))
                            .With(Holds(RouteParentStatus.ResolvedRefs, missing.Count == 0, missing.Count == 0 ? "ResolvedRefs" : "BackendNotFound", missing.Count == 0 ? null : string.Join("; ", missing), now)),
                    },
             ],

@@ -23,18 +23,22 @@ static class GatewayRoutes
         {
             var listeners = route.Spec.ParentRefs.Select(parent => Attachment.Of(state, route, parent)).OfType<Attachment>().SelectMany(each => each.Listeners).ToList();
             if (listeners.Count == 0) continue;
-            var settings = IngressSettings.Read(route.Metadata.Annotations, static (_, _) => { }); // what admission would have refused is as if it were not there
+            var settings = IngressSettings.Read(route.Metadata.Annotations, static (_, _) => { }); // an invalid value is left out, or blocks the route below
             hosts.UnionWith(listeners.SelectMany(each => each.Hosts));
             for (var i = 0; i < route.Spec.Rules.Count; i++)
             {
                 var rule = route.Spec.Rules[i];
                 var backend = BackendOf(state, slices, sleepers, route, rule, settings);
                 var missing = MissingOf(state, route, rule);
+                var isBlocked = RouteRestrictions.Of(state, route, rule).Any();
                 backends.Add(backend);
                 foreach (var match in rule.Matches.DefaultIfEmpty(Everything).Where(IsUsable))
                 {
                     foreach (var door in Doors(listeners))
-                        routes.Add(RouteOf(rule, match, door, backend.Id, string.Create(CultureInfo.InvariantCulture, $"{route.Namespace}/{route.Name}{Route.OfHttpRoute}/{i}.{routes.Count}"), settings) with { Missing = missing });
+                    {
+                        var made = RouteOf(rule, match, door, backend.Id, string.Create(CultureInfo.InvariantCulture, $"{route.Namespace}/{route.Name}{Route.OfHttpRoute}/{i}.{routes.Count}"), settings) with { Missing = missing };
+                        routes.Add(isBlocked ? made.AsBlocked() : made);
+                    }
                 }
             }
         }

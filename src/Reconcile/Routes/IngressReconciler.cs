@@ -6,7 +6,7 @@ using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile.Routes;
 
-/// <summary>Says in the status of every Ingress where it is served, and what of it is not: paths that an older one has, hosts without a certificate, services that are not there.</summary>
+/// <summary>Says in the status of every Ingress where it is served, and what of it is not: blocked paths, paths that an older one has, hosts without a certificate, services that are not there.</summary>
 public static class IngressReconciler
 {
     public static Plan Reconcile(ClusterState state, DateTimeOffset now)
@@ -18,14 +18,17 @@ public static class IngressReconciler
         ];
         Dictionary<(string, string, bool), Ingress> taken = [];
         List<Operation> operations = [];
-        foreach (var ingress in RouteReconciler.OldestFirst(state))
+        var ingresses = RouteReconciler.OldestFirst(state);
+        var blocks = new RouteBlocks(state, ingresses);
+        foreach (var ingress in ingresses)
         {
-            List<string> problems = [.. Taken(ingress, taken), .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress)];
+            List<string> blocked = [.. blocks.Explain(ingress).Select(each => each.Message)];
+            List<string> problems = [.. blocked, .. Taken(ingress, taken), .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress)];
             var condition = new Condition
             {
                 Type = IngressStatus.Served,
                 Status = problems.Count == 0 ? ConditionStatus.True : ConditionStatus.False,
-                Reason = problems.Count == 0 ? "Served" : "NotAll",
+                Reason = problems.Count == 0 ? "Served" : blocked.Count > 0 ? "UnsupportedRestriction" : "NotAll",
                 Message = problems.Count == 0 ? null : string.Join("; ", problems),
                 LastTransitionTime = now,
             };

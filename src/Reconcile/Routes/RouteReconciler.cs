@@ -32,7 +32,7 @@ public static class RouteReconciler
         var slices = EndpointSliceReconciler.ByService(state, [.. ingresses.SelectMany(ingress => PathsOf(ingress).Select(path => (ingress.Namespace, path.Backend.Service.Name))), .. GatewayRoutes.ServicesOf(state)]);
         foreach (var ingress in ingresses)
         {
-            // What admission would have refused is as if it were not there.
+            // An invalid value is left out; RouteBlocks blocks the route if it may be a restriction.
             var settings = IngressSettings.Read(ingress.Metadata.Annotations, static (_, _) => { });
             // A host without a certificate is served as if nothing had been asked: over TLS nobody would answer.
             HashSet<string> redirected = settings.RedirectsToTls ? [.. CertificatesOf(state, ingress).SelectMany(certificate => certificate.Hosts)] : [];
@@ -49,7 +49,14 @@ public static class RouteReconciler
 
         var gateways = GatewayRoutes.Compute(state, slices, sleepers);
         foreach (var backend in gateways.Backends) backends.TryAdd(backend.Id, backend);
-        var ordered = routes.Concat(gateways.Routes)
+        var all = new RouteBlocks(state, ingresses).Apply([.. routes, .. gateways.Routes]);
+        if (all.Exists(route => route.IsBlocked))
+        {
+            backends.Add(Backend.Blocked.Id, Backend.Blocked);
+            foreach (var unused in backends.Keys.Except(all.Select(route => route.Backend)).ToList()) backends.Remove(unused); // or their pods would still get health checks
+        }
+
+        var ordered = all
             .OrderBy(route => route.Host.Length == 0 ? 2 : route.Host.StartsWith('*') ? 1 : 0)
             .ThenByDescending(route => route.Host.StartsWith('*') ? route.Host.Length : 0)
             .ThenByDescending(route => route.Exact)

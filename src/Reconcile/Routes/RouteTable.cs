@@ -24,6 +24,15 @@ public sealed record Route(string Id, string Host, string Path, bool Exact, stri
 
     /// <summary>The part of its requests, of 1, that is for services that are not there, and is answered with 500.</summary>
     public double Missing { get; init; }
+
+    /// <summary>It has an access restriction that is not enforced, and is not served.</summary>
+    public bool IsBlocked => Backend == Routes.Backend.Blocked.Id;
+
+    /// <summary>For a blocked route: its path ignores case, and need not end at a slash.</summary>
+    public bool TextPrefix { get; init; }
+
+    /// <summary>Takes the same requests and serves none of them.</summary>
+    internal Route AsBlocked() => this with { Backend = Routes.Backend.Blocked.Id, Settings = IngressSettings.None, Does = RouteActions.None, Missing = 0 };
 }
 
 /// <summary>What else has to be true of a request.</summary>
@@ -47,7 +56,11 @@ public sealed record RouteActions(HttpHeaderModifier? Request, HttpHeaderModifie
 /// <param name="Wakes">Its workload may be scaled to nothing, and is scaled up when requests wait.</param>
 /// <param name="IsHttp2">The pods expect HTTP/2.</param>
 /// <param name="HealthPath">What each pod is asked for, to see whether it is well; empty where none is asked.</param>
-public sealed record Backend(string Id, IReadOnlyList<Destination> Destinations, bool KeepsPod, bool Wakes, bool IsHttp2 = false, string HealthPath = "");
+public sealed record Backend(string Id, IReadOnlyList<Destination> Destinations, bool KeepsPod, bool Wakes, bool IsHttp2 = false, string HealthPath = "")
+{
+    /// <summary>The backend of blocked routes. It has no pods, so an ingress of any release responds with 503.</summary>
+    public static readonly Backend Blocked = new("blocked", [], KeepsPod: false, Wakes: false);
+}
 
 /// <param name="Id">The pod's uid.</param>
 /// <param name="Address">address:port</param>

@@ -1,0 +1,39 @@
+using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.Reconcile.Routes;
+
+/// <summary>A restriction that is not enforced, and the object whose annotation asks for it.</summary>
+sealed record Cause(Resource Source, Restriction Restriction)
+{
+    public override string ToString() =>
+        $"annotation {Restriction.Key} of {Source.Kind} {Source.Namespace}/{Source.Name} asks for "
+        + $"{Restriction.Feature}, which this ingress does not enforce";
+}
+
+/// <summary>Finds the restrictions that a route has by its own object and by its Services.</summary>
+static class RouteRestrictions
+{
+    /// <summary>Those of an Ingress or HTTPRoute itself.</summary>
+    public static List<Cause> Of(Resource route)
+    {
+        List<Restriction> found = [.. ForeignAnnotations.OfRoute(route.Metadata.Annotations)];
+        // Admission refuses these, but another version may have stored them.
+        IngressSettings.Read(route.Metadata.Annotations, (key, _) =>
+        {
+            if (IngressSettings.MayRestrict(key))
+                found.Add(new Restriction(key, "an invalid or unknown setting", WholeHost: false));
+        });
+        return [.. found.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => new Cause(route, each))];
+    }
+
+    public static IEnumerable<Cause> OfService(ClusterState state, string @namespace, string name) =>
+        state.Find<Service>(Service.KindName, @namespace, name) is { } service
+            ? ForeignAnnotations.OfService(service.Metadata.Annotations).Select(each => new Cause(service, each))
+            : [];
+
+    public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>
+        Of(route).Concat(rule.BackendRefs.SelectMany(backend => OfService(state, route.Namespace, backend.Name)));
+}
