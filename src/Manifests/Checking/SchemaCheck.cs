@@ -78,6 +78,12 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings)
     {
         var upstream = Field.KnownUpstream(schema);
         var below = Field.Below(path, entry.Key);
+        if (Field.Restricts(schema, entry))
+        {
+            problems.Add(new Problem(entry.Place, below, "restricts access, which is not enforced here; enforce it in the application or in a proxy in front of it, then remove the field"));
+            return;
+        }
+
         if (upstream.Contains(entry.Key))
         {
             warnings.Add(new Problem(entry.Place, below, "is a Kubernetes field that has no effect here yet"));

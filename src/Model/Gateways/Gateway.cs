@@ -21,6 +21,7 @@ public sealed record Gateway() : Resource<GatewaySpec, GatewayStatus>("gateway.n
 }
 
 [KnownUpstream("addresses", "backendTLS", "infrastructure", "allowedListeners", "tls")]
+[UpstreamRestriction("tls", Part = "frontend")]
 public sealed record GatewaySpec
 {
     /// <summary>"orch" for the ingresses here.</summary>
@@ -54,6 +55,7 @@ public enum GatewayProtocol
 }
 
 [KnownUpstream("options", "frontendValidation")]
+[UpstreamRestriction("frontendValidation")]
 public sealed record GatewayTls
 {
     [Default("\"Terminate\"")]
