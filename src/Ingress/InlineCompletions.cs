@@ -14,10 +14,16 @@ namespace Orchestrator.Ingress;
 /// </summary>
 static class InlineCompletions
 {
-    public static void Prefer(Socket socket) => SetPreferInlineCompletions(socket, true);
+    public static readonly PrivateMember Accessor = new("Socket.PreferInlineCompletions", "socket completions go through the thread pool and cleartext requests use more CPU", static () =>
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        SetPreferInlineCompletions(socket, true);
+    });
+
+    public static void Prefer(Socket socket) => Set(socket, true);
 
     /// <summary>From now on it is done without for a socket.</summary>
-    public static void Leave(Socket socket) => SetPreferInlineCompletions(socket, false);
+    public static void Leave(Socket socket) => Set(socket, false);
 
     /// <summary>For connections from clients.</summary>
     public static ConnectionDelegate Use(ConnectionDelegate next) => connection =>
@@ -53,6 +59,11 @@ static class InlineCompletions
     {
         await LeaveAsync(context);
         await next(context);
+    }
+
+    static void Set(Socket socket, bool inline)
+    {
+        if (Accessor.IsAvailable) SetPreferInlineCompletions(socket, inline);
     }
 
     // Not public, and kept by the runtime for those who set it so; in public there is only a switch for all sockets of a process.

@@ -52,6 +52,9 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
 
     static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
+    /// <summary>Every non-public member that the ingress calls.</summary>
+    internal static readonly IReadOnlyList<PrivateMember> PrivateMembers = [StrictHeads.Accessor, InlineCompletions.Accessor, PodLoad.Accessor];
+
     readonly WebApplication _app = Build(options, routes, sites, challenges, counts, awaited, logs);
 
     /// <summary>Where requests come in: the endpoint of the options, with the port that was found when they leave it open. Known once started.</summary>
@@ -68,6 +71,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
 
     static WebApplication Build(IngressOptions options, RouteConfigProvider routes, Sites sites, Challenges challenges, RequestCounts counts, AwaitedPods awaited, ILoggerFactory logs)
     {
+        foreach (var member in PrivateMembers) member.WarnIfMissing(logs.CreateLogger<ProxyHost>());
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "ingress", ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
         builder.Services.AddSingleton(logs);
@@ -119,7 +123,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
                 listen.Use(InlineCompletions.Use);
                 ProxiedConnections.Use(listen, options.ProxyProtocolFrom);
                 clients.Use(listen);
-                if (accessLog is null) listen.Use(next => listen.ApplicationServices.GetRequiredService<ExpressLane>().Use(next, options.ProxyHeadersFrom)); // which writes none
+                if (accessLog is null && PodLoad.Accessor.IsAvailable) listen.Use(next => listen.ApplicationServices.GetRequiredService<ExpressLane>().Use(next, options.ProxyHeadersFrom)); // which writes none
             });
             if (options.TlsEndpoint is not { } tls) return;
             kestrel.Listen(tls, listen =>
@@ -165,11 +169,13 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         return app;
     }
 
-    static void ForwardPlainly(IServiceCollection services)
+    /// <summary>Wraps YARP's forwarder, however YARP registers it: as a type, a factory or an instance.</summary>
+    internal static void ForwardPlainly(IServiceCollection services)
     {
-        var library = services.Single(static service => service.ServiceType == typeof(IHttpForwarder)).ImplementationType!; // registered as a type
+        var library = services.Single(static service => service.ServiceType == typeof(IHttpForwarder));
         services.AddSingleton<PodConnections>();
-        services.Replace(ServiceDescriptor.Singleton<IHttpForwarder>(provider => ActivatorUtilities.CreateInstance<Forwarder>(provider, ActivatorUtilities.CreateInstance(provider, library))));
+        services.Replace(ServiceDescriptor.Singleton<IHttpForwarder>(provider => ActivatorUtilities.CreateInstance<Forwarder>(provider,
+            library.ImplementationInstance ?? library.ImplementationFactory?.Invoke(provider) ?? ActivatorUtilities.CreateInstance(provider, library.ImplementationType!)))); // a descriptor has one of the three
     }
 
     /// <summary>

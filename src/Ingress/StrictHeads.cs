@@ -10,11 +10,19 @@ namespace Orchestrator.Ingress;
 /// </summary>
 static class StrictHeads
 {
+    const string LineFeedSwitch = "Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators";
+
+    public static readonly PrivateMember Accessor = new(
+        "KestrelServerOptions.DisableHttp1LineFeedTerminators",
+        "every HTTP server of this process rejects bare line feeds, not only the ingress",
+        static () => SetLineFeedRefused(new KestrelServerOptions(), true));
+
     static readonly Digits Length = new();
 
     public static void Use(KestrelServerOptions kestrel)
     {
-        SetLineFeedRefused(kestrel, true);
+        if (Accessor.IsAvailable) SetLineFeedRefused(kestrel, true);
+        else AppContext.SetSwitch(LineFeedSwitch, true); // Kestrel reads it after its options are configured
         // Values of headers are bytes, and go through as they came.
         kestrel.RequestHeaderEncodingSelector = static name => name.Equals(HeaderNames.ContentLength, StringComparison.OrdinalIgnoreCase) ? Length : Encoding.Latin1;
     }

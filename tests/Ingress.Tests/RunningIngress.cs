@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
 
@@ -26,14 +27,14 @@ sealed class RunningIngress : IAsyncDisposable
 
     public Uri Address => _proxy.Address;
 
-    public static async Task<RunningIngress> StartAsync(RouteTable? table = null, Func<IngressOptions, IngressOptions>? with = null)
+    public static async Task<RunningIngress> StartAsync(RouteTable? table = null, Func<IngressOptions, IngressOptions>? with = null, ILoggerFactory? logs = null)
     {
         var routes = new RouteConfigProvider();
         var options = new IngressOptions("test", new IPEndPoint(IPAddress.Loopback, 0), [new Uri("http://127.0.0.1:1")]) { TlsEndpoint = new IPEndPoint(IPAddress.Loopback, 0) };
         var sites = new Sites(TimeProvider.System, NullLogger<Sites>.Instance);
         var (counts, awaited) = (new RequestCounts(), new AwaitedPods());
         var challenges = new Challenges();
-        var proxy = new ProxyHost(with?.Invoke(options) ?? options, routes, sites, challenges, counts, awaited, NullLoggerFactory.Instance);
+        var proxy = new ProxyHost(with?.Invoke(options) ?? options, routes, sites, challenges, counts, awaited, logs ?? NullLoggerFactory.Instance);
         await proxy.StartAsync(CancellationToken.None);
         var ingress = new RunningIngress(proxy, routes, sites) { Counts = counts, Awaited = awaited, Challenges = challenges };
         if (table is not null) await ingress.PublishAsync(table);

@@ -8,6 +8,14 @@ static class PodLoad
 {
     const string Counter = "Yarp.ReverseProxy.Utilities.AtomicCounter, Yarp.ReverseProxy";
 
+    /// <summary>Without it there is no lane: the public setter of the count would race with YARP's own increments.</summary>
+    public static readonly PrivateMember Accessor = new("DestinationState.ConcurrencyCounter", "the express lane is off and cleartext requests use more CPU", static () =>
+    {
+        var pod = new DestinationState("probe");
+        Begin(pod);
+        End(pod);
+    });
+
     public static void Begin(DestinationState pod) => Increment(CounterOf(pod));
 
     public static void End(DestinationState pod) => Decrement(CounterOf(pod));
