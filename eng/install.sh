@@ -28,3 +28,18 @@ need_dotnet() {
   echo "the .NET 10 SDK is missing; install it as https://learn.microsoft.com/dotnet/core/install/linux-debian describes" >&2
   return 1
 }
+
+# Installs programs from conda-forge into artifacts/conda, where tests look for them. Without micromamba those tests are
+# skipped and say so; with CI=true that is a failure.
+need_conda() { # PACKAGE=VERSION...
+  local prefix=$PWD/artifacts/conda
+  [ "$(cat "$prefix/.packages" 2>/dev/null)" != "$*" ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "missing conda-forge packages: $* (install micromamba to have them installed: https://mamba.readthedocs.io)" >&2
+    [ "${CI:-}" != true ]
+    return
+  fi
+  echo "installing conda-forge packages: $*"
+  rm -rf "$prefix"
+  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" >/dev/null && echo "$*" >"$prefix/.packages"
+}
