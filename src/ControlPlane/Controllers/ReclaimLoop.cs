@@ -14,28 +14,30 @@ namespace Orchestrator.ControlPlane.Controllers;
 sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvider clock, ILogger<ReclaimLoop> log)
 {
     const string Author = "volume reclaim";
-    static readonly TimeSpan Again = TimeSpan.FromSeconds(30);
+
+    /// <summary>Retries back off between these: the first attempt often meets a pod that is still being cleaned up.</summary>
+    static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1), LongestRetry = TimeSpan.FromSeconds(30);
 
     /// <summary>A directory of many files takes its time, and is a directory less for it even when nobody waits any more.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
-        var refused = new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal);
+        var refused = new Dictionary<string, (DateTimeOffset Since, TimeSpan Delay)>(StringComparer.Ordinal);
         while (true)
         {
             var state = store.Current;
             var now = clock.GetUtcNow();
             var due = Reclaim.Due(state);
             foreach (var gone in refused.Keys.Except(due.Select(each => each.Volume.Name)).ToList()) refused.Remove(gone);
-            foreach (var each in due.Where(each => !refused.TryGetValue(each.Volume.Name, out var since) || now - since >= Again))
+            foreach (var each in due.Where(each => !refused.TryGetValue(each.Volume.Name, out var last) || now - last.Since >= last.Delay))
             {
                 if (await TryDiscardAsync(each, writer, token)) refused.Remove(each.Volume.Name);
-                else refused[each.Volume.Name] = now;
+                else refused[each.Volume.Name] = (now, refused.TryGetValue(each.Volume.Name, out var last) ? TimeSpan.FromTicks(Math.Min(last.Delay.Ticks * 2, LongestRetry.Ticks)) : FirstRetry);
             }
 
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
-            if (refused.Count > 0) limit.CancelAfter(Again);
+            if (refused.Count > 0) limit.CancelAfter(refused.Values.Min(each => each.Delay));
             try
             {
                 await store.ChangeAsync(state.Revision, static change => change.Key.Kind is PersistentVolume.KindName or PersistentVolumeClaim.KindName or Pod.KindName, limit.Token);
