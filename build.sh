@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")"
 if [ "${1:-}" = --help ] || [ "${1:-}" = -h ]; then
   echo "usage: ./build.sh [--force]   builds what has changed since the last time, or everything"
+  echo "       ./build.sh PROGRAM     only orch, orchd or orun"
   echo "       ./build.sh package     Debian packages and an archive with an install script, in artifacts/packages"
   exit 0
 fi
@@ -18,20 +19,24 @@ mkdir -p "$out"
 build() { # PROGRAM PROJECT ITS-PROJECTS...
   local program=$1 project=$2 stamp
   shift 2
+  [[ -z $only || $only = "$program" ]] || return 0
   stamp=$(sources "src/$project" "${@/#/src/}")
   if [ "$force" = no ] && [ -e "$out/$program" ] && [ "$(cat "$out/.$program.sources" 2>/dev/null)" = "$stamp" ]; then
     return 0
   fi
   echo "building $program"
   rm -f "$out/.$program.sources"
-  dotnet publish "src/$project" -c Release -r linux-x64 -o "$out" -v quiet -nologo
+  dotnet publish "src/$project" -c Release -r linux-x64 -p:RestoreLockedMode=true -o "$out" -v quiet -nologo
   echo "$stamp" >"$out/.$program.sources"
 }
 
-force=no
-[ "${1:-}" = --force ] && force=yes
+force=no only=""
+case ${1:-} in
+  --force) force=yes ;;
+  orch | orchd | orun) only=$1 ;;
+esac
 build orun Runtime
 build orch Cli Model Manifests Scheduler Contracts
 build orchd Daemon Model Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress
 if [ "${1:-}" = package ]; then exec eng/package.sh; fi
-echo "orch, orchd and orun are in $out"
+[ -n "$only" ] || echo "orch, orchd and orun are in $out"

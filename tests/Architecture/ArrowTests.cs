@@ -50,7 +50,7 @@ public sealed class ArrowTests
     static List<string> References(string room)
     {
         var assembly = Programs.GetValueOrDefault(room) ?? $"Orchestrator.{room}";
-        var built = RepoRoot.Below("src", room, "bin");
+        var built = RepoRoot.Below("src", room, "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name); // the configuration of these tests
         var file = Directory.Exists(built) ? Directory.EnumerateFiles(built, $"{assembly}.dll", SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() : null;
         Assert.True(file is not null, $"src/{room} is not built; `dotnet build Orchestrator.sln` builds all that is looked at here");
         using var stream = File.OpenRead(file!); // asserted above

@@ -1,2 +1,3 @@
-// Clusters of several tests at once would only wait for each other's processor time.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+// Two clusters at a time: one computes while the other waits. More would starve elections on two cores.
+[assembly: CollectionBehavior(MaxParallelThreads = 2)]
+[assembly: TestCollectionOrderer("Orchestrator.Cluster.LongestFirst", "Cluster")]

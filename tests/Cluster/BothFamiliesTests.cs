@@ -4,12 +4,14 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>A cluster whose servers have a prefix of IPv6 addresses, on hosts that have none themselves.</summary>
-public sealed class BothFamiliesTests
+public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IClassFixture<BothFamiliesTests.DualStack>
 {
+    public sealed class DualStack() : ReusableCluster(["--ipv6-prefix", "fd6a:52c1:90e7::/48", .. TestCluster.Patient]);
+
     [Fact]
     public async Task Pods_services_names_routes_and_policies_are_of_both_families()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, ["--ipv6-prefix", "fd6a:52c1:90e7::/48", .. TestCluster.Patient]);
+        var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("web", replicas: 3).Replace("kind: Service\nmetadata:\n  name: web\nspec:\n", "kind: Service\nmetadata:\n  name: web\nspec:\n  ipFamilyPolicy: RequireDualStack\n", StringComparison.Ordinal));
         await cluster.ApplyAsync(Given.Site("new", replicas: 1).Replace("kind: Service\nmetadata:\n  name: new\nspec:\n", "kind: Service\nmetadata:\n  name: new\nspec:\n  ipFamilies: [IPv6]\n", StringComparison.Ordinal));
         await cluster.ApplyAsync(Given.Pod("client", "while true; do sleep 1000; done", node: "s1", labels: "{app: client}"));
@@ -64,7 +66,7 @@ public sealed class BothFamiliesTests
     public async Task A_service_has_an_IPv6_address_on_the_hosts_link_and_another_host_answers_when_one_dies()
     {
         const string Address = "2001:db8:88::200";
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, ["--ipv6-prefix", "fd6a:52c1:90e7::/48", .. TestCluster.Patient]);
+        var cluster = await reusable.ResetAsync();
         await cluster.Lan.Outer.RunAsync("ip", "address", "add", "2001:db8:88::fe/64", "dev", "lan", "nodad");
         foreach (var host in cluster.Hosts) await host.Namespace.RunAsync("ip", "address", "add", $"2001:db8:88::{host.Number}/64", "dev", "eth0", "nodad");
         await cluster.ApplyAsync(Given.Site("far", replicas: 3));

@@ -7,7 +7,8 @@ namespace Orchestrator.Cluster;
 /// Hosts, servers and cables fail one after the other, and containers with them, as a seed says. Each time the cluster comes back to exactly what it should run; and a witness outside of it sees that no
 /// numbered pod of a StatefulSet ever runs twice. ORCH_CASES says how many failures, of all kinds; ORCH_SEED repeats a run.
 /// </summary>
-public sealed class ChaosTests
+[Collection(OnTheReusableCluster.Name)]
+public sealed class ChaosTests(DefaultCluster reusable)
 {
     const int Replicas = 9, Numbered = 3;
 
@@ -27,7 +28,7 @@ public sealed class ChaosTests
     {
         var seed = Cases.Seed;
         var random = new Random(seed);
-        await using var cluster = await TestCluster.StartAsync();
+        var cluster = await reusable.ResetAsync();
         await cluster.OrchAsync("image", "import", await TestImage.Backend.ArchiveAsync());
         var witness = Directory.CreateDirectory(Path.Combine(cluster.Lan.Directory, "witness")).FullName;
         await cluster.ApplyAsync(Given.Site("many", Replicas));

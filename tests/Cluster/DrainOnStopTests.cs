@@ -46,7 +46,8 @@ public sealed class DrainOnStopTests
         async Task<List<string>> AskAsync()
         {
             var all = new List<string>();
-            while (!over.IsCancellationRequested) all.Add(await cluster.StatusOfPageAsync(entrance, "leaving.example"));
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+            while (await pace.WaitForNextTickAsync() && !over.IsCancellationRequested) all.Add(await cluster.StatusOfPageAsync(entrance, "leaving.example"));
             return all;
         }
     }

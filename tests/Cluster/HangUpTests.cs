@@ -1,5 +1,6 @@
 using System.Net;
 using Orchestrator.Contracts;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -13,7 +14,7 @@ public sealed class HangUpTests
         var host = cluster.Hosts[0];
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, 200).Select(number => $"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: listed-{number}}}}}")));
         using var channel = Intruder.WithContext(cluster.Lan.Outer, "a user", Path.Combine(host.DataDirectory, "admin.json")).Channel(new IPEndPoint(IPAddress.Parse(host.Address), 6440));
-        await Parallel.ForAsync(0, 2_000, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (_, token) =>
+        await Parallel.ForAsync(0, Cases.Or(500, 2_000), new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (_, token) =>
         {
             // With a deadline, a call hears of its end a moment after its stream does.
             using var watch = new Contracts.Cluster.ClusterClient(channel).Watch(new WatchRequest { Kind = "ConfigMap", Namespace = "default" }, deadline: DateTime.UtcNow.AddMinutes(1), cancellationToken: token);

@@ -3,14 +3,15 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Services with an address of the hosts' own link, as a machine on that link sees them.</summary>
-public sealed class LoadBalancerTests
+[Collection(OnTheReusableCluster.Name)]
+public sealed class LoadBalancerTests(DefaultCluster reusable)
 {
     const string Address = "10.88.0.200";
 
     [Fact]
     public async Task A_service_is_reached_at_its_address_and_still_is_when_the_host_that_answers_for_it_dies_or_shall_not_any_more()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3);
+        var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("balanced", replicas: 3));
         await cluster.ApplyAsync($$"""
             apiVersion: metallb.io/v1beta1
@@ -40,6 +41,7 @@ public sealed class LoadBalancerTests
         await cluster.HoldsAsync(async () => await AnnouncerAsync() is { } third && third != first && third != second && await AnswersAsync(), "a third host answers");
         // Nobody is there to take it from the dead one: it was only lent.
         await cluster.HoldsAsync(async () => !await HasAsync(second), "the dead host has it no more");
+        await cluster.OrchAsync("label", $"node/{first.Name}", "node.kubernetes.io/exclude-from-external-load-balancers-");
 
         async Task<bool> AnswersAsync() => (await Shell.TryAsync(cluster.Lan.Outer.Enter(["curl", "-s", "-m", "2", $"http://{Address}:8888/"]))).Output.StartsWith("Hello from pod balanced-", StringComparison.Ordinal);
 

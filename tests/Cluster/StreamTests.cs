@@ -1,3 +1,4 @@
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -114,12 +115,13 @@ public sealed class StreamTests(SharedCluster shared)
     public async Task Hundreds_of_connections_one_right_after_the_other_lead_into_a_pod_through_every_server()
     {
         await RunningAsync("busy", "mkdir -p /tmp/w && echo here > /tmp/w/index.html && exec httpd -f -p 9001 -h /tmp/w", Cluster.Hosts[1].Name);
+        var connections = Cases.Or(150, 400);
         foreach (var server in Cluster.Hosts)
         {
             await using var program = RunningProgram.Start(Cluster.OrchCommand(["port-forward", "pod/busy", "18070:9001"], server));
             await Cluster.HoldsAsync(async () => (await CurlAsync("http://127.0.0.1:18070/")).Output == "here\n", "it listens");
-            var answers = await CurlAsync("http://127.0.0.1:18070/?[1-400]");
-            Assert.True(answers.Output == string.Concat(Enumerable.Repeat("here\n", 400)), $"{answers.Output.Length / 5} of 400 through {server.Name}; {string.Join('\n', program.Output.Split('\n').Where(line => !line.StartsWith("Handling", StringComparison.Ordinal)))}");
+            var answers = await CurlAsync($"http://127.0.0.1:18070/?[1-{connections}]");
+            Assert.True(answers.Output == string.Concat(Enumerable.Repeat("here\n", connections)), $"{answers.Output.Length / 5} of {connections} through {server.Name}; {string.Join('\n', program.Output.Split('\n').Where(line => !line.StartsWith("Handling", StringComparison.Ordinal)))}");
         }
     }
 

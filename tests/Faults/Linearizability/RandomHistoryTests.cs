@@ -1,14 +1,17 @@
 using Call = Orchestrator.Faults.Linearizability.Operation<Orchestrator.Faults.Linearizability.RegisterInput, Orchestrator.Faults.Linearizability.RegisterOutput>;
+using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Linearizability;
 
 /// <summary>The checker beside the definition itself (Herlihy and Wing 1990), which tries every order and shares no code with it.</summary>
 public sealed class RandomHistoryTests
 {
-    const int Histories = 10_000, Values = 3;
+    const int Values = 3;
+
+    static readonly int Histories = Cases.Or(2_000, 10_000);
 
     [Fact]
-    public void It_agrees_with_a_trial_of_every_order_on_ten_thousand_random_histories()
+    public void It_agrees_with_a_trial_of_every_order_on_thousands_of_random_histories()
     {
         var linearizable = 0;
         for (var seed = 0; seed < Histories; seed++)

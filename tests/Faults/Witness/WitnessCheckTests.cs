@@ -1,14 +1,15 @@
 using Orchestrator.Faults.Linearizability;
 using Orchestrator.Faults.Traffic;
+using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Witness;
 
 public sealed class WitnessCheckTests
 {
-    const int Many = 1_000_000;
+    static readonly int Many = Cases.Full ? 1_000_000 : 100_000;
 
     [Fact]
-    public void A_million_operations_of_a_right_store_are_found_right_and_one_wrong_answer_among_them_is_found()
+    public void Many_operations_of_a_right_store_are_found_right_and_one_wrong_answer_among_them_is_found()
     {
         var (history, log) = Invented(Many);
         Assert.Empty(WitnessCheck.Check(history, log));

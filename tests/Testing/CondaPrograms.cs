@@ -1,0 +1,13 @@
+namespace Orchestrator.Testing;
+
+/// <summary>Programs from conda-forge, which <c>./test.sh</c> installs with micromamba.</summary>
+public static class CondaPrograms
+{
+    public static string PathOf(string program) => RepoRoot.Below("artifacts", "conda", "bin", program);
+
+    /// <summary>Why a test that needs the program is skipped; null if it runs. With CI=true it runs, and fails.</summary>
+    public static string? SkipReason(string program) =>
+        File.Exists(PathOf(program)) || Environment.GetEnvironmentVariable("CI") == "true"
+            ? null
+            : $"needs {program} from conda-forge; install micromamba and run ./test.sh again";
+}
