@@ -3,11 +3,11 @@ namespace Orchestrator.Testing.Clusters;
 /// <summary>The programs under test, as <c>./build.sh</c> has built them.</summary>
 public static class Programs
 {
-    public static string Orch { get; } = Built("orch");
+    public static string Orch => Built("orch");
 
-    public static string Orchd { get; } = Built("orchd");
+    public static string Orchd => Built("orchd");
 
-    public static string Orun { get; } = Built("orun");
+    public static string Orun => Built("orun");
 
     static string Built(string name)
     {
