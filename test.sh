@@ -64,8 +64,8 @@ trap 'exit 130' INT TERM
 
 dotnet tool restore >/dev/null || build_failed
 dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
-# In Release, so that the programs are published from the same compilation.
-dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
+# In Release, so that the programs are published from the same compilation. Profiling itself only slows the compiler.
+DOTNET_TieredPGO=0 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
 ./build.sh orun || build_failed
 
 # Most tests wait more than they compute, so lanes run side by side. Work that only computes gets the lowest priority:

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net;
 using Orchestrator.Contracts;
 using Orchestrator.Testing;
@@ -13,7 +12,7 @@ public sealed class ChangeTests
     const int LeastRequests = 2000;
 
     /// <summary>ORCH_CASES says another number.</summary>
-    static readonly int Tables = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), CultureInfo.InvariantCulture, out var cases) ? cases : 100;
+    static readonly int Tables = Cases.Or(30, 100);
 
     [Fact]
     public async Task No_request_fails_while_pods_come_and_go()

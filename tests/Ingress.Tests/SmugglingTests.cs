@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -15,7 +14,7 @@ public sealed class SmugglingTests
     const int Seed = 20_300_101;
 
     /// <summary>ORCH_CASES says another number.</summary>
-    static readonly int Cases = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), CultureInfo.InvariantCulture, out var cases) ? cases : 2_000;
+    static readonly int Cases = Testing.Cases.Or(500, 2_000);
 
     /// <summary>Only so that a connection that wrongly stays open fails its test.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

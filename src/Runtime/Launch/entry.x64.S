@@ -1,4 +1,4 @@
-# What comes before, and in the place of parts of, libc and the C# runtime. It rests on their insides: look at it when the SDK changes.
+# What comes before, and in the place of parts of, libc and the C# runtime. It rests on their insides: look at it when PinnedRuntimeVersion changes.
         .intel_syntax noprefix
         .text
 
