@@ -6,6 +6,7 @@ reports=$PWD/artifacts/test-reports
 selected() { [[ " ${projects[*]} " = *" $1 "* ]]; }
 
 build_failed() {
+  wait # tests that are killed leave their containers behind
   echo "0 passed, 1 failed"
   exit 1
 }
