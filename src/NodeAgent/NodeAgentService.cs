@@ -47,24 +47,26 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         Withdrawals withdrawals = new(network.Node, time, log);
         ContentStore contents = new(journal);
         NodeLease lease = new(time);
+        PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory);
         PodActions actions = new(options, places, images, network, withdrawals, volumes, contents, new TerminationMessages(places, time),
-            runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, lease, time);
+            runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, fences, time);
         ReportBox reports = new();
-        await using AgentPods pods = new(options, actions, journal, reports, time, log);
+        await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
         pods.Restore();
+        var fencing = fences.RunAsync(cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         CallServer calls = new(options, pods, images, new ContainerLogs(places, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes), log);
         DriveInfo disk = new(data);
         ImageGarbage garbage = new(images, pods.ImagesInUse, () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, garbage, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
-        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
+        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences, time, log).RunAsync(cancel);
+        await Task.WhenAll(session, fencing, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
 
         async Task AnswerNamesAsync()
         {

@@ -114,6 +114,17 @@ public sealed class ShimTests
     }
 
     [Fact]
+    public void A_container_that_got_its_stop_signal_is_killed_even_if_the_fence_is_put_off()
+    {
+        using var sandbox = new Sandbox("sleep", "1000"); // as PID 1 it ignores SIGTERM
+        var (socket, _, pid) = Fenced(sandbox);
+        Ask(socket, """{"op":"fence","milliseconds":1000,"graceMilliseconds":1000}""");
+        Ask(socket, """{"op":"fence","milliseconds":600000}""");
+        Sandbox.Until("its end", () => ProcessClock.StartTime(pid) is null);
+        Assert.True((bool?)Say(socket, """{"op":"list"}""")["containers"]![0]!["fenced"]);
+    }
+
+    [Fact]
     public void What_is_fenced_ends_with_its_shim()
     {
         using var sandbox = new Sandbox("sleep", "1000");

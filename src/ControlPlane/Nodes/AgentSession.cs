@@ -40,6 +40,9 @@ sealed partial class AgentSession(
     /// <summary>What is to be written to the store, which may take as long as an election; beats are answered meanwhile.</summary>
     readonly Channel<(AgentMessage Message, DateTimeOffset At)> _heard = Channel.CreateBounded<(AgentMessage, DateTimeOffset)>(Window);
 
+    /// <summary>From the hello. It is stripped from the log while an older server is a member, so heartbeats write it again.</summary>
+    int? _movableFenceSeconds;
+
     /// <param name="caller">The name in the agent's certificate: the only node that it may speak for.</param>
     public async Task RunAsync(string caller, IAsyncStreamReader<AgentMessage> incoming, IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
     {
@@ -88,6 +91,7 @@ sealed partial class AgentSession(
             Networks = [.. said.Status.Networks.OfType<string>()],
             NodeInfo = said.Status.NodeInfo,
             FenceSeconds = said.Status.FenceSeconds,
+            MovableFenceSeconds = said.Status.MovableFenceSeconds,
         },
     };
 
@@ -95,6 +99,7 @@ sealed partial class AgentSession(
 
     async Task<NodeSession> OpenAsync(Node said, bool starts, CancellationToken token)
     {
+        _movableFenceSeconds = said.Status.MovableFenceSeconds;
         var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still run on the machine that was {said.Name} before; this one is let in when that is over");
@@ -228,7 +233,9 @@ sealed partial class AgentSession(
         if (store.Current.Find<Node>(Node.KindName, "", session.Node) is not { } node) return;
         var pressed = NodePressure.Told(node, beat.Pressures, now);
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
-        if ((skewed ?? pressed) is not { } told) return;
+        var told = skewed ?? pressed ?? node;
+        if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
+        if (ReferenceEquals(told, node)) return;
         var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told)] };
         try
         {

@@ -91,6 +91,9 @@ public sealed record NodeStatus
     /// </summary>
     public int? FenceSeconds { get; init; }
 
+    /// <summary>In place of <see cref="FenceSeconds"/> when the promise leaves out pods that tolerate the loss of the node. Servers that don't know this field see no promise.</summary>
+    public int? MovableFenceSeconds { get; init; }
+
     /// <summary>The address other nodes reach this one at; null before its agent first connected.</summary>
     public string? InternalIp() => Addresses.FirstOrDefault(address => address.Type == NodeAddress.InternalIp)?.Address;
 }

@@ -24,8 +24,9 @@ sealed class ShimClient(string podDirectory)
     /// <summary>Makes a container from its bundle; its program is not started. Hands back the pid of its first process.</summary>
     /// <param name="terminal">True if its config says so, too.</param>
     /// <param name="stdin">True: there is something to read, from who attaches.</param>
-    public async Task<int> CreateAsync(string id, string bundle, string log, bool terminal, bool stdin, CancellationToken cancel) =>
-        (await CallAsync(new ShimRequest("create") { Id = id, Bundle = bundle, Log = log, Terminal = terminal, Stdin = stdin }, cancel)).Pid
+    /// <param name="stopSignal">What a falling fence sends before SIGKILL.</param>
+    public async Task<int> CreateAsync(string id, string bundle, string log, bool terminal, bool stdin, int stopSignal, CancellationToken cancel) =>
+        (await CallAsync(new ShimRequest("create") { Id = id, Bundle = bundle, Log = log, Terminal = terminal, Stdin = stdin, Signal = stopSignal }, cancel)).Pid
         ?? throw new ShimException($"the shim made {id} but told no pid");
 
     public Task StartAsync(string id, CancellationToken cancel) => CallAsync(new ShimRequest("start") { Id = id }, cancel);
@@ -35,11 +36,28 @@ sealed class ShimClient(string podDirectory)
     public Task DeleteAsync(string id, CancellationToken cancel) => CallAsync(new ShimRequest("delete") { Id = id }, cancel);
 
     /// <summary>
-    /// Has the shim kill all containers after a time, and start none, unless it is told again: whatever becomes of this agent. The time counts from now, also for a shim that stands still
+    /// Has the shim stop all containers after a time, kill them after a grace more, and start none, unless it is told again: whatever becomes of this agent. The time counts from now, also for a shim that stands still
     /// and reads this late.
     /// </summary>
-    public Task FenceAsync(TimeSpan time, CancellationToken cancel) => CallAsync(
-        new ShimRequest("fence") { Milliseconds = (int)double.Max(0, time.TotalMilliseconds), Until = (long)(Stopwatch.GetElapsedTime(0) + time).TotalMilliseconds }, cancel);
+    public Task FenceAsync(TimeSpan time, TimeSpan grace, CancellationToken cancel) => CallAsync(new ShimRequest("fence")
+    {
+        Milliseconds = (int)double.Max(0, (time + grace).TotalMilliseconds),
+        Until = (long)(Stopwatch.GetElapsedTime(0) + time + grace).TotalMilliseconds,
+        GraceMilliseconds = (int)grace.TotalMilliseconds,
+    }, cancel);
+
+    /// <summary>Lets the containers run without a limit. The shim of an older release can only move its fence, by an hour at most.</summary>
+    public async Task LiftFenceAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await CallAsync(new ShimRequest("unfence"), cancel);
+        }
+        catch (ShimException refused) when (refused.Message.Contains("unknown operation", StringComparison.Ordinal))
+        {
+            await FenceAsync(TimeSpan.FromHours(1), TimeSpan.Zero, cancel);
+        }
+    }
 
     public async Task<IReadOnlyList<ShimContainer>> ListAsync(CancellationToken cancel) =>
         (await CallAsync(new ShimRequest("list"), cancel)).Containers ?? [];

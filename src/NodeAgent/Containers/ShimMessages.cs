@@ -17,6 +17,9 @@ sealed record ShimRequest(string Op)
 
     /// <summary>A time of the monotonic clock, in milliseconds. Older shims don't look at it.</summary>
     public long? Until { get; init; }
+
+    /// <summary>How long before the fence's deadline the stop signal is sent. Older shims send none.</summary>
+    public int? GraceMilliseconds { get; init; }
 }
 
 /// <summary>Any answer: ok or an error, and what the operation brings.</summary>
@@ -40,6 +43,7 @@ sealed record ShimContainer
     public int ExitCode { get; init; }
     public int Signal { get; init; }
     public bool OomKilled { get; init; }
+    public bool Fenced { get; init; }
     public DateTimeOffset? StartedAt { get; init; }
     public DateTimeOffset? FinishedAt { get; init; }
 }

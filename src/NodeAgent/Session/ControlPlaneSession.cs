@@ -18,7 +18,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// </summary>
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
-    Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, TimeProvider time, ILogger log)
+    Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences, TimeProvider time, ILogger log)
 {
     const int BeatsPerMetrics = 5;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
@@ -43,7 +43,7 @@ sealed partial class ControlPlaneSession(
             var server = servers[turn % servers.Length];
             try
             {
-                await OneAsync(server, cancel);
+                while (true) await OneAsync(server, cancel); // it returns only to register another fence promise
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -69,13 +69,15 @@ sealed partial class ControlPlaneSession(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         using var call = connection.Client.Session(cancellationToken: ending.Token);
         ending.CancelAfter(_patience.Silence);
-        await call.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = MachineFacts.Describe(options).ToMessage(), TakesChanges = true, Starts = !_welcomed } }, ending.Token);
+        var promise = fences.BeginSession();
+        await call.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = MachineFacts.Describe(options, promise).ToMessage(), TakesChanges = true, Starts = !_welcomed } }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not welcome this node");
         _welcomed = true;
         _patience.Heard(call.ResponseStream.Current);
         LogWelcome(log, welcome.Server, welcome.SessionEpoch);
         lease.Begin();
+        fences.Registered(promise);
         // The new session's server knows nothing of what was told to another that may not have passed it on.
         foreach (var runner in pods.All())
             pods.TellAgain(runner);
@@ -85,7 +87,7 @@ sealed partial class ControlPlaneSession(
         var sending = SendAsync(call.RequestStream, ending.Token);
         try
         {
-            await ReceiveAsync(call.ResponseStream, question => calls.Begin(connection, question, cancel), TimeSpan.FromSeconds(welcome.LeaseSeconds), ending);
+            await ReceiveAsync(call.ResponseStream, question => calls.Begin(connection, question, cancel), TimeSpan.FromSeconds(welcome.LeaseSeconds), ending, cancel);
         }
         finally
         {
@@ -137,7 +139,7 @@ sealed partial class ControlPlaneSession(
         await rest;
     }
 
-    async Task ReceiveAsync(IAsyncStreamReader<ServerMessage> stream, Action<Call> answer, TimeSpan leaseLength, CancellationTokenSource ending)
+    async Task ReceiveAsync(IAsyncStreamReader<ServerMessage> stream, Action<Call> answer, TimeSpan leaseLength, CancellationTokenSource ending, CancellationToken agent)
     {
         var session = ending.Token;
         _carryingOut = AfterAsync(_carryingOut);
@@ -159,7 +161,8 @@ sealed partial class ControlPlaneSession(
                     break;
                 case ServerMessage.MessageOneofCase.Beat:
                     lease.Renewed(message.Beat.Sequence, leaseLength);
-                    pods.LeaseRenewed();
+                    fences.LeaseRenewed(agent);
+                    if (!fences.IsPromiseCurrent) return;
                     break;
                 case ServerMessage.MessageOneofCase.Pods:
                     var told = message.Pods;
@@ -181,6 +184,7 @@ sealed partial class ControlPlaneSession(
                     });
                     break;
                 case ServerMessage.MessageOneofCase.Peers:
+                    fences.SetNodeCount(message.Peers.Nodes.Count);
                     Then(() =>
                     {
                         NoteServers(message.Peers.Servers);

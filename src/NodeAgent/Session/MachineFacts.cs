@@ -20,7 +20,7 @@ static class MachineFacts
 {
     const long MillicoresPerCore = 1000;
 
-    public static Node Describe(NodeAgentOptions options)
+    public static Node Describe(NodeAgentOptions options, FencePromise promise)
     {
         var capacity = Capacity(options);
         return new Node
@@ -31,7 +31,6 @@ static class MachineFacts
             {
                 Capacity = capacity,
                 Allocatable = SystemReserve.Allocatable(capacity, options),
-                FenceSeconds = (int)NodeLease.Fence.TotalSeconds,
                 Addresses =
                 [
                     new NodeAddress { Type = NodeAddress.InternalIp, Address = options.Address.ToString() },
@@ -47,7 +46,7 @@ static class MachineFacts
                     ContainerRuntimeVersion = Path.GetFileName(options.RuntimeProgram),
                     AgentVersion = typeof(MachineFacts).Assembly.GetName().Version?.ToString(3),
                 },
-            },
+            }.Promising(promise, (int)NodeLease.Fence.TotalSeconds),
         };
     }
 

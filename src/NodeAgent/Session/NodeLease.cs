@@ -13,8 +13,11 @@ sealed class NodeLease(TimeProvider time)
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long after the end of the lease such a pod has surely ended: its patience, the kill, and clocks that run a little apart.</summary>
-    public static readonly TimeSpan Fence = Patience + TimeSpan.FromSeconds(2);
+    /// <summary>The most time between the stop signal of a fence and its SIGKILL. Every failover of a StatefulSet waits for it.</summary>
+    public static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long after the end of the lease such a pod has surely ended: its patience, its grace, the kill, and clocks that run a little apart.</summary>
+    public static readonly TimeSpan Fence = Patience + StopGrace + TimeSpan.FromSeconds(2);
 
     // Those without an answer are forgotten with their session.
     readonly ConcurrentDictionary<long, long> _sent = new();

@@ -12,6 +12,7 @@ public static class GarbageReconciler
 {
     /// <summary>
     /// The name of a StatefulSet's pod whose node is no longer part of the cluster, and can't say that it has stopped, is kept for its grace, a lease and this: the node's fence has fallen by then.
+    /// A pod without a fence is replaced too: removing the node is the operator's word that it has stopped.
     /// </summary>
     static readonly TimeSpan Fence = TimeSpan.FromSeconds(12);
 

@@ -50,8 +50,8 @@ public static class NodeHealth
         if (lease.Expired)
         {
             var fenced = IsFenced(node, lease.Lost);
-            var leaving = PodsOf(state, node).Where(pod => !awaited || (RunsAtMostOnce(pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
-            operations.AddRange(Left(leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
+            var leaving = PodsOf(state, node).Where(pod => !awaited || (IsStoppedByFence(node, pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
+            operations.AddRange(Left(node, leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
             // An earlier word that the node is back may still be on its way into the log.
             if (fenced && Freed(state, node).ToList() is [_, ..] freed) operations = [new Expect(node.Key, node.Metadata.Revision()), .. operations, .. freed];
         }
@@ -60,23 +60,24 @@ public static class NodeHealth
     }
 
     /// <summary>Whether the agent's promise is due: what must run at most once may then run elsewhere.</summary>
-    static bool IsFenced(Node node, TimeSpan lost) => node.Status.FenceSeconds is { } fence && IsSilent(node) && lost.TotalSeconds >= fence;
+    static bool IsFenced(Node node, TimeSpan lost) => Fencing.SecondsOf(node) is { } fence && IsSilent(node) && lost.TotalSeconds >= fence;
 
     /// <summary>Only a StatefulSet waits for a name to be free: other pods are replaced under new ones already.</summary>
     static IEnumerable<Operation> Freed(ClusterState state, Node node) => PodsOf(state, node)
-        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && RunsAtMostOnce(pod))
+        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && IsStoppedByFence(node, pod))
         .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
 
-    static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
+    static bool IsStoppedByFence(Node node, Pod pod) => Fencing.RunsAtMostOnce(pod) && Fencing.Covers(node, pod);
 
     static bool IsUntouchedReplica(Pod pod) => pod.Status is { Phase: PodPhase.Pending, StartTime: null } && pod.Metadata.Controller()?.Kind == ReplicaSet.KindName;
 
     /// <param name="since">When the node was lost.</param>
-    static IEnumerable<Operation> Left(IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)
+    static IEnumerable<Operation> Left(Node node, IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)
     {
         foreach (var pod in pods.Where(pod => !pod.IsTerminal()))
         {
             if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now); // also one that goes: else it is its service's last resort for as long as the node is away
+            if (Fencing.RunsAtMostOnce(pod) && !Fencing.Covers(node, pod)) continue; // it runs on, and only the operator may replace it
             if (!pod.IsBeingDeleted() && Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
         }
     }

@@ -2,7 +2,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Nodes;
 
@@ -28,11 +27,11 @@ public static class Succession
     {
         var node = (Node?)state.Find(KeyOf(name));
         if (joined == 0 || node?.Status.SessionEpoch > joined) return []; // nobody was before it, or it has had a session since
-        return node is { Status.FenceSeconds: null } ? [] : [.. AtMostOnce(state, name)]; // without that promise they would be waited for in vain
+        return [.. AtMostOnce(state, name).Where(pod => node is null || Fencing.Covers(node, pod))]; // no fence ends the others
     }
 
     static ResourceKey KeyOf(string name) => new(Node.KindName, "", name);
 
     static IEnumerable<Pod> AtMostOnce(ClusterState state, string name) =>
-        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && pod.Metadata.Controller()?.Kind == StatefulSet.KindName);
+        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && Fencing.RunsAtMostOnce(pod));
 }

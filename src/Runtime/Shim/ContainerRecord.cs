@@ -15,6 +15,9 @@ sealed record ContainerRecord(
 
     const int FileMode = 0x180; // 0600
 
+    /// <summary>The fence has signalled or killed it.</summary>
+    public bool Fenced { get; init; }
+
     public void Write(Utf8JsonWriter json)
     {
         json.WriteStartObject();
@@ -24,6 +27,7 @@ sealed record ContainerRecord(
         json.WriteNumber("exitCode", ExitCode);
         json.WriteNumber("signal", Signal);
         json.WriteBoolean("oomKilled", OomKilled);
+        if (Fenced) json.WriteBoolean("fenced", true);
         WriteTime(json, "startedAt", StartedAt);
         WriteTime(json, "finishedAt", FinishedAt);
         json.WriteEndObject();

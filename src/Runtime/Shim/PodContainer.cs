@@ -36,6 +36,9 @@ sealed class PodContainer(string id, LogFile log, LogStream output, LogStream er
     /// <summary>What the shim removes itself in the end; null: a child does.</summary>
     public ContainerState? Remains { get; set; }
 
+    /// <summary>What a falling fence sends before SIGKILL.</summary>
+    public int StopSignal { get; init; }
+
     /// <summary>False until `orun create` has succeeded.</summary>
     public bool IsListed => Record.Pid != 0;
 
@@ -73,6 +76,8 @@ sealed class PodContainer(string id, LogFile log, LogStream output, LogStream er
     {
         if (!IsStopped) Record = Record with { Status = ContainerRecord.Running };
     }
+
+    public void MarkFenced() => Record = Record with { Fenced = true };
 
     public void NotStarted() => Record = Record with { StartedAt = null };
 

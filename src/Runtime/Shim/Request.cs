@@ -12,6 +12,9 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
     /// <summary>Of a new container: it has a standard input that clients write to. Of a client that attaches: that input is over when it leaves.</summary>
     public bool Stdin { get; private init; }
 
+    /// <summary>Of a fence: how long before its deadline the containers get their stop signal.</summary>
+    public int GraceMilliseconds { get; private init; }
+
     const long LeastLogBytes = 4096;
     const int MostLogFiles = 100;
     const int LastSignal = 64;
@@ -34,6 +37,7 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
                 case "terminal": request = request with { Terminal = walk.Bool() }; break;
                 case "stdin": request = request with { Stdin = walk.Bool() }; break;
                 case "milliseconds": request = request with { Milliseconds = (int)InRange(ref walk, 0, LongestFence) }; break;
+                case "graceMilliseconds": request = request with { GraceMilliseconds = (int)InRange(ref walk, 0, LongestFence) }; break;
                 case "until": request = request with { Until = InRange(ref walk, 0, long.MaxValue) }; break;
                 case "logMaxBytes": request = request with { LogMaxBytes = InRange(ref walk, LeastLogBytes, long.MaxValue) }; break;
                 case "logMaxFiles": request = request with { LogMaxFiles = (int)InRange(ref walk, 1, MostLogFiles) }; break;

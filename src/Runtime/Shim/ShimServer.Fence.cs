@@ -7,6 +7,7 @@ namespace Orchestrator.Runtime.Shim;
 sealed partial class ShimServer
 {
     const int LastResort = 9; // SIGKILL
+    const int Terminate = 15; // SIGTERM
 
     readonly Fence _fence = new();
     Launched? _watchdog;
@@ -16,8 +17,15 @@ sealed partial class ShimServer
 
     void PutOffFence(Request request)
     {
-        _fence.PutOff(request.Milliseconds, request.Until);
+        _fence.PutOff(request.Milliseconds, request.Until, request.GraceMilliseconds);
         if (_watchdog is null) Guard();
+    }
+
+    void LiftFence()
+    {
+        _fence.Lift();
+        Dismiss(_watchdog);
+        _watchdog = null;
     }
 
     /// <summary>Has all that live now killed in time. Those before stay guarded until then.</summary>
@@ -26,9 +34,14 @@ sealed partial class ShimServer
         if (!_fence.IsSet) return;
         var before = _watchdog;
         _watchdog = Watchdog.Start(_fence.Timer, Environment.ProcessId, Living.Select(container => container.Record.Pid));
-        if (before is null) return;
-        Kernel.Signal(before.PidFd, LastResort);
-        before.Dispose();
+        Dismiss(before);
+    }
+
+    static void Dismiss(Launched? watchdog)
+    {
+        if (watchdog is null) return;
+        Kernel.Signal(watchdog.PidFd, LastResort);
+        watchdog.Dispose();
     }
 
     /// <summary>A new container that can't be guarded must not come to run.</summary>
@@ -45,10 +58,14 @@ sealed partial class ShimServer
         }
     }
 
-    void KillAll()
+    void EnforceFence()
     {
-        var killed = Living.ConvertAll(container => (container.Record.Id, Errno: Kernel.Signal(container.Record.Pid, LastResort)));
+        var (falls, kills) = (_fence.Falls(), _fence.Kills());
+        if (!falls && !kills) return;
+        if (falls) Living.ForEach(container => container.MarkFenced());
+        var signalled = Living.FindAll(container => container.Record.Fenced)
+            .ConvertAll(container => (container.Record.Id, Errno: Kernel.Signal(container.Record.Pid, kills ? LastResort : container.StopSignal)));
         // Said afterwards: a word on a disk that hangs would let the others live on.
-        foreach (var (id, errno) in killed) Trouble(errno == Errno.None ? $"fenced: {id} was killed" : $"fenced: kill {id}: errno {(int)errno}");
+        foreach (var (id, errno) in signalled) Trouble(errno != Errno.None ? $"fenced: kill {id}: errno {(int)errno}" : kills ? $"fenced: {id} was killed" : $"fenced: {id} got its stop signal");
     }
 }

@@ -45,6 +45,10 @@ sealed partial class ShimServer
                 PutOffFence(request);
                 connection.Send(Answer.Ok());
                 break;
+            case "unfence":
+                LiftFence();
+                connection.Send(Answer.Ok());
+                break;
             default: throw new ConfigException("op", $"unknown operation '{request.Op}'");
         }
     }
@@ -61,6 +65,7 @@ sealed partial class ShimServer
         var container = new PodContainer(request.Id, log, new LogStream(pipes.NearOutput, "stdout"u8, log), new LogStream(pipes.NearErrors, "stderr"u8, log))
         {
             Input = pipes.NearInput is { } near ? new ContainerInput(near) : null,
+            StopSignal = request.Signal == 0 ? Terminate : request.Signal,
         };
         try
         {

@@ -53,7 +53,7 @@ sealed partial class ShimServer : IDisposable
             var idle = _connections.Exists(connection => connection.IsBehind) ? SlowClientMilliseconds : trimmed ? -1 : IdleMilliseconds;
             var fence = _fence.Milliseconds;
             var something = Kernel.Poll(_polled.AsSpan(0, count), fence >= 0 && (idle < 0 || fence < idle) ? fence : idle) > 0;
-            if (_fence.Falls()) KillAll();
+            EnforceFence();
             if (something)
             {
                 Turn();

@@ -28,8 +28,8 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     readonly ConcurrentDictionary<string, PodStatus> _statuses = new();
     readonly ConcurrentDictionary<ResourceKey, Resource> _contents = new();
     readonly ConcurrentDictionary<string, TaskCompletionSource<ServedCall>> _calls = new();
-    readonly Peers _peers;
     readonly Lock _telling = new();
+    volatile Peers _peers;
     Channel<ServerMessage>? _session;
     long _epoch;
     long _callNumber;
@@ -76,6 +76,14 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     {
         Interlocked.Increment(ref _withdrawalsAsked);
         return KnowsWithdrawals ? Task.FromResult(new WithdrawnReply()) : throw new RpcException(new Status(StatusCode.Unavailable, "there is no leader"));
+    }
+
+    /// <summary>The cluster gets a second node.</summary>
+    public void AddNode()
+    {
+        _peers = _peers.Clone();
+        _peers.Nodes.Add(new PeerNode { Name = "n2" });
+        _session?.Writer.TryWrite(new ServerMessage { Peers = _peers });
     }
 
     public void Want(Pod pod)
@@ -144,8 +152,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         }
 
         // What the next session reports is news, however equal.
-        _session = null;
-        _statuses.Clear();
+        if (Interlocked.CompareExchange(ref _session, null, outgoing) == outgoing) _statuses.Clear();
         outgoing.Writer.TryComplete();
         await sending;
     }

@@ -100,6 +100,30 @@ public sealed class NodeHealthTests
         Assert.Empty(Judged(Judged(state, fenced), fenced).All<Pod>(Model.Pods.Pod.KindName));
     }
 
+    [Theory]
+    [InlineData("a volume", FencePromise.All, false)]
+    [InlineData("a toleration", FencePromise.All, false)]
+    [InlineData("a toleration", FencePromise.Movable, false)]
+    [InlineData("nothing", FencePromise.None, false)]
+    [InlineData("nothing", FencePromise.Movable, true)]
+    [InlineData("nothing", FencePromise.All, true)]
+    public void A_StatefulSet_pod_of_a_lost_node_is_replaced_only_if_a_fence_stops_it(string has, FencePromise promise, bool isReplaced)
+    {
+        var pod = PodOf(StatefulSet.KindName);
+        if (has == "a volume") pod = pod with { Spec = pod.Spec with { Volumes = [new Volume { Name = "data", PersistentVolumeClaim = new ClaimVolume { ClaimName = "data" } }] } };
+        if (has == "a toleration") pod = pod with { Spec = pod.Spec with { Tolerations = [Unreachable] } };
+        var state = Given.State(Lost() with { Status = Lost().Status.Promising(promise, Fence) }, pod);
+        var longLost = new LeaseObservation(1, Expired: true, Lost: TimeSpan.FromDays(1));
+
+        var after = Judged(Judged(state, longLost), longLost);
+        Assert.Equal(isReplaced ? [] : [(false, false)], after.All<Pod>(Model.Pods.Pod.KindName).Select(each => (each.IsBeingDeleted(), each.IsReady())));
+
+        // Nor does a rollout or a plain delete free its name.
+        var deleted = StateMachine.Apply(state, new Command("delete", Given.Now, "test") { Operations = [new Delete(pod.Key)] }).Next;
+        Assert.Equal(isReplaced, !Judged(deleted, longLost).All<Pod>(Model.Pods.Pod.KindName).Any());
+        Assert.Equal(isReplaced, Succession.Awaited(state, "n1", joined: 5).Count > 0);
+    }
+
     [Fact]
     public void A_numbered_pod_is_not_given_away_when_its_node_is_back_before_that_is_written()
     {

@@ -1,0 +1,59 @@
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Reconcile.Nodes;
+
+/// <summary>Which StatefulSet pods an agent promises to stop when it loses its lease. Ordered from weak to strong.</summary>
+public enum FencePromise
+{
+    /// <summary>None: the node is the only one of its cluster.</summary>
+    None,
+
+    /// <summary>Those that can move. Only servers that know <see cref="NodeStatus.MovableFenceSeconds"/> rely on it.</summary>
+    Movable,
+
+    /// <summary>
+    /// All that any release could start on another node. Pods with a volume are exempt even here, because their
+    /// replacement can only come to the same agent.
+    /// </summary>
+    All,
+}
+
+/// <summary>
+/// The rules that agent and control plane share, so that a StatefulSet's pod is replaced only if it is fenced, and is
+/// fenced only if it could be replaced.
+/// </summary>
+public static class Fencing
+{
+    public static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
+
+    /// <summary>Every persistent volume is local to one node.</summary>
+    public static bool IsPinned(Pod pod) => pod.Spec.Claims(pod.Namespace).Any();
+
+    /// <summary>Whether the pod would go to another node when its own is lost.</summary>
+    public static bool CanMove(Pod pod) =>
+        !IsPinned(pod)
+        && pod.Spec.Tolerations.FirstOrDefault(each => each.Tolerates(NodeConditions.Unreachable))
+            is not { TolerationSeconds: null };
+
+    /// <summary>The strongest promise that stays true while this pod runs without a fence.</summary>
+    public static FencePromise WithoutFence(Pod pod) =>
+        IsPinned(pod) ? FencePromise.All
+        : CanMove(pod) ? FencePromise.None
+        : FencePromise.Movable;
+
+    /// <summary>Writes a promise into the status that an agent registers.</summary>
+    public static NodeStatus Promising(this NodeStatus status, FencePromise promise, int seconds) =>
+        status with
+        {
+            FenceSeconds = promise == FencePromise.All ? seconds : null,
+            MovableFenceSeconds = promise == FencePromise.Movable ? seconds : null,
+        };
+
+    /// <summary>How long after the end of its lease a node has stopped the pods that can move; null for never.</summary>
+    public static int? SecondsOf(Node node) => node.Status.FenceSeconds ?? node.Status.MovableFenceSeconds;
+
+    /// <summary>Whether the control plane may replace this pod of a lost node without the operator.</summary>
+    public static bool Covers(Node node, Pod pod) => SecondsOf(node) is not null && CanMove(pod);
+}
