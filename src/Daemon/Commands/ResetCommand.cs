@@ -26,9 +26,10 @@ static class ResetCommand
             var (keeps, keepsVolumes) = (parsed.GetValue(keep), parsed.GetValue(keepVolumes));
             if (!keeps && !keepsVolumes) TellVolumes(agent.ClaimDirectory);
             await CleanUp.RunAsync(agent, keeps || keepsVolumes, token);
-            if (keeps || !Directory.Exists(settings.DataDirectory)) return 0;
-            if (keepsVolumes) CleanUp.RemoveAllBut(agent.ClaimDirectory, settings.DataDirectory);
-            else Directory.Delete(settings.DataDirectory, recursive: true);
+            if (keeps) return 0;
+            DirectoryWipe wipe = new([.. DirectoryWipe.PartsOf(agent), StoreSettings.DirectoryOf(settings), settings.CredentialDirectory], agent.ClaimDirectory) { KeepsVolumes = keepsVolumes };
+            wipe.Run(settings.DataDirectory);
+            foreach (var mount in wipe.ForeignMounts) Console.WriteLine($"left untouched, because another filesystem is mounted there: {mount}");
             return 0;
         });
         return command;
@@ -37,7 +38,7 @@ static class ResetCommand
     // Before they go: to end the containers takes a moment, in which somebody may still think better of it.
     static void TellVolumes(string directory)
     {
-        if (Directory.Exists(directory) && Directory.GetDirectories(directory).Length is > 0 and var volumes)
+        if (DirectoryWipe.CountVolumes(directory) is > 0 and var volumes)
             Console.WriteLine($"volumes of claims that are deleted, too: {volumes}; --keep-volumes leaves them in {directory}");
     }
 }
