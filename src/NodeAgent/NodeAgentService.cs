@@ -49,7 +49,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         NodeLease lease = new(time);
         Upstream upstream = new(options.ResolvConf, time);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory);
-        PodActions actions = new(options, places, images, network, withdrawals, volumes, contents, new TerminationMessages(places, time),
+        VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
+        PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, contents, new TerminationMessages(places, time),
             runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, lease, time);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, journal, reports, time, log);
@@ -58,7 +59,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         await services.RestoreAsync(cancel);
         pods.Restore();
         await RestorePoliciesAsync(policies, ports, pods, cancel);
-        CallServer calls = new(options, pods, images, new ContainerLogs(places, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes), log);
+        CallServer calls = new(options, pods, images, new ContainerLogs(places, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes, guard), log);
         DriveInfo disk = new(data);
         ImageGarbage garbage = new(images, pods.ImagesInUse, () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, garbage, time, log);

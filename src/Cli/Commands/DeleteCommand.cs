@@ -36,6 +36,7 @@ static class DeleteCommand
                 var request = new DeleteRequest { Kind = kind.Name, Namespace = space, Name = name, RequestId = Guid.NewGuid().ToString("N") };
                 if (parsed.GetValue(force)) request.GracePeriodSeconds = 0;
                 else if (parsed.GetValue(grace) is { } seconds and >= 0) request.GracePeriodSeconds = Math.Max(1, seconds); // none at all is to forget the pod, which takes --force
+                if (kind.Name == Model.Nodes.Node.KindName) await NodeVolumes.WarnAsync(cluster, name, token);
                 try
                 {
                     var reply = await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).ResponseAsync);

@@ -28,6 +28,7 @@ static class NodeCommand
     static async Task RemoveAsync(ClusterConnection cluster, string name, bool force, CancellationToken token)
     {
         var node = await FindAsync(cluster, name, token);
+        await NodeVolumes.WarnAsync(cluster, name, token);
         if (!force && node?.IsReady() == true) throw new CliException($"node {name} is alive: `orch drain {name}` empties it; then stop orchd there, or give --force");
         var delete = new DeleteRequest { Kind = Node.KindName, Name = name, Uid = node?.Metadata.Uid ?? "", RequestId = Guid.NewGuid().ToString("N") };
         await cluster.AskAsync(client => client.DeleteAsync(delete, cancellationToken: token).ResponseAsync);

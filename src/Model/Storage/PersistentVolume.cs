@@ -94,6 +94,18 @@ public sealed record VolumeNodeAffinity
 public sealed record PersistentVolumeStatus
 {
     public VolumePhase Phase { get; init; }
+
+    /// <summary>Null before its first claim, and for a volume that an earlier release has bound.</summary>
+    public VolumeUsage? Usage { get; init; }
+}
+
+public enum VolumeUsage
+{
+    /// <summary>No pod has mounted it yet, so its directory may be missing or empty.</summary>
+    Unused,
+
+    /// <summary>A pod has mounted it. If its data is missing, pods wait.</summary>
+    Used,
 }
 
 public enum VolumePhase

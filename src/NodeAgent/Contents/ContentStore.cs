@@ -48,7 +48,7 @@ sealed class ContentStore(PodJournal journal)
 
     /// <summary>The volume of a claim on this node.</summary>
     /// <exception cref="MissingContentException">There is no such claim, or it has no volume here, or not yet.</exception>
-    public (string Name, LocalVolume? Local) VolumeOf(string @namespace, string name, string node)
+    public (string Name, PersistentVolumeClaim Claim, PersistentVolume? Volume) VolumeOf(string @namespace, string name, string node)
     {
         var contents = _contents;
         if (contents.GetValueOrDefault(new ResourceKey(PersistentVolumeClaim.KindName, @namespace, name)) is not PersistentVolumeClaim claim)
@@ -58,10 +58,11 @@ sealed class ContentStore(PodJournal journal)
         if (where != node)
             throw new MissingContentException($"persistentvolumeclaim \"{name}\" has its volume on node {where}");
         var volume = claim.Spec.VolumeName!; // bound, so it has one
+        var told = contents.GetValueOrDefault(new ResourceKey(PersistentVolume.KindName, "", volume)) as PersistentVolume;
         if (PersistentVolume.IsProvisioned(volume))
-            return (volume, null); // found by its name alone, also under servers of a release that tells of no volumes
-        return contents.GetValueOrDefault(new ResourceKey(PersistentVolume.KindName, "", volume)) is PersistentVolume told && told.IsBoundTo(claim)
-            ? (volume, told.Spec.Local)
+            return (volume, claim, told); // found by its name alone, also under servers of a release that tells of no volumes
+        return told is not null && told.IsBoundTo(claim)
+            ? (volume, claim, told)
             : throw new MissingContentException($"persistentvolumeclaim \"{name}\" has lost its volume {volume}");
     }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.NodeAgent.Contents;
@@ -15,10 +14,6 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
 
     /// <summary>True when its files may be secret: they are kept in memory.</summary>
     public static bool IsSecret(Volume volume) => volume.Secret is not null || volume.Projected?.Sources.Any(source => source.Secret is not null) == true;
-
-    /// <summary>The volume that a claim of the pod's has on this node.</summary>
-    /// <exception cref="MissingContentException">It has none.</exception>
-    public (string Name, LocalVolume? Local) VolumeOf(ClaimVolume claim) => Contents.VolumeOf(Pod.Namespace, claim.ClaimName, Pod.Spec.NodeName ?? "");
 
     /// <summary>The files of a volume, by their paths inside it; a later source wins.</summary>
     /// <exception cref="MissingContentException">Something it refers to is not there.</exception>

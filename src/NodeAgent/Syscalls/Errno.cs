@@ -16,7 +16,10 @@ static class Errno
     public const int Enotdir = 20;
     public const int Eisdir = 21;
     public const int Einval = 22;
+    public const int Erofs = 30;
     public const int Enotempty = 39;
+    public const int Enodata = 61;
+    public const int Enotsup = 95;
     public const int Eaddrnotavail = 99;
     public const int Enetunreach = 101;
     public const int Ehostunreach = 113;

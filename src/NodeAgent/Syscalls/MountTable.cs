@@ -22,6 +22,15 @@ static class MountTable
             .OrderByDescending(point => point.Length)];
     }
 
+    /// <summary>The mount point of the filesystem that a directory is on.</summary>
+    public static string Containing(string directory)
+    {
+        var path = RealPath(directory);
+        while (!IsMountPoint(path) && Path.GetDirectoryName(path) is { } parent)
+            path = parent;
+        return path;
+    }
+
     // The table has no path that leads over a link, as to a data directory on another disk.
     static string RealPath(string directory)
     {

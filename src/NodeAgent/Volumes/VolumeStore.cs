@@ -62,7 +62,7 @@ sealed class VolumeStore(string directory, string claims)
         {
             var volume = pod.Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name)
                 ?? throw new InvalidOperationException($"container {container.Name} mounts volume {mount.Name}, which the pod does not have");
-            var source = volume.PersistentVolumeClaim is { } claim ? ClaimPath(content, claim) : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
+            var source = volume.PersistentVolumeClaim is { } claim ? Claimed(pod, content.Contents, claim).Path : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
             var isContent = PodContent.IsIn(volume);
             var isReadOnly = mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true;
             if (mount.SubPath is { Length: > 0 } part)
@@ -84,6 +84,11 @@ sealed class VolumeStore(string directory, string claims)
 
         static string Inside(string path) => Path.GetFullPath(path, "/").TrimEnd('/');
     }
+
+    /// <summary>The volumes of a pod's claims.</summary>
+    /// <exception cref="MissingContentException">A claim has no volume here.</exception>
+    public IReadOnlyList<ClaimedVolume> ClaimsOf(Pod pod, ContentStore contents) =>
+        [.. pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim).OfType<ClaimVolume>().Select(claim => Claimed(pod, contents, claim))];
 
     /// <summary>Where a pod's own volumes are on the disk. Parts of claims and of the node are bound beside them, and are not the pod's.</summary>
     public IEnumerable<string> PlacesOf(Pod pod, string podUid) => pod.Spec.Volumes.Select(volume => PathOf(podUid, volume.Name)).Where(path => !MountTable.IsMountPoint(path));
@@ -112,9 +117,10 @@ sealed class VolumeStore(string directory, string claims)
 
     void MakeClaimed(PodContent content, ClaimVolume claim)
     {
-        var path = ClaimPath(content, claim);
-        if (content.VolumeOf(claim) is (var name, not null))
-            HostPaths.Check(new HostPathVolume { Path = path, Type = "Directory" }, name); // never made: its disk may not be mounted yet
+        var claimed = Claimed(content.Pod, content.Contents, claim);
+        var path = claimed.Path;
+        if (claimed.IsLocal)
+            HostPaths.Check(new HostPathVolume { Path = path, Type = "Directory" }, claimed.Name); // never made: its disk may not be mounted yet
         else
             MakeDirectory(path);
         if (!claim.ReadOnly && GroupOf(content.Pod) is { } group) // who only reads must not take the files from who writes them
@@ -159,10 +165,10 @@ sealed class VolumeStore(string directory, string claims)
 
     static uint? GroupOf(Pod pod) => pod.Spec.SecurityContext?.FsGroup is { } group ? checked((uint)group) : null;
 
-    string ClaimPath(PodContent content, ClaimVolume claim)
+    ClaimedVolume Claimed(Pod pod, ContentStore contents, ClaimVolume wanted)
     {
-        var (name, local) = content.VolumeOf(claim);
-        return local?.Path ?? Path.Combine(_claims, name);
+        var (name, claim, volume) = contents.VolumeOf(pod.Namespace, wanted.ClaimName, pod.Spec.NodeName ?? "");
+        return new ClaimedVolume(name, volume?.Spec.Local?.Path ?? Path.Combine(_claims, name), claim, volume, wanted.ReadOnly);
     }
 
     string PathOf(string podUid, string volume) => Path.Combine(_directory, podUid, volume);

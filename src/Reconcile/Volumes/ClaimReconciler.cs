@@ -35,7 +35,7 @@ public static class ClaimReconciler
             .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
                let phase = VolumeChoice.PhaseOf(state, volume)
                where phase != volume.Status.Phase
-               select volume with { Status = new PersistentVolumeStatus { Phase = phase } },
+               select volume with { Status = volume.Status with { Phase = phase } },
         ];
         return changed.Count == 0 ? Plan.Nothing : new Plan([.. changed.Select(volume => new UpdateStatus(volume))], string.Join(", ", changed.Select(volume => $"{volume.Name} is {volume.Status.Phase}")));
 
@@ -46,14 +46,14 @@ public static class ClaimReconciler
     {
         if (VolumeChoice.Refusal(state, claim, name) is { } refusal) return claim.NodeName() is null ? Plan.Nothing : Observed(claim, claim.Status with { Phase = ClaimPhase.Lost }, refusal);
         var volume = state.Find<PersistentVolume>(PersistentVolume.KindName, "", name)!; // else it is refused
-        return volume.IsBoundTo(claim) && claim.NodeName() == volume.NodeName()
-            ? Observed(claim, new PersistentVolumeClaimStatus { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity }, $"bound to {name}")
-            : Bind(claim, volume);
+        if (!volume.IsBoundTo(claim) || claim.NodeName() != volume.NodeName()) return Bind(claim, volume);
+        var bound = Observed(claim, new PersistentVolumeClaimStatus { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity }, $"bound to {name}");
+        return bound.IsEmpty ? VolumeUse.Record(state, claim, volume) : bound;
     }
 
     // Both in one command, each at the revision that was seen: of two claims only one gets it.
     static Plan Bind(PersistentVolumeClaim claim, PersistentVolume volume) => new(
-        [new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }), new Update(claim.On(volume.Name, volume.NodeName()))], $"gets {volume.Name} on {volume.NodeName()}");
+        [new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }), new Update(claim.On(volume.Name, volume.NodeName())), .. VolumeUse.OnBind(volume)], $"gets {volume.Name} on {volume.NodeName()}");
 
     static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
         .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))
@@ -67,6 +67,7 @@ public static class ClaimReconciler
     static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node) => new()
     {
         Metadata = new() { Name = PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid },
+        Status = new PersistentVolumeStatus { Usage = VolumeUsage.Unused },
         Spec = new PersistentVolumeSpec
         {
             Capacity = claim.Spec.Resources.Requests,

@@ -1,0 +1,125 @@
+using Microsoft.Extensions.Logging;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Reconcile.Volumes;
+
+namespace Orchestrator.NodeAgent.Volumes;
+
+/// <summary>
+/// Keeps pods from starting on an empty directory in place of a volume that has been in use. The cluster records use
+/// too (<see cref="VolumeUse"/>); the node's own record covers the time until it does, and names the volume's disk.
+/// </summary>
+/// <param name="directory">Holds a file for each used volume: the mount point of its own disk, or nothing.</param>
+sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentStore contents, ILogger log)
+{
+    readonly string _directory = PrivateDirectory.Make(directory);
+    readonly Lock _lock = new();
+
+    /// <summary>Call before anything creates or mounts the directories of a pod's claims.</summary>
+    /// <param name="wasSetUp">This pod has had its volumes before.</param>
+    /// <exception cref="MissingContentException">A claim has no volume here, or the volume's data is missing.</exception>
+    public void Check(Pod pod, bool wasSetUp)
+    {
+        foreach (var claimed in volumes.ClaimsOf(pod, contents))
+        {
+            lock (_lock)
+                Check(claimed, wasSetUp || VolumeUse.WasUsed(pod, claimed.Claim, claimed.Volume));
+        }
+    }
+
+    /// <summary>Records the volumes of a pod that is set up as used, as they are now.</summary>
+    public void Record(Pod pod) => Record(pod, _ => true);
+
+    /// <summary>Records the volumes of a running pod that an earlier release has set up.</summary>
+    public void Adopt(Pod pod) => Record(pod, claimed => !File.Exists(RecordOf(claimed)));
+
+    /// <summary>Drops the record of a provisioned volume that was deleted.</summary>
+    public void Forget(string volume) => File.Delete(Path.Combine(_directory, volume));
+
+    void Check(ClaimedVolume claimed, bool wasUsed)
+    {
+        var record = RecordOf(claimed);
+        var accept = Path.Combine(claimed.Path, VolumeCheck.AcceptFile);
+        if (File.Exists(accept))
+        {
+            Write(claimed);
+            File.Delete(accept);
+            LogAccepted(log, claimed.Name, claimed.Path);
+            return;
+        }
+
+        var mount = File.Exists(record) ? File.ReadAllText(record) : null;
+        if (!wasUsed && mount is null)
+            return;
+        var exists = Directory.Exists(claimed.Path);
+        VolumeCheck check = new(claimed.Name, claimed.Path, claimed.IsLocal)
+        {
+            Exists = exists,
+            MissingMount = mount is { Length: > 0 } && !MountTable.IsMountPoint(mount) ? mount : null,
+            IsBlank = exists && claimed.IsLocal && IsBlank(claimed, isRecorded: mount is not null),
+        };
+        if (check.Problem() is not { } problem)
+            return;
+        // The only evidence may be the pod's earlier status, which the next report replaces.
+        if (mount is null && claimed.Volume?.Status.Usage != VolumeUsage.Used && !exists)
+            PrivateDirectory.WriteFile(record, []);
+        throw new MissingContentException(problem);
+    }
+
+    static bool IsBlank(ClaimedVolume claimed, bool isRecorded)
+    {
+        if (Directory.EnumerateFileSystemEntries(claimed.Path).Any(entry => Path.GetFileName(entry) != "lost+found"))
+            return false;
+        // An earlier release left no mark, so a disk that is mounted right there is all that can be asked for.
+        if (!isRecorded && claimed.Volume?.Status.Usage is null && MountTable.IsMountPoint(claimed.Path))
+            return false;
+        return VolumeMark.IsOn(claimed.Path) is { } isMarked
+            ? !isMarked
+            : !isRecorded && !MountTable.IsMountPoint(claimed.Path);
+    }
+
+    void Record(Pod pod, Func<ClaimedVolume, bool> which)
+    {
+        try
+        {
+            lock (_lock)
+            {
+                foreach (var claimed in volumes.ClaimsOf(pod, contents).Where(which))
+                    Write(claimed);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A full disk must not keep a pod from data that is there.
+            LogNotRecorded(log, pod.Namespace, pod.Name, e.Message);
+        }
+    }
+
+    void Write(ClaimedVolume claimed)
+    {
+        // The disk of the agent's own data is no volume's own: it may be moved as a whole.
+        var mount = MountTable.Containing(claimed.Path);
+        var ownDisk = mount == MountTable.Containing(_directory) ? "" : mount;
+        var record = RecordOf(claimed);
+        if (!File.Exists(record) || File.ReadAllText(record) != ownDisk)
+            PrivateDirectory.WriteFile(record, System.Text.Encoding.UTF8.GetBytes(ownDisk));
+        if (claimed.IsLocal)
+            VolumeMark.Put(claimed.Path);
+    }
+
+    // A local volume's name may be given to another one later.
+    string RecordOf(ClaimedVolume claimed) =>
+        Path.Combine(_directory, claimed.IsLocal ? claimed.Volume?.Metadata.Uid ?? claimed.Name : claimed.Name);
+
+    [LoggerMessage(210, LogLevel.Warning, "volume {Volume}: {Path} is used as it is, as the operator asked")]
+    private static partial void LogAccepted(ILogger log, string volume, string path);
+
+    [LoggerMessage(
+        211,
+        LogLevel.Warning,
+        "pod {Namespace}/{Pod}: the use of its volumes can't be recorded on this node: {Problem}"
+    )]
+    private static partial void LogNotRecorded(ILogger log, string @namespace, string pod, string problem);
+}
