@@ -36,7 +36,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using var images = OpenImages(options);
         images.Sweep();
         NetworkNamespace home = new(options.NetworkNamespace);
-        PodJournal journal = new(Path.Combine(data, "pods"));
+        var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
+        PodJournal journal = new(Path.Combine(data, "pods"), reserve);
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
         OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"));
         PodPlaces places = new(data, options.RunDirectory);
@@ -62,10 +63,11 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         CallServer calls = new(options, pods, images, new ContainerLogs(places, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes, guard), log);
         DriveInfo disk = new(data);
         ImageGarbage garbage = new(images, pods.ImagesInUse, () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
-        PressureWatch pressure = new(options, pods, places, volumes, garbage, time, log);
+        DiskWatch diskWatch = new(options, new ClaimMeter(options, pods, volumes, contents, log), reserve, time, log);
+        PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
+        await Task.WhenAll(session, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
 
         async Task AnswerNamesAsync()
         {

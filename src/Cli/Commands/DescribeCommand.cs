@@ -15,7 +15,7 @@ static class DescribeCommand
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
-            var query = new Query(shared.Namespace(parsed), parsed.GetValue(selector) ?? "");
+            var query = new Query(shared.Namespace(parsed), parsed.GetValue(selector) ?? "") { Warn = new Warnings().Print };
             var first = true;
             var exit = await Failures.EachAsync(Target.Read(parsed.GetValue(targets)!), async target => // one or more
             {

@@ -33,6 +33,7 @@ static class GetCommand
             {
                 At = Moments.Read(parsed, at),
                 Consistency = parsed.GetValue(stale) ? Consistency.Serializable : Consistency.Linearizable,
+                Warn = new Warnings().Print,
             };
             if (query.At is not null && parsed.GetValue(watch)) throw new CliException("the past does not change: --at does not go with --watch; `orch history` shows what changed when");
             if (parsed.GetValue(sort) is not null && parsed.GetValue(watch)) throw new CliException("what comes later can't be sorted: --sort-by does not go with --watch");
@@ -93,19 +94,22 @@ sealed record Query(string Namespace, string Selector)
 
     public Consistency Consistency { get; init; }
 
+    /// <summary>Takes the server's warnings, such as that a status is stale; null drops them.</summary>
+    public Action<string>? Warn { get; init; }
+
     public async Task<IReadOnlyList<Resource>> FindAsync(ClusterConnection cluster, Target target, CancellationToken token)
     {
         if (target.Name is { } name)
         {
             var get = new GetRequest { Kind = target.Kind.Name, Namespace = Namespace, Name = name, At = At, Consistency = Consistency };
-            return [(await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).ResponseAsync)).ToResource()];
+            return [(await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).WithWarningsAsync(Warn))).ToResource()];
         }
 
         var list = new ListRequest { Kind = target.Kind.Name, Namespace = Namespace, Selector = Selector, At = At, Consistency = Consistency, Limit = PageSize };
         var found = new List<Resource>();
         while (true)
         {
-            var reply = await cluster.AskAsync(client => client.ListAsync(list, cancellationToken: token).ResponseAsync);
+            var reply = await cluster.AskAsync(client => client.ListAsync(list, cancellationToken: token).WithWarningsAsync(Warn));
             found.AddRange(reply.Resources.Select(message => message.ToResource()));
             if (reply.Continue.Length == 0) return found;
             list.Continue = reply.Continue;

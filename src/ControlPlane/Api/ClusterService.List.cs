@@ -24,6 +24,7 @@ sealed partial class ClusterService
         var reply = new ListReply { Revision = state.Revision };
         var bytes = 0;
         ResourceKey? last = null;
+        List<Resource> page = [];
         foreach (var resource in wanted.From(state, start?.After).Where(each => each.Name.StartsWith(request.NamePrefix, StringComparison.Ordinal)))
         {
             if (last is { } shown && (bytes >= MaxAnswerBytes || (request.Limit > 0 && reply.Resources.Count >= request.Limit)))
@@ -35,9 +36,11 @@ sealed partial class ClusterService
             var message = resource.ToMessage();
             bytes += message.Json.Length;
             reply.Resources.Add(message);
+            page.Add(resource);
             last = resource.Key;
         }
 
+        if (request.At is null) WarnIfStale(state, page, context);
         return reply;
     });
 

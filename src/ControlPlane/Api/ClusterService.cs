@@ -23,6 +23,7 @@ sealed partial class ClusterService(ClusterStore store, NodeCalls calls, Cluster
     {
         var key = KeyOf(request.Kind, request.Namespace, request.Name);
         var state = await StateAsync(request.At, request.Consistency, context.CancellationToken);
+        if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
         return state.Find(key)?.ToMessage() ?? throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
     });
 

@@ -227,6 +227,7 @@ sealed partial class AgentSession(
         var ahead = beat.UnixMilliseconds > 0 ? _skew.Heard(DateTimeOffset.FromUnixTimeMilliseconds(beat.UnixMilliseconds), at) : null;
         if (store.Current.Find<Node>(Node.KindName, "", session.Node) is not { } node) return;
         var pressed = NodePressure.Told(node, beat.Pressures, now);
+        pressed = DiskPressure.WithSummary(pressed ?? node, beat.DiskSummary) ?? pressed;
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
         if ((skewed ?? pressed) is not { } told) return;
         var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told)] };

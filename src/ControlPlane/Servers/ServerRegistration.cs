@@ -77,7 +77,7 @@ sealed partial class ServerRegistration(
     }
 
     Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, CancellationToken token) =>
-        store.WriteAsync(new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"server {options.ServerName}") { Operations = operations }, token);
+        store.WriteAsync(new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), ClusterStore.ServerAuthorPrefix + options.ServerName) { Operations = operations }, token);
 
     /// <summary>
     /// Has the others make this server one that votes: until then nobody tells it who leads. Refused while another change of the members is under way; the next look tries again.

@@ -74,6 +74,11 @@ public sealed partial class ClusterStore
         {
             throw new OutcomeUnknownException("no later try could settle it.", unknown);
         }
+        catch (DiskFullException)
+        {
+            NoteDiskFull(command);
+            throw;
+        }
         catch (OperationCanceledException late) when (!token.IsCancellationRequested)
         {
             throw new NoLeaderException(Stopwatch.GetElapsedTime(started), late, WhoLeads());
@@ -87,7 +92,7 @@ public sealed partial class ClusterStore
     internal Task<Proposed> ProposeHereAsync(Proposal command, CancellationToken token)
     {
         if (!IsLeader) return Task.FromException<Proposed>(new NotLeaderException(_log.Leader));
-        _disk.Check(command.Bytes.Length, freesSpace: command.Command.Operations.All(operation => operation is Delete));
+        if (!IsEssential(command.Command)) _disk.Check(command.Bytes.Length);
         return _batcher.ProposeAsync(command, token);
     }
 

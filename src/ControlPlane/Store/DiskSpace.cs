@@ -18,14 +18,12 @@ sealed class DiskSpace(string directory, string server, long minFreeBytes, TimeP
     long _free = long.MaxValue;
 
     /// <param name="bytes">How much is to be written.</param>
-    /// <param name="freesSpace">The write only deletes.</param>
     /// <exception cref="DiskFullException">There is too little room.</exception>
-    public void Check(long bytes, bool freesSpace)
+    public void Check(long bytes)
     {
         var free = Free(bytes);
-        var needed = freesSpace ? minFreeBytes / 2 : minFreeBytes;
-        if (free < needed)
-            throw new DiskFullException($"The disk of server {server} is full ({directory} has {free >> 20} MiB left, and {needed >> 20} are kept back): nothing is written until there is room. Reads go on, and so do deletions for a while.");
+        if (free < minFreeBytes)
+            throw new DiskFullException($"The disk of server {server} is full ({directory} has {free >> 20} MiB left, and {minFreeBytes >> 20} are kept back): nothing is written until there is room. Reads go on, and so do deletions and status for a while.");
     }
 
     /// <summary>The log must not run out of room because of a backup.</summary>

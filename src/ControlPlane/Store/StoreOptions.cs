@@ -54,9 +54,12 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 
     /// <summary>
     /// Writes are refused while the leader's disk has fewer bytes left: room for what is on its way, and for the next
-    /// snapshot of a small state. What only deletes goes on down to half of it.
+    /// snapshot of a small state. Deletions and what nodes and controllers write go on for as long as the log has room.
     /// </summary>
     public long MinFreeBytes { get; init; } = 64 << 20;
+
+    /// <summary>Disk space that is set aside for the log, for when something else fills the disk; 0 for none.</summary>
+    public long ReserveBytes { get; init; }
 
     /// <summary>
     /// The bytes after which the log goes on in a new file. Up to three sixteenths of them are set aside ahead of it.

@@ -8,6 +8,9 @@ namespace Orchestrator.Daemon.Hosting;
 /// <summary>The store of a server, from the server's settings.</summary>
 static class StoreSettings
 {
+    /// <summary>Several thousand status changes: hours of a small cluster on a full disk.</summary>
+    const long ReserveBytes = 16 << 20;
+
     /// <param name="tls">How Raft's connections are secured; null where nothing is connected, as for a restore.</param>
     /// <param name="joined">Whether this server has come to a cluster that was there already.</param>
     public static StoreOptions Of(ServerSettings settings, ServerTls? tls = null, bool joined = false)
@@ -17,6 +20,7 @@ static class StoreSettings
         {
             ServerName = settings.Name,
             Join = joined,
+            ReserveBytes = ReserveBytes,
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
         };

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.NodeAgent.Syscalls;
@@ -11,13 +12,17 @@ namespace Orchestrator.NodeAgent.Journal;
 /// returns knows what it had done. A file a pod, to which an entry is added as a line, since that costs one flush and no new file; the last whole one
 /// counts. A file that has grown long begins anew.
 /// </summary>
-sealed class PodJournal(string directory)
+/// <param name="reserve">Drawn on when the disk is full.</param>
+sealed class PodJournal(string directory, DiskReserve? reserve = null)
 {
     const string Suffix = ".json";
     const byte LineEnd = (byte)'\n';
 
     // Some ten entries: what is kept of a pod is a few thousand bytes.
     const int MostBytes = 64 << 10;
+
+    // The files of some sixty pods at their longest.
+    const int ReserveBytes = 4 << 20;
 
     const string NetworkFile = "network";
     const string ContentsFile = "contents";
@@ -28,12 +33,28 @@ sealed class PodJournal(string directory)
     // The pods whose files are known to have a name that outlasts a power cut.
     readonly ConcurrentDictionary<string, bool> _named = new();
 
+    /// <summary>The reserve for a journal in this directory.</summary>
+    public static DiskReserve ReserveIn(string directory) => new(Path.Combine(directory, "reserve"), ReserveBytes, keepFreeBytes: ReserveBytes);
+
     /// <summary>Keeps an encoded entry, which is one line of text.</summary>
     /// <param name="flush">False for one that a power cut may take: it outlives the agent all the same.</param>
     public void Save(string podUid, ReadOnlySpan<byte> entry, bool flush = true)
     {
-        var path = PathOf(podUid);
         byte[] line = [.. entry, LineEnd];
+        Write(() => Append(podUid, line, flush));
+    }
+
+    void Write(Action write)
+    {
+        if (reserve is null) write();
+        else reserve.Write(write);
+    }
+
+    void WriteFile(string name, byte[] content) => Write(() => PrivateDirectory.WriteFile(Path.Combine(_directory, name), content));
+
+    void Append(string podUid, byte[] line, bool flush)
+    {
+        var path = PathOf(podUid);
         using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
         var at = RandomAccess.GetLength(file);
         if (at >= MostBytes)
@@ -60,7 +81,7 @@ sealed class PodJournal(string directory)
         PrivateDirectory.Flush(_directory);
     }
 
-    public void SaveNetwork(NetworkEntry network) => PrivateDirectory.WriteFile(Path.Combine(_directory, NetworkFile), JsonSerializer.SerializeToUtf8Bytes(network, JournalJson.Default.NetworkEntry));
+    public void SaveNetwork(NetworkEntry network) => WriteFile(NetworkFile, JsonSerializer.SerializeToUtf8Bytes(network, JournalJson.Default.NetworkEntry));
 
     /// <summary>Keeps the services as they were told, an object a line.</summary>
     public void SaveServices(IEnumerable<Resource> objects)
@@ -72,7 +93,7 @@ sealed class PodJournal(string directory)
             lines.WriteByte((byte)'\n');
         }
 
-        PrivateDirectory.WriteFile(Path.Combine(_directory, ServicesFile), lines.ToArray());
+        WriteFile(ServicesFile, lines.ToArray());
     }
 
     /// <summary>Whether services were ever kept, perhaps none.</summary>
@@ -101,7 +122,7 @@ sealed class PodJournal(string directory)
             lines.WriteByte((byte)'\n');
         }
 
-        PrivateDirectory.WriteFile(Path.Combine(_directory, ContentsFile), lines.ToArray());
+        WriteFile(ContentsFile, lines.ToArray());
     }
 
     /// <summary>What was kept; none if it can't be read: the control plane tells it again.</summary>

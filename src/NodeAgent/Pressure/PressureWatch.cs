@@ -13,7 +13,7 @@ namespace Orchestrator.NodeAgent.Pressure;
 /// Keeps the machine from running out of memory, disk and processes: when less is left than it should be, one pod after the other is evicted, unused
 /// images first where it is the disk. A pod that takes more of the disk than it said is evicted in any case.
 /// </summary>
-sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, PodPlaces places, VolumeStore volumes, ImageGarbage garbage, TimeProvider time, ILogger log)
+sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, PodPlaces places, VolumeStore volumes, ImageGarbage garbage, DiskWatch disk, TimeProvider time, ILogger log)
 {
     static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
@@ -34,6 +34,9 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
 
     /// <summary>What the node is short of now, or was a moment ago, as the types of its conditions.</summary>
     public IReadOnlyList<string> Told => _told;
+
+    /// <inheritdoc cref="DiskWatch.Summary"/>
+    public string DiskSummary => disk.Summary;
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -80,6 +83,15 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             supplies = Supplies.Read(options.DataDirectory);
             if (!worst.IsMet(supplies[worst.Signal]))
                 return;
+            foreach (var (pod, message) in await disk.VictimsAsync(worst, supplies[worst.Signal], () => MeasureAsync(worst.Signal, cancel), cancel))
+            {
+                if (pods.All().FirstOrDefault(runner => runner.Uid == pod.Metadata.Uid) is { } evicted) Evict(evicted, message, now);
+            }
+
+            // A disk that stays full must not hide that processes run short, too.
+            if (IsLeaving(now) || shortages.Find(shortage => shortage.Signal == Signal.Pids) is not { } pids)
+                return;
+            worst = pids;
         }
 
         if (NodePressure.Victim(worst.Signal, await MeasureAsync(worst.Signal, cancel)) is { } victim && pods.All().FirstOrDefault(runner => runner.Uid == victim.Pod.Metadata.Uid) is { } leaving)

@@ -121,6 +121,7 @@ sealed partial class ControlPlaneSession(
                 lease.Sending(sequence);
                 Beat told = new() { Sequence = sequence, UnixMilliseconds = time.GetUtcNow().ToUnixTimeMilliseconds() };
                 told.Pressures.AddRange(pressure.Told);
+                told.DiskSummary = pressure.DiskSummary;
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);
                 if (sequence % BeatsPerMetrics == 1 && meter.Take(pods.All()) is { } metrics)
                     await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);

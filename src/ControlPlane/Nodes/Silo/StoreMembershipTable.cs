@@ -15,7 +15,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// </summary>
 sealed class StoreMembershipTable(ClusterStore store, TimeProvider clock, IOptions<ClusterOptions> cluster, SiloLife life) : IMembershipTable
 {
-    const string Author = "silo";
+    const string Author = ClusterStore.SiloAuthor;
 
     string Prefix => $"silo-{cluster.Value.ClusterId}";
 

@@ -13,6 +13,7 @@ sealed partial class RaftLog : IAsyncDisposable
 {
     readonly RaftMachine _machine;
     readonly SegmentedLog _entries;
+    readonly Contracts.DiskReserve _reserve;
     readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // What this member appends as a leader and what it takes as a follower: the term is looked at and the entry written as one.
@@ -30,6 +31,7 @@ sealed partial class RaftLog : IAsyncDisposable
     public RaftLog(StoreOptions options, RaftMachine machine)
     {
         _machine = machine;
+        _reserve = new(Path.Combine(options.DataDirectory, "reserve"), options.ReserveBytes, options.MinFreeBytes);
         var directory = LogDirectory.Of(options);
         _applied = machine.Snapshot?.Index ?? 0;
         _entries = directory.Open(options.LogSegmentBytes, (_applied, machine.Snapshot?.Term ?? 0));
@@ -54,6 +56,18 @@ sealed partial class RaftLog : IAsyncDisposable
     /// <summary>Whether this is the only member.</summary>
     public Func<bool> IsAlone { get; set; } = () => false;
 
+    /// <returns>Null, or why there is no room even with the reserve.</returns>
+    IOException? MakeRoom(int length, bool leading)
+    {
+        _reserve.Refill();
+        while (_entries.MakeRoom(length, leading) is { } full)
+        {
+            if (!_reserve.Release()) return full;
+        }
+
+        return null;
+    }
+
     /// <summary>Appends a leader's own entry, and returns its index before it is flushed.</summary>
     /// <exception cref="StaleTermException">Its term is over.</exception>
     /// <exception cref="DiskFullException">There is no room for it.</exception>
@@ -67,7 +81,7 @@ sealed partial class RaftLog : IAsyncDisposable
             // Whoever made the entry read the term before the library looked whether this member leads. If it lost an election in between, the
             // entry's term is over, and the log would go backwards.
             if (entry.Term != Vote.Current.Term) throw new StaleTermException();
-            if (OnDisk(() => _entries.MakeRoom(entry.Content.Length, leading: true)) is { } full)
+            if (OnDisk(() => MakeRoom(entry.Content.Length, leading: true)) is { } full)
                 throw new DiskFullException($"The leader's disk has no room for its log ({full.Message}): nothing is written until there is room. Reads go on.");
             Failpoints.Reach(Failpoint.Appending);
             var index = OnDisk(() => _entries.Append(entry));
@@ -98,7 +112,7 @@ sealed partial class RaftLog : IAsyncDisposable
                 using var entry = await MemoryEntry.ReadAsync(entries.Current, token);
                 Failpoints.Reach(Failpoint.Receiving);
                 if (index <= Last) OnDisk(() => _entries.Truncate(index));
-                if (OnDisk(() => _entries.MakeRoom(entry.Content.Length, leading: false)) is { } full) throw full;
+                if (OnDisk(() => MakeRoom(entry.Content.Length, leading: false)) is { } full) throw full;
                 OnDisk(() => _entries.Append(entry));
             }
 
