@@ -193,7 +193,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
 
     public override async Task Logs(LogsRequest request, IServerStreamWriter<LogsReply> responseStream, ServerCallContext context)
     {
-        Find(Pod.KindName, request.Namespace, request.Pod);
+        if (!Removed.Any(pod => pod.Metadata.Uid == request.RemovedUid)) Find(Pod.KindName, request.Namespace, request.Pod);
         var asked = new StringBuilder($"log of {request.Pod}, container \"{request.Container}\"");
         if (request.Follow) asked.Append(", followed");
         if (request.Previous) asked.Append(", of the run before");
@@ -204,6 +204,14 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
             await responseStream.WriteAsync(new LogsReply { Text = ByteString.CopyFromUtf8(piece) });
         if (request.Follow && request.Container == Endless) await ForeverAsync(context);
     }
+
+    /// <summary>The pods that are gone, newest first; they belong to every workload.</summary>
+    public IReadOnlyList<Pod> Removed { get; set; } = [];
+
+    public override Task<RemovedPodsReply> RemovedPods(RemovedPodsRequest request, ServerCallContext context) => Task.FromResult(new RemovedPodsReply
+    {
+        Pods = { Removed.Where(pod => request.Kind != Pod.KindName || pod.Name == request.Name).Select(pod => new RemovedPod { Pod = pod.ToMessage(), KeptOnNode = true }) },
+    });
 
     static Task ForeverAsync(ServerCallContext context) => Task.Delay(Timeout.Infinite, context.CancellationToken);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Grpc.Core;
 using Orchestrator.Cli.Output;
 
 namespace Orchestrator.Cli.Commands;
@@ -10,8 +11,9 @@ static class DescribeCommand
     {
         var targets = new Argument<string[]>("kind[/name]") { Description = "pod web-1, deployment/web, node n1", Arity = ArgumentArity.OneOrMore };
         var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels" };
+        var removed = new Option<bool>("--removed") { Description = "the pods of this name or workload that are gone, and how they ended" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("describe", "Show everything worth knowing about objects.") { targets, selector };
+        var command = new Command("describe", "Show everything worth knowing about objects.") { targets, selector, removed };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -19,15 +21,38 @@ static class DescribeCommand
             var first = true;
             var exit = await Failures.EachAsync(Target.Read(parsed.GetValue(targets)!), async target => // one or more
             {
-                foreach (var resource in await query.FindAsync(cluster, target, token))
+                if (parsed.GetValue(removed))
+                {
+                    if (target.Name is null) throw new Connection.CliException("--removed needs a name, such as pod/web-1 or deployment/web");
+                    if (!await RemovedPods.DescribeAsync(cluster, query.Namespace, target, token)) throw RemovedPods.NoneFound($"{target.Kind.Singular}/{target.Name}");
+                    first = false;
+                    return;
+                }
+
+                foreach (var resource in await FindAsync(target))
                 {
                     if (!first) Console.WriteLine();
                     first = false;
                     Console.Write(await Description.OfAsync(resource, cluster, TimeProvider.System, token));
+                    if (target.Name is not null) Console.Write(await RemovedPods.SectionAsync(cluster, query.Namespace, target, token));
                 }
             });
             if (first && exit == 0) await Console.Error.WriteLineAsync("No resources found.");
             return exit;
+
+            // What is gone is still an error, since scripts test for it. But how its pods ended is shown.
+            async Task<IReadOnlyList<Model.Meta.Resource>> FindAsync(Target target)
+            {
+                try
+                {
+                    return await query.FindAsync(cluster, target, token);
+                }
+                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && target.Kind.Name == Model.Pods.Pod.KindName)
+                {
+                    await RemovedPods.DescribeAsync(cluster, query.Namespace, target, token);
+                    throw;
+                }
+            }
         });
         return command;
     }

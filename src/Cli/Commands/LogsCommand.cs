@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -23,17 +24,19 @@ static class LogsCommand
         var prefix = new Option<bool>("--prefix") { Description = "begin each line with its pod and container" };
         var follow = new Option<bool>("--follow", "-f") { Description = "go on with what is written from now on" };
         var previous = new Option<bool>("--previous", "-p") { Description = "of the container's run before this one" };
+        var removed = new Option<bool>("--removed") { Description = "of the last pod of this name that is gone; of a workload, the last one that failed" };
         var timestamps = new Option<bool>("--timestamps") { Description = "with the time of each line" };
         var tail = new Option<long?>("--tail") { Description = $"the last so many lines; {UsualTail} with -l when not given, else all" };
         var since = new Option<string>("--since") { Description = "not older than, such as 30s, 5m or 1h30m" };
         ObjectNames.CompletePods(target, shared);
-        var command = new Command("logs", "Show what a container has written.") { target, selector, container, all, prefix, follow, previous, timestamps, tail, since };
+        var command = new Command("logs", "Show what a container has written.") { target, selector, container, all, prefix, follow, previous, removed, timestamps, tail, since };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);
             if ((parsed.GetValue(target) is null) == (parsed.GetValue(selector) is null)) throw new CliException("name a pod, or choose several with -l");
             if (parsed.GetValue(all) && parsed.GetValue(container) is not null) throw new CliException("-c chooses one container and --all-containers all of them; leave one out");
+            if (parsed.GetValue(removed) && parsed.GetValue(selector) is not null) throw new CliException("--removed does not go with -l; name a pod or a workload");
             var request = new LogsRequest
             {
                 Namespace = @namespace,
@@ -49,12 +52,31 @@ static class LogsCommand
             if (requests.Count == 0) await Console.Error.WriteLineAsync($"No resources found in {@namespace} namespace.");
             using var watched = request.Follow ? Readers.Watched(token) : CancellationTokenSource.CreateLinkedTokenSource(token); // a finished log is read to its end, as by grep -q
             await using var output = new LogOutput(parsed.GetValue(prefix));
-            if (!request.Follow) return await Failures.EachAsync(requests, each => output.CopyAsync(cluster, each, watched.Token));
-            return (await Task.WhenAll(requests.Select(one => Failures.EachAsync([one], each => output.CopyAsync(cluster, each, watched.Token))))).Append(0).Max();
+            if (!request.Follow) return await Failures.EachAsync(requests, CopyAsync);
+            return (await Task.WhenAll(requests.Select(one => Failures.EachAsync([one], CopyAsync)))).Append(0).Max();
+
+            async Task CopyAsync(LogsRequest one)
+            {
+                try
+                {
+                    await output.CopyAsync(cluster, one, watched.Token);
+                }
+                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && one.RemovedUid.Length == 0)
+                {
+                    if (await RemovedPods.ChooseAsync(cluster, @namespace, one.Pod, token) is not { } gone) throw;
+                    await output.CopyAsync(cluster, new LogsRequest(one) { Pod = gone.Name, RemovedUid = gone.Metadata.Uid }, watched.Token);
+                }
+            }
 
             // Only who wants several containers, or their names, needs to look at the pods.
             async Task<IReadOnlyList<LogsRequest>> EachAsync()
             {
+                if (parsed.GetValue(removed) && parsed.GetValue(target) is { } named)
+                {
+                    var gone = await RemovedPods.ChooseAsync(cluster, @namespace, named, token) ?? throw RemovedPods.NoneFound(named);
+                    return [.. Containers(gone).Select(each => new LogsRequest(request) { Pod = gone.Name, RemovedUid = gone.Metadata.Uid, Container = each })];
+                }
+
                 var pods = new Target(Kinds.Find(Pod.KindName)!, parsed.GetValue(target) is { } one ? await PodNames.FindAsync(cluster, one, @namespace, token) : null); // it is in the list
                 if (pods.Name is { } name && !parsed.GetValue(all) && !parsed.GetValue(prefix)) return [new LogsRequest(request) { Pod = name }];
                 var found = await new Query(@namespace, parsed.GetValue(selector) ?? "").FindAsync(cluster, pods, token);

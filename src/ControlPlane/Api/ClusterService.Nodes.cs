@@ -11,11 +11,12 @@ sealed partial class ClusterService
 {
     public override async Task Logs(LogsRequest request, IServerStreamWriter<LogsReply> responseStream, ServerCallContext context)
     {
-        var (pod, node) = await PlacedAsync(request.Namespace, request.Pod, "it has no logs", context.CancellationToken);
+        var isRemoved = request.RemovedUid.Length > 0;
+        var (pod, node) = await (isRemoved ? RemovedPodAsync(request, context.CancellationToken) : PlacedAsync(request.Namespace, request.Pod, "it has no logs", context.CancellationToken));
         var asked = request.Clone();
         asked.Namespace = pod.Namespace;
         asked.Container = ContainerOf(pod, asked.Container);
-        await using var call = await calls.StartAsync(node, new Call { Logs = asked }, context.CancellationToken);
+        await using var call = await calls.StartAsync(node, isRemoved ? new Call { RemovedPodLogs = asked } : new Call { Logs = asked }, context.CancellationToken);
         await foreach (var data in call.ReadAsync(context.CancellationToken))
             await responseStream.WriteAsync(new LogsReply { Text = data }, context.CancellationToken);
     }

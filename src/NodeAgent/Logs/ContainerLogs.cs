@@ -25,10 +25,11 @@ sealed class ContainerLogs(PodPlaces places, TimeProvider time)
                 : $"container {container} of pod {runner.Pod.Name} has not been started: {AskedContainer.WhyNot(runner, container)}");
         }
 
-        LogQuery query = new(request.HasTailLines ? request.TailLines : null,
-            request.HasSinceSeconds ? time.GetUtcNow().AddSeconds(-request.SinceSeconds) : null, request.Timestamps, request.Follow);
-        return new LogReader(places.LogOf(runner.Uid, container, instance), time).ReadAsync(query, () => HasEnded(runner, container, instance), cancel);
+        return new LogReader(places.LogOf(runner.Uid, container, instance), time).ReadAsync(QueryOf(request), () => HasEnded(runner, container, instance), cancel);
     }
+
+    public LogQuery QueryOf(LogsRequest request) => new(request.HasTailLines ? request.TailLines : null,
+        request.HasSinceSeconds ? time.GetUtcNow().AddSeconds(-request.SinceSeconds) : null, request.Timestamps, request.Follow);
 
     static bool HasEnded(PodRunner runner, string container, int instance)
     {

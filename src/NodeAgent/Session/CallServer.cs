@@ -14,7 +14,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// Answers what servers ask of this node, each on a stream of its own that the agent opens: a container's log, a command in
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
-sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, ContainerExec exec, PodForward forward, VolumeDiscard discard, ILogger log)
+sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -68,7 +68,9 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
 
     Task ServeAsync(Asker asker, Call call, CancellationToken cancel) => call.RequestCase switch
     {
-        Call.RequestOneofCase.Logs => LogsAsync(asker, call.Logs, cancel),
+        Call.RequestOneofCase.Logs => LogsAsync(asker, gone => logs.ReadAsync(Find(call.Logs.Namespace, call.Logs.Pod), call.Logs, gone), cancel),
+        Call.RequestOneofCase.RemovedPodLogs => LogsAsync(asker, gone => removed.ReadAsync(call.RemovedPodLogs, gone), cancel),
+        Call.RequestOneofCase.RemovedPodStatuses => StatusesAsync(asker, call.RemovedPodStatuses, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
@@ -78,15 +80,20 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
 
     PodRunner Find(string @namespace, string pod) => pods.Find(@namespace, pod) ?? throw new FileNotFoundException($"pod {@namespace}/{pod} is not on this node");
 
-    async Task LogsAsync(Asker asker, LogsRequest request, CancellationToken cancel)
+    async Task StatusesAsync(Asker asker, RemovedPodStatuses request, CancellationToken cancel)
     {
-        var runner = Find(request.Namespace, request.Pod);
+        foreach (var pod in removed.StatusesOf(request.Uids))
+            await asker.SendAsync(new Frame { Data = pod.ToMessage().ToByteString() }, cancel);
+    }
+
+    static async Task LogsAsync(Asker asker, Func<CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> read, CancellationToken cancel)
+    {
         // A log that is followed ends when nobody looks on any more.
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var listening = CancelWhenAsync(asker.HungUpAsync(), gone);
         try
         {
-            await foreach (var text in Gather(logs.ReadAsync(runner, request, gone.Token)))
+            await foreach (var text in Gather(read(gone.Token)))
                 await asker.SendAsync(new Frame { Data = UnsafeByteOperations.UnsafeWrap(text) }, cancel);
         }
         finally

@@ -14,7 +14,6 @@ namespace Orchestrator.NodeAgent.Volumes;
 /// <param name="directory">Holds a file for each used volume: the mount point of its own disk, or nothing.</param>
 sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentStore contents, ILogger log)
 {
-    readonly string _directory = PrivateDirectory.Make(directory);
     readonly Lock _lock = new();
 
     /// <summary>Call before anything creates or mounts the directories of a pod's claims.</summary>
@@ -36,7 +35,11 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
     public void Adopt(Pod pod) => Record(pod, claimed => !File.Exists(RecordOf(claimed)));
 
     /// <summary>Drops the record of a provisioned volume that was deleted.</summary>
-    public void Forget(string volume) => File.Delete(Path.Combine(_directory, volume));
+    public void Forget(string volume)
+    {
+        if (Directory.Exists(directory))
+            File.Delete(Path.Combine(directory, volume));
+    }
 
     void Check(ClaimedVolume claimed, bool wasUsed)
     {
@@ -64,7 +67,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
             return;
         // The only evidence may be the pod's earlier status, which the next report replaces.
         if (mount is null && claimed.Volume?.Status.Usage != VolumeUsage.Used && !exists)
-            PrivateDirectory.WriteFile(record, []);
+            WriteRecord(record, "");
         throw new MissingContentException(problem);
     }
 
@@ -101,17 +104,24 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
     {
         // The disk of the agent's own data is no volume's own: it may be moved as a whole.
         var mount = MountTable.Containing(claimed.Path);
-        var ownDisk = mount == MountTable.Containing(_directory) ? "" : mount;
+        var ownDisk = mount == MountTable.Containing(PrivateDirectory.Make(directory)) ? "" : mount;
         var record = RecordOf(claimed);
         if (!File.Exists(record) || File.ReadAllText(record) != ownDisk)
-            PrivateDirectory.WriteFile(record, System.Text.Encoding.UTF8.GetBytes(ownDisk));
+            WriteRecord(record, ownDisk);
         if (claimed.IsLocal)
             VolumeMark.Put(claimed.Path);
     }
 
+    // The directory is created late, so that an upgraded agent starts on a full disk.
+    void WriteRecord(string record, string ownDisk)
+    {
+        PrivateDirectory.Make(directory);
+        PrivateDirectory.WriteFile(record, System.Text.Encoding.UTF8.GetBytes(ownDisk));
+    }
+
     // A local volume's name may be given to another one later.
     string RecordOf(ClaimedVolume claimed) =>
-        Path.Combine(_directory, claimed.IsLocal ? claimed.Volume?.Metadata.Uid ?? claimed.Name : claimed.Name);
+        Path.Combine(directory, claimed.IsLocal ? claimed.Volume?.Metadata.Uid ?? claimed.Name : claimed.Name);
 
     [LoggerMessage(210, LogLevel.Warning, "volume {Volume}: {Path} is used as it is, as the operator asked")]
     private static partial void LogAccepted(ILogger log, string volume, string path);
