@@ -36,7 +36,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using var images = OpenImages(options);
         images.Sweep();
         NetworkNamespace home = new(options.NetworkNamespace);
-        PodJournal journal = new(Path.Combine(data, "pods"));
+        var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
+        PodJournal journal = new(Path.Combine(data, "pods"), reserve);
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
         OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"));
         PodPlaces places = new(data, options.RunDirectory);
@@ -50,7 +51,9 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory);
-        PodActions actions = new(options, places, images, network, withdrawals, volumes, contents, new TerminationMessages(places, time),
+        VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
+        PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
+        PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
             runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, fences, time);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);
@@ -60,13 +63,15 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         pods.Restore();
         var fencing = fences.RunAsync(cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
-        CallServer calls = new(options, pods, images, new ContainerLogs(places, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes), log);
+        ContainerLogs logs = new(places, time);
+        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes, guard), log);
         DriveInfo disk = new(data);
         ImageGarbage garbage = new(images, pods.ImagesInUse, () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
-        PressureWatch pressure = new(options, pods, places, volumes, garbage, time, log);
+        DiskWatch diskWatch = new(options, new ClaimMeter(options, pods, volumes, contents, log), reserve, time, log);
+        PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, fencing, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
+        await Task.WhenAll(session, fencing, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
 
         async Task AnswerNamesAsync()
         {

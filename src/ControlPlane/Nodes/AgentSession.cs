@@ -232,6 +232,7 @@ sealed partial class AgentSession(
         var ahead = beat.UnixMilliseconds > 0 ? _skew.Heard(DateTimeOffset.FromUnixTimeMilliseconds(beat.UnixMilliseconds), at) : null;
         if (store.Current.Find<Node>(Node.KindName, "", session.Node) is not { } node) return;
         var pressed = NodePressure.Told(node, beat.Pressures, now);
+        pressed = DiskPressure.WithSummary(pressed ?? node, beat.DiskSummary) ?? pressed;
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
         var told = skewed ?? pressed ?? node;
         if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
