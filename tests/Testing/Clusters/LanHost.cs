@@ -11,6 +11,7 @@ public sealed class LanHost
     readonly Lan _lan;
     RunningProgram? _orchd;
     bool _everStarted;
+    bool _hasOwnDisk;
 
     internal LanHost(Lan lan, int number, string address, NetworkNamespace inside) =>
         (_lan, Number, Address, Namespace) = (lan, number, address, inside);
@@ -44,6 +45,14 @@ public sealed class LanHost
 
     /// <summary>The options that keep orchd to this host's own places.</summary>
     public IReadOnlyList<string> Places => ["--data-dir", DataDirectory, "--run-dir", RunDirectory, "--cgroup-root", CgroupRoot];
+
+    /// <summary>Puts the data directory on a filesystem of this size, before the first start.</summary>
+    public async Task MountDiskAsync(int mebibytes)
+    {
+        Directory.CreateDirectory(DataDirectory);
+        await Shell.RunAsync("mount", "-t", "tmpfs", "-o", $"mode=0700,size={mebibytes}m", "tmpfs", DataDirectory);
+        _hasOwnDisk = true;
+    }
 
     public void Start(params IReadOnlyList<string> arguments)
     {
@@ -133,6 +142,13 @@ public sealed class LanHost
         if (!_everStarted) return left;
         var reset = await ResetAsync();
         if (reset.ExitCode != 0) left.Add($"{Name}: {reset.Command} ended with {reset.ExitCode}: {reset.Error}");
+        if (_hasOwnDisk)
+        {
+            left.AddRange(Directory.GetFileSystemEntries(DataDirectory).Select(path => $"{Name}: {path}"));
+            await Shell.RunAsync("umount", "--lazy", DataDirectory);
+            Directory.Delete(DataDirectory);
+        }
+
         left.AddRange(await Leftovers.OnHostAsync(this));
         return left;
     }

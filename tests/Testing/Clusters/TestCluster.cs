@@ -23,10 +23,15 @@ public sealed class TestCluster : IAsyncDisposable
     /// <param name="options">More options for every orchd.</param>
     public static Task<TestCluster> StartAsync(int hosts = 3, params IReadOnlyList<string> options) => StartAsync(Programs.Orchd, hosts, options);
 
-    /// <summary>The same with the orchd of another release.</summary>
-    public static Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options) => StartAsync(hosts, options, async cluster =>
+    /// <summary>The same with the orchd of another release, or on small disks.</summary>
+    public static Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options, int? diskMebibytes = null) => StartAsync(hosts, options, async cluster =>
     {
-        foreach (var host in cluster.Hosts) host.Orchd = orchd;
+        foreach (var host in cluster.Hosts)
+        {
+            host.Orchd = orchd;
+            if (diskMebibytes is { } size) await host.MountDiskAsync(size);
+        }
+
         cluster.Start(cluster.Hosts[0]);
         await cluster._joined.FollowAsync(cluster.Hosts[0]);
         foreach (var host in cluster.Hosts.Skip(1)) cluster.Start(host);

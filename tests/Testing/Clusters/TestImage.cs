@@ -17,6 +17,9 @@ public sealed class TestImage
     /// <summary>tests/Backend, for what busybox can't do.</summary>
     public static TestImage Backend { get; } = new("backend:1", "tests", "Backend", "image.sh");
 
+    /// <summary>Debian's PostgreSQL.</summary>
+    public static TestImage Postgres { get; } = new("postgres:15", "eng", "postgres-image.sh");
+
     public string Name { get; }
 
     public Task<string> ArchiveAsync() => _made.Value;
