@@ -11,7 +11,7 @@ static class BatchColumns
     [
         new("STATUS", static (resource, _) => StatusOf((Job)resource)),
         new("COMPLETIONS", static (resource, _) => Completions((Job)resource)),
-        new("DURATION", static (resource, now) => ((Job)resource).Status is { StartTime: { } start } status ? Durations.Text((status.CompletionTime ?? now) - start) : ""),
+        new("DURATION", static (resource, now) => ((Job)resource).Status.StartTime is { } start ? Durations.Text((((Job)resource).FinishTime() ?? now) - start) : ""),
     ];
 
     public static readonly IReadOnlyList<Column> CronJob =

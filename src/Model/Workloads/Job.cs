@@ -32,6 +32,9 @@ public sealed record Job() : Resource<JobSpec, JobStatus>("batch/v1", KindName)
     public bool IsFailed() => Status.Conditions.IsTrue(JobConditions.Failed);
 
     public bool IsFinished() => IsComplete() || IsFailed();
+
+    /// <summary>When it completed or failed; null before. As in Kubernetes, a failed job has no completionTime.</summary>
+    public DateTimeOffset? FinishTime() => Status.CompletionTime ?? (IsFailed() ? Status.Conditions.Find(JobConditions.Failed)?.LastTransitionTime : null);
 }
 
 public static class JobConditions

@@ -129,7 +129,7 @@ public static class JobReconciler
     static Plan Finished(Job job, List<Pod> active, DateTimeOffset now)
     {
         var operations = active.Select(pod => (Operation)new Delete(pod.Key, pod.Metadata.Uid)).ToList();
-        var end = job.Status.CompletionTime ?? job.Status.Conditions.Find(JobConditions.Failed)?.LastTransitionTime;
+        var end = job.FinishTime();
         if (job.Spec.TtlSecondsAfterFinished is not { } ttl || end is not { } ended) return operations.Count == 0 ? Plan.Nothing : new Plan(operations, $"{operations.Count} pods are no longer needed");
         var gone = ended.AddSeconds(ttl);
         if (gone > now) return new Plan(operations, "", gone);
