@@ -33,6 +33,17 @@ public sealed class CompletionTests
     }
 
     [Theory]
+    [InlineData("orch get ")]
+    [InlineData("orch describe ")]
+    [InlineData("orch rollout status ")]
+    public async Task Kinds_are_offered_before_any_target_is_typed(string line)
+    {
+        var outcome = await Orch.RunAsync([$"[suggest:{line.Length}]", line], "/", "", new Dictionary<string, string> { ["ORCH_CONFIG"] = "/nowhere/config.json" });
+        Assert.Equal((0, ""), (outcome.Exit, outcome.Errors));
+        Assert.Contains("deployments", outcome.Output.Split('\n'));
+    }
+
+    [Theory]
     [InlineData("zsh", "compdef _orch orch")]
     [InlineData("fish", "complete -c orch")]
     public async Task Other_shells_get_a_script_of_their_own(string shell, string line)

@@ -25,7 +25,8 @@ static class ObjectNames
     static IEnumerable<CompletionItem> Offered(Argument<string[]> targets, SharedOptions shared, CompletionContext context)
     {
         var word = context.WordToComplete;
-        var before = (context.ParseResult.GetValue(targets) ?? []).Where(each => each != word).ToList();
+        // Tokens, because GetValue throws while a required argument is still missing.
+        var before = (context.ParseResult.GetResult(targets)?.Tokens ?? []).Select(token => token.Value).Where(each => each != word).ToList();
         if (word.IndexOf('/') is var slash and > 0) return Items(Of(context, shared, word[..slash]).Select(name => $"{word[..slash]}/{name}"));
         if (before.Count == 0) return Items(Kinds.All.Where(kind => kind.Name != Record.KindName).Select(kind => kind.Plural));
         return Items(before[0].Contains('/') ? [] : Of(context, shared, before[0]));
