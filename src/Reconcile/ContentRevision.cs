@@ -1,35 +1,141 @@
 using System.Globalization;
 using System.Text;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Deployments;
 
 namespace Orchestrator.Reconcile;
 
 /// <summary>
-/// Puts onto a template which versions of ConfigMaps and Secrets its pods refer to, so that a change of them is a new revision like any other change: rolled out step by step. A
-/// version is the object's uid and generation; nothing is said of the content.
+/// Decides which revision a workload asks for, given its ConfigMaps and Secrets. A new revision is named by its template
+/// and the versions (uid and generation) of those objects, as in every release. It then stays the wanted one while the
+/// keys that its pods read keep their values, which the <see cref="RolloutAnnotations.ConfigDigest"/> annotation tracks.
 /// </summary>
-static class ContentRevision
+sealed class ContentRevision
 {
-    /// <param name="newest">The template of the newest revision, if there is one.</param>
-    public static PodTemplate Of(ClusterState state, string @namespace, PodTemplate template, PodTemplate? newest)
+    readonly ClusterState _state;
+    readonly Resource _owner;
+    readonly PodTemplate _ownTemplate;
+    readonly Resource? _newest;
+    readonly Resource? _kept;
+
+    /// <param name="revisions">The owner's ReplicaSets or ControllerRevisions.</param>
+    public ContentRevision(ClusterState state, Resource owner, PodTemplate template, IEnumerable<Resource> revisions)
     {
-        // New pods could not start without it, and those that run have what they need.
-        if (newest is not null && template.Spec.References(@namespace, needed: true).Any(key => state.Find(key) is null)) return With(template, newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content));
-        return With(template, Versions(state, @namespace, template));
+        (_state, _owner, _ownTemplate) = (state, owner, template);
+        var newestFirst = revisions.OrderByDescending(NumberOf).ToList();
+        _newest = newestFirst.FirstOrDefault();
+
+        // Without a required key new pods could not start, and those that run have what they need.
+        var ignoresConfig = !RolloutAnnotations.RollsOnConfigChange(owner) || LacksRequired(template);
+        _kept = newestFirst.Find(each => (ignoresConfig || DigestOf(each) is not null) && HasOwnTemplate(each));
+        Template = _kept is null ? Versioned() : With(template, VersionsIn(_kept));
+        Hash = TemplateHash.Of(Template);
     }
 
-    /// <summary>Whether what a revision's template refers to is still as it was when the revision began.</summary>
-    public static bool IsPresent(ClusterState state, string @namespace, PodTemplate revised) => revised.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content) == Versions(state, @namespace, revised);
+    /// <summary>The template of the wanted revision, which may not exist yet.</summary>
+    public PodTemplate Template { get; }
 
-    static string? Versions(ClusterState state, string @namespace, PodTemplate template)
+    /// <summary>Names the wanted revision.</summary>
+    public string Hash { get; }
+
+    /// <summary>
+    /// The hash by which a server without <see cref="ServerFeatures.ConfigDigests"/> would look for the wanted revision
+    /// if it became the leader; null when that is <see cref="Hash"/>, or the cluster has no such server.
+    /// </summary>
+    public string? HashForOlderServers()
+    {
+        if (_kept is null || VersionsIn(Versioned()) == VersionsIn(_kept))
+            return null;
+        return ServerFeatures.AllHave(_state, ServerFeatures.ConfigDigests) ? null : TemplateHash.Of(Versioned());
+    }
+
+    /// <summary>The wanted revision's template as such a server would make it.</summary>
+    public PodTemplate Versioned()
+    {
+        var lacksObject = _ownTemplate.Spec.References(_owner.Namespace, needed: true).Any(key => _state.Find(key) is null);
+        return With(_ownTemplate, _newest is not null && lacksObject ? VersionsIn(_newest) : Versions(_ownTemplate));
+    }
+
+    /// <summary>Whether the keys that a revision's pods read still have the values that it began with.</summary>
+    public bool IsCurrent(Resource revision) =>
+        DigestOf(revision)?.StartsWith(DigestPrefix(Versions(TemplateOf(revision))), StringComparison.Ordinal) == true;
+
+    /// <summary>A revision's annotations with its digest brought up to date.</summary>
+    public IReadOnlyDictionary<string, string> WithDigest(Resource revision, IReadOnlyDictionary<string, string> annotations) =>
+        WithDigest(annotations, DigestOf(revision));
+
+    /// <summary>The annotations of a revision that is made now of <see cref="Template"/>, with its digest.</summary>
+    public IReadOnlyDictionary<string, string> WithNewDigest(IReadOnlyDictionary<string, string> annotations) =>
+        WithDigest(annotations, ConfigUse.In(Template.Spec, _owner.Namespace).Any() ? PresentDigest(Template) : null);
+
+    static IReadOnlyDictionary<string, string> WithDigest(IReadOnlyDictionary<string, string> annotations, string? digest)
+    {
+        if (annotations.GetValueOrDefault(RolloutAnnotations.ConfigDigest) == digest)
+            return annotations;
+        var changed = new Dictionary<string, string>(annotations);
+        if (digest is null)
+            changed.Remove(RolloutAnnotations.ConfigDigest);
+        else
+            changed[RolloutAnnotations.ConfigDigest] = digest;
+        return changed;
+    }
+
+    // Null once a value has changed, and for good: its pods may have read the other value, even if the old one returns.
+    string? DigestOf(Resource revision)
+    {
+        var template = TemplateOf(revision);
+        if (!ConfigUse.In(template.Spec, _owner.Namespace).Any())
+            return null;
+        var versions = Versions(template);
+        var stored = revision.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.ConfigDigest);
+        if (stored?.StartsWith(DigestPrefix(versions), StringComparison.Ordinal) == true)
+            return stored;
+        if (versions == VersionsIn(revision))
+            return PresentDigest(template); // also one that an older server has made
+        if (LacksRequired(template))
+            return stored; // it may come back with the same values
+        if (revision == _kept && !RolloutAnnotations.RollsOnConfigChange(_owner))
+            return PresentDigest(template); // so that removing the annotation rolls nothing
+        if (stored is null)
+            return null;
+        var present = PresentDigest(template);
+        return present.Split(':')[^1] == stored.Split(':')[^1] ? present : null;
+    }
+
+    // The versions come first so that values are hashed only after an object has changed.
+    string PresentDigest(PodTemplate template) =>
+        DigestPrefix(Versions(template)) + ConfigDigest.Of(_state, _owner.Namespace, ConfigUse.In(template.Spec, _owner.Namespace));
+
+    static string DigestPrefix(string? versions) => $"{versions ?? "none"}:";
+
+    bool LacksRequired(PodTemplate template) =>
+        ConfigUse.In(template.Spec, _owner.Namespace).Any(use => use.IsMissingIn(_state.Find(use.Source)));
+
+    bool HasOwnTemplate(Resource revision)
+    {
+        var own = With(_ownTemplate, VersionsIn(revision));
+        return revision is ReplicaSet set ? TemplateHash.Of(own) == TemplateHash.On(set) : ModelJson.Same(own, TemplateOf(revision));
+    }
+
+    string? Versions(PodTemplate template)
     {
         var versions = new StringBuilder();
-        foreach (var key in template.Spec.References(@namespace))
-            if (state.Find(key) is { } content) versions.Append(CultureInfo.InvariantCulture, $"{key} {content.Metadata.Uid} {content.Metadata.Generation}\n");
+        foreach (var key in template.Spec.References(_owner.Namespace))
+            if (_state.Find(key) is { } content) versions.Append(CultureInfo.InvariantCulture, $"{key} {content.Metadata.Uid} {content.Metadata.Generation}\n");
         return versions.Length == 0 ? null : ShortHash.Of(Encoding.UTF8.GetBytes(versions.ToString()));
     }
+
+    static string? VersionsIn(Resource revision) => VersionsIn(TemplateOf(revision));
+
+    static string? VersionsIn(PodTemplate template) => template.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content);
+
+    static long NumberOf(Resource revision) => revision is ControllerRevision numbered ? numbered.Revision : RolloutAnnotations.RevisionOf(revision);
+
+    static PodTemplate TemplateOf(Resource revision) => revision is ReplicaSet set ? set.Spec.Template : ((ControllerRevision)revision).Data.Spec.Template;
 
     static PodTemplate With(PodTemplate template, string? content) => content is null ? template : template with
     {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -11,7 +10,7 @@ namespace Orchestrator.Reconcile;
 /// <param name="Update">The one of the present template.</param>
 /// <param name="All">Those that are stored, the update among them once it is.</param>
 /// <param name="Operations">What brings the store to it.</param>
-sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<ControllerRevision> All, IReadOnlyList<Operation> Operations)
+sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<ControllerRevision> All, IReadOnlyList<Operation> Operations, ContentRevision Content)
 {
     const int DefaultHistoryLimit = 10;
 
@@ -19,40 +18,44 @@ sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<Control
     public static TemplateRevisions Of(ClusterState state, Resource owner, PodTemplate template, int? historyLimit, IReadOnlySet<string> inUse, Ids ids)
     {
         var all = state.In<ControllerRevision>(ControllerRevision.KindName, owner.Namespace).Where(each => each.IsControlledBy(owner)).OrderBy(each => each.Revision).ToList();
-        var revised = ContentRevision.Of(state, owner.Namespace, template, all.LastOrDefault()?.Data.Spec.Template);
-        var name = $"{owner.Name}-{ShortHash.Of(ModelJson.Encode(revised))}";
+        var content = new ContentRevision(state, owner, template, all);
+        var name = $"{owner.Name}-{content.Hash}";
         var highest = all.Count == 0 ? 0 : all[^1].Revision;
         var operations = new List<Operation>();
-        var update = all.Find(each => each.Name == name);
+        var expired = all.Where(each => each.Name != name && !inUse.Contains(each.Name)).Reverse().Skip(historyLimit ?? DefaultHistoryLimit).ToList();
+        ControllerRevision? update = null;
+        foreach (var stored in all.Except(expired))
+        {
+            var annotations = content.WithDigest(stored, stored.Metadata.Annotations);
+            var number = stored.Name == name && stored.Revision < highest ? highest + 1 : stored.Revision; // gone back to: it is the newest again
+            var next = stored with { Metadata = stored.Metadata with { Annotations = annotations }, Revision = number };
+            if (number != stored.Revision || annotations != stored.Metadata.Annotations) operations.Add(new Update(next));
+            if (stored.Name == name) update = next;
+        }
+
         if (update is null)
         {
-            update = New(owner, name, revised, highest + 1, ids);
+            update = New(owner, name, content, highest + 1, ids);
             operations.Add(new Create(update));
             all.Add(update);
         }
-        else if (update.Revision < highest)
-        {
-            // Gone back to: it is the newest again.
-            operations.Add(new Update(update with { Revision = highest + 1 }));
-            update = update with { Revision = highest + 1 };
-        }
 
-        foreach (var old in all.Where(each => each.Name != update.Name && !inUse.Contains(each.Name)).Reverse().Skip(historyLimit ?? DefaultHistoryLimit))
-            operations.Add(new Delete(old.Key, old.Metadata.Uid));
-        return new TemplateRevisions(update, all, operations);
+        operations.AddRange(expired.Select(old => new Delete(old.Key, old.Metadata.Uid)));
+        return new TemplateRevisions(update, all, operations, content);
     }
 
     public PodTemplate TemplateOf(string? name) => (All.FirstOrDefault(each => each.Name == name) ?? Update).Data.Spec.Template;
 
     public static string? NameOn(Pod pod) => pod.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label);
 
-    static ControllerRevision New(Resource owner, string name, PodTemplate template, long number, Ids ids)
+    static ControllerRevision New(Resource owner, string name, ContentRevision content, long number, Ids ids)
     {
+        var template = content.Template;
         var notes = new Dictionary<string, string> { [RolloutAnnotations.Revision] = number.ToString(CultureInfo.InvariantCulture) };
         if (owner.Metadata.Annotations.TryGetValue(RolloutAnnotations.ChangeCause, out var cause)) notes[RolloutAnnotations.ChangeCause] = cause;
         return new ControllerRevision
         {
-            Metadata = new ObjectMeta { Name = name, Namespace = owner.Namespace, Uid = ids.Uid(), Labels = template.Metadata.Labels, Annotations = notes, OwnerReferences = [Owners.ReferenceTo(owner)] },
+            Metadata = new ObjectMeta { Name = name, Namespace = owner.Namespace, Uid = ids.Uid(), Labels = template.Metadata.Labels, Annotations = content.WithNewDigest(notes), OwnerReferences = [Owners.ReferenceTo(owner)] },
             Data = new RevisionData { Spec = new RevisionSpec { Template = template } },
             Revision = number,
         };

@@ -86,6 +86,12 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             case DaemonSet:
                 yield return new Work(Controller.DaemonSets, resource.Namespace, resource.Name);
                 break;
+            case ControllerRevision when resource.Metadata.Controller() is { } owning && ControllerOf(owning.Kind) is { } controller:
+                yield return new Work(controller, resource.Namespace, owning.Name);
+                break;
+            case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been downgraded
+                foreach (var each in All(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets)) yield return each;
+                break;
             case Job:
                 yield return new Work(Controller.Jobs, resource.Namespace, resource.Name);
                 if (resource.Metadata.Controller() is { Kind: CronJob.KindName } maker) yield return new Work(Controller.CronJobs, resource.Namespace, maker.Name);

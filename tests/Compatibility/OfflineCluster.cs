@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Api;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -60,6 +61,15 @@ sealed class OfflineCluster(ClusterState state, DateTimeOffset now)
             ),
         ];
     }
+
+    /// <summary>Makes every server say that it is of this version.</summary>
+    public void UpgradeServers() =>
+        Commit([
+            .. ServerInfo
+                .All(_state)
+                .Select(server => (server with { Features = ServerFeatures.Own }).Put(_state))
+                .OfType<Operation>(),
+        ]);
 
     /// <summary>Runs every controller once, as a new leader does. Returns whether anything was written.</summary>
     public bool Reconcile()

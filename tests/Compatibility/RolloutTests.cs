@@ -57,6 +57,60 @@ public sealed class RolloutTests
         release.AssertNoProblems("labelling a workload would restart pods." + Hint, Disruptions(cluster, workloads));
     }
 
+    // The recorded workloads read every key, so the change is one that raises the generation and keeps the values.
+    [Theory]
+    [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
+    public async Task A_config_change_that_pods_do_not_read_rolls_nothing(string name)
+    {
+        var release = new Release(name);
+        var cluster = await OpenAsync(release);
+        cluster.UpgradeServers();
+        Assert.Empty(Disruptions(cluster));
+        var config = ManifestsOf(release, ["ConfigMap", "Secret"]);
+        foreach (var each in config)
+            each["immutable"] = true;
+
+        release.AssertNoProblems("an unread change would restart pods.", Disruptions(cluster, config));
+    }
+
+    [Theory]
+    [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
+    public async Task Turning_config_rollouts_off_and_on_rolls_nothing(string name)
+    {
+        var release = new Release(name);
+        var cluster = await OpenAsync(release);
+        cluster.UpgradeServers();
+        var off = ManifestsOf(release, RollingKinds);
+        foreach (var workload in off)
+            (workload["metadata"]!["annotations"] ??= new JsonObject())["rollout.orchestrator/on-config-change"] =
+                "false";
+
+        release.AssertNoProblems(
+            "the annotation would not keep pods running.",
+            Disruptions(cluster, [.. off, .. ChangedSecrets(release)])
+        );
+        release.AssertNoProblems(
+            "removing the annotation would restart pods.",
+            Disruptions(cluster, ManifestsOf(release, RollingKinds))
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
+    public async Task A_changed_key_that_pods_read_is_detected(string name)
+    {
+        var release = new Release(name);
+        var cluster = await OpenAsync(release);
+        cluster.UpgradeServers();
+        Assert.Empty(Disruptions(cluster));
+
+        var disruptions = string.Join('\n', Disruptions(cluster, ChangedSecrets(release)));
+
+        Assert.All(RollingKinds, kind =>
+            Assert.Matches($@"/{kind.ToLowerInvariant()}-rich-\w+ would be created", disruptions)
+        );
+    }
+
     // The other tests would also pass if the stored workloads could not roll at all.
     [Theory]
     [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
@@ -88,6 +142,14 @@ public sealed class RolloutTests
 
     static List<JsonNode> ManifestsOf(Release release, string[] kinds) =>
         [.. OfflineCluster.ReadManifest(release.Text("manifests.yaml")).Where(each => kinds.Contains(KindOf(each)))];
+
+    static List<JsonNode> ChangedSecrets(Release release)
+    {
+        var secrets = ManifestsOf(release, ["Secret"])
+            .FindAll(each => (string?)each["metadata"]!["name"] == "credentials");
+        Assert.Single(secrets)["stringData"] = new JsonObject { ["password"] = "changed" };
+        return secrets;
+    }
 
     static string KindOf(JsonNode resource) => (string)resource["kind"]!;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -11,10 +12,15 @@ namespace Orchestrator.ControlPlane.Servers;
 /// <param name="Api">Its API, as a URI.</param>
 sealed record ServerInfo(string Name, string Raft, string Api, string Version)
 {
-    const string Prefix = "server-";
+    const string Prefix = ServerFeatures.RecordPrefix;
 
     /// <summary>The id of the words that it can read; null for a release that does not say so.</summary>
     public string? Words { get; init; }
+
+    /// <summary>Its <see cref="ServerFeatures"/>; null for a release that lists none.</summary>
+    [JsonPropertyName(ServerFeatures.Field)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Features { get; init; }
 
     public ResourceKey Key => new(Record.KindName, "", Prefix + Name);
 

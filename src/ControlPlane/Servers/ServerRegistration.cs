@@ -28,7 +28,7 @@ sealed partial class ServerRegistration(
     /// <summary>So often without a leader, before the others are asked.</summary>
     const int PatientLooks = 2;
 
-    ServerInfo Self => new(options.ServerName, store.Self.ToString(), options.ApiAddress.ToString().TrimEnd('/'), options.Version) { Words = Vocabulary.Own.Id };
+    ServerInfo Self => new(options.ServerName, store.Self.ToString(), options.ApiAddress.ToString().TrimEnd('/'), options.Version) { Words = Vocabulary.Own.Id, Features = Model.Meta.ServerFeatures.Own };
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -21,6 +21,7 @@ static class ObjectValidation
     {
         var findings = new Findings();
         Metadata(findings, resource, kind);
+        RolloutValidation.Check(findings, resource);
         switch (resource)
         {
             case Pod pod:

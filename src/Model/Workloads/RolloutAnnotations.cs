@@ -28,6 +28,14 @@ public static class RolloutAnnotations
     /// <summary>On the template of a revision: the versions of the ConfigMaps and Secrets that its pods refer to.</summary>
     public const string Content = "rollout.orchestrator/content";
 
+    /// <summary>On a ReplicaSet or ControllerRevision: a hash of the ConfigMap and Secret values that its pods read. Removed when one of them changes.</summary>
+    public const string ConfigDigest = "rollout.orchestrator/config-digest";
+
+    /// <summary>On a Deployment, StatefulSet or DaemonSet: <c>"false"</c> keeps its pods running when a ConfigMap or Secret changes.</summary>
+    public const string OnConfigChange = "rollout.orchestrator/on-config-change";
+
+    public static bool RollsOnConfigChange(Meta.Resource workload) => workload.Metadata.Annotations.GetValueOrDefault(OnConfigChange) != "false";
+
     public static long RevisionOf(Meta.Resource resource) => long.TryParse(resource.Metadata.Annotations.GetValueOrDefault(Revision), out var revision) ? revision : 0;
 
     public static bool RollsBack(Deployment deployment) => deployment.Metadata.Annotations.GetValueOrDefault(AutoRollback) != "false";

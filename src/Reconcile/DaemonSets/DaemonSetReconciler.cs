@@ -18,6 +18,7 @@ public static class DaemonSetReconciler
         var pods = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToList();
         var inUse = pods.Select(TemplateRevisions.NameOn).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
+        if (RevisionRename.Of(set, revisions, pods, ids) is { } rename) return rename;
         var byNode = pods.ToLookup(pod => NodeOf(pod) ?? "", StringComparer.Ordinal);
         var nodes = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect != TaintEffect.PreferNoSchedule)).ToList();
         var keeping = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect == TaintEffect.NoExecute)).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);

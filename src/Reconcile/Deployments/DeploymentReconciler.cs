@@ -17,8 +17,8 @@ public static class DeploymentReconciler
     public static Plan Reconcile(ClusterState state, Deployment deployment, DateTimeOffset now, Ids ids)
     {
         var sets = state.In<ReplicaSet>(ReplicaSet.KindName, deployment.Namespace).Where(set => set.IsControlledBy(deployment)).ToList();
-        var template = ContentRevision.Of(state, deployment.Namespace, deployment.Spec.Template, sets.MaxBy(RolloutAnnotations.RevisionOf)?.Spec.Template);
-        var hash = TemplateHash.Of(template);
+        var content = new ContentRevision(state, deployment, deployment.Spec.Template, sets);
+        var hash = content.Hash;
         var revisions = Revisions.Of(state, deployment, sets, hash, now);
         var trial = Trial.Of(deployment, revisions, now);
         var rollout = trial?.Rollout(deployment, revisions.Others) ?? Rollout.Next(deployment, revisions.Target, revisions.Others, set => Runs(state, set));
@@ -28,7 +28,7 @@ public static class DeploymentReconciler
 
         if (revisions.Newest is null && !deployment.Spec.Paused)
         {
-            operations.Add(new Create(NewSet(deployment, template, hash, revisions.Number, rollout.New, trial, ids)));
+            operations.Add(new Create(NewSet(deployment, content, revisions.Number, rollout.New, trial, ids)));
             because.Add($"new template: {deployment.Name}-{hash} with {rollout.New} replicas, revision {revisions.Number}");
         }
 
@@ -37,7 +37,11 @@ public static class DeploymentReconciler
             var replicas = set == revisions.Target ? rollout.New : rollout.Old[set.Name];
             var next = set with
             {
-                Metadata = set.Metadata with { Annotations = Notes(deployment, revisions, set, trial, observed.IsComplete, now) },
+                Metadata = set.Metadata with
+                {
+                    Labels = Labels(set, set == revisions.Newest ? content.HashForOlderServers() : null),
+                    Annotations = content.WithDigest(set, Notes(deployment, revisions, set, trial, observed.IsComplete, now)),
+                },
                 Spec = set.Spec with { Replicas = replicas, MinReadySeconds = deployment.Spec.MinReadySeconds },
             };
             if (observed.IsComplete && IsForgotten(deployment, revisions, set))
@@ -55,9 +59,10 @@ public static class DeploymentReconciler
                 because.Add($"{set.Name} has failed ({revisions.Failure}), {revisions.Target!.Name} takes its place"); // a set is marked only when there is one
         }
 
-        if (revisions.Newest is { } newest)
+        if (!RolloutAnnotations.RollsOnConfigChange(deployment)) operations.AddRange(sets.SelectMany(set => KeptConfigMaps.Unpinned(state, set)));
+        else if (revisions.Newest is { } newest)
         {
-            operations.AddRange(KeptConfigMaps.Made(state, newest, ids));
+            if (content.IsCurrent(newest)) operations.AddRange(KeptConfigMaps.Made(state, newest, ids));
             if (observed.IsComplete)
                 operations.AddRange(from set in revisions.Others where set != revisions.Fallback from dropped in KeptConfigMaps.Dropped(state, set) where !Runs(state, set) select dropped);
         }
@@ -76,6 +81,10 @@ public static class DeploymentReconciler
     /// <summary>Whether a pod of the set may still run, also one that was asked to go. Those of a lost node are not waited for.</summary>
     static bool Runs(ClusterState state, ReplicaSet set) => state.In<Pod>(Pod.KindName, set.Namespace)
         .Any(pod => pod.IsControlledBy(set) && !pod.IsTerminal() && pod.Spec.NodeName is { } node && state.Find<Node>(Node.KindName, "", node)?.IsReady() == true);
+
+    // Older servers find the wanted ReplicaSet by this label; its selector and its pods keep the original hash.
+    static IReadOnlyDictionary<string, string> Labels(ReplicaSet set, string? hashForOlderServers) =>
+        (hashForOlderServers ?? TemplateHash.On(set)) is { } hash ? TemplateHash.With(set.Metadata.Labels, hash) : set.Metadata.Labels;
 
     static Dictionary<string, string> Numbered(Deployment deployment, long number) =>
         new(deployment.Metadata.Annotations) { [RolloutAnnotations.Revision] = number.ToString(CultureInfo.InvariantCulture) };
@@ -100,8 +109,9 @@ public static class DeploymentReconciler
         return notes;
     }
 
-    static ReplicaSet NewSet(Deployment deployment, PodTemplate template, string hash, long revision, int replicas, Trial? trial, Ids ids)
+    static ReplicaSet NewSet(Deployment deployment, ContentRevision content, long revision, int replicas, Trial? trial, Ids ids)
     {
+        var (template, hash) = (content.Template, content.Hash);
         var notes = new Dictionary<string, string> { [RolloutAnnotations.Revision] = revision.ToString(CultureInfo.InvariantCulture) };
         if (deployment.Metadata.Annotations.TryGetValue(RolloutAnnotations.ChangeCause, out var cause)) notes[RolloutAnnotations.ChangeCause] = cause;
         Trial.Note(notes, trial);
@@ -113,7 +123,7 @@ public static class DeploymentReconciler
                 Namespace = deployment.Namespace,
                 Uid = ids.Uid(),
                 Labels = TemplateHash.With(template.Metadata.Labels, hash),
-                Annotations = notes,
+                Annotations = content.WithNewDigest(notes),
                 OwnerReferences = [Owners.ReferenceTo(deployment)],
             },
             Spec = new ReplicaSetSpec

@@ -12,10 +12,9 @@ namespace Orchestrator.Reconcile.Deployments;
 /// </summary>
 static class KeptConfigMaps
 {
-    /// <summary>The next copy that the newest revision lacks, if what it was made of is still there. One at a time, so that one command stays small.</summary>
+    /// <summary>The next copy that the newest revision lacks. One at a time, so that one command stays small.</summary>
     public static IEnumerable<Operation> Made(ClusterState state, ReplicaSet newest, Ids ids)
     {
-        if (!ContentRevision.IsPresent(state, newest.Namespace, newest.Spec.Template)) return [];
         var spec = newest.Spec.Template.Spec;
         return spec.References(newest.Namespace)
             .Where(key => key.Kind == ConfigMap.KindName && state.Find(key.KeptFor(newest.Name)) is null)
@@ -28,8 +27,13 @@ static class KeptConfigMaps
             }));
     }
 
+    /// <summary>Deletes a revision's copies so that its pods follow the ConfigMaps themselves. The copy of a deleted ConfigMap stays: containers restart from it.</summary>
+    public static IEnumerable<Operation> Unpinned(ClusterState state, ReplicaSet set) => Deleted(state, set, set.Spec.Template.Spec.References(set.Namespace).Where(key => state.Find(key) is not null));
+
     /// <summary>The end of the copies of a revision that has no pods and will not be fallen back on.</summary>
-    public static IEnumerable<Operation> Dropped(ClusterState state, ReplicaSet set) => set.Spec.Template.Spec.References(set.Namespace)
+    public static IEnumerable<Operation> Dropped(ClusterState state, ReplicaSet set) => Deleted(state, set, set.Spec.Template.Spec.References(set.Namespace));
+
+    static IEnumerable<Operation> Deleted(ClusterState state, ReplicaSet set, IEnumerable<ResourceKey> originals) => originals
         .Select(key => state.Find(key.KeptFor(set.Name))).OfType<ConfigMap>()
         .Where(copy => copy.IsControlledBy(set))
         .Select(copy => new Delete(copy.Key, copy.Metadata.Uid));

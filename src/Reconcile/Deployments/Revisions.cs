@@ -35,7 +35,7 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
 
     public static Revisions Of(ClusterState state, Deployment deployment, IReadOnlyList<ReplicaSet> sets, string hash, DateTimeOffset now)
     {
-        var newest = sets.FirstOrDefault(set => set.Metadata.Labels.GetValueOrDefault(TemplateHash.Label) == hash);
+        var newest = sets.FirstOrDefault(set => TemplateHash.On(set) == hash);
         var highest = sets.Select(RolloutAnnotations.RevisionOf).DefaultIfEmpty(0).Max();
         if (newest is null) return new Revisions(null, null, sets, highest + 1, Begins: true, null);
         var begins = RolloutAnnotations.RevisionOf(newest) < highest;

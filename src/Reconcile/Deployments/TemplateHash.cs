@@ -1,5 +1,6 @@
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Deployments;
 
@@ -9,6 +10,9 @@ static class TemplateHash
     public const string Label = "pod-template-hash";
 
     public static string Of(PodTemplate template) => ShortHash.Of(ModelJson.Encode(template));
+
+    /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>
+    public static string? On(ReplicaSet set) => set.Spec.Template.Metadata.Labels.GetValueOrDefault(Label);
 
     /// <summary>The template with the hash among its labels.</summary>
     public static PodTemplate Labelled(PodTemplate template, string hash) => template with

@@ -24,7 +24,7 @@ public sealed class ContentTests
     }
 
     [Fact]
-    public void One_that_is_made_anew_is_rolled_out()
+    public void One_that_is_made_anew_with_other_values_is_rolled_out()
     {
         var state = Reconciled(Reconciled(Given.State(Deployment(optional: false), Settings("first"))).Without(Settings("first").Key));
         Assert.Equal(2, Reconciled(state.With(Settings("second"))).All<ReplicaSet>(ReplicaSet.KindName).Count());
@@ -47,7 +47,7 @@ public sealed class ContentTests
 
     static ClusterState Reconciled(ClusterState state) => Given.After(state, DeploymentReconciler.Reconcile(state, state.Find<Deployment>(Model.Workloads.Deployment.KindName, "default", "web")!, Given.Now, new Ids((int)state.Revision))); // all have it
 
-    static ConfigMap Settings(string uid) => new() { Metadata = new ObjectMeta { Name = "settings", Namespace = "default", Uid = uid, Generation = 1 } };
+    static ConfigMap Settings(string uid) => new() { Metadata = new ObjectMeta { Name = "settings", Namespace = "default", Uid = uid, Generation = 1 }, Data = new Dictionary<string, string> { ["LEVEL"] = uid } };
 
     static Deployment Deployment(bool optional) => new()
     {

@@ -1,0 +1,29 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Manifests.Validation;
+
+/// <summary>Checks the annotation that turns rollouts on configuration changes off, so that it is never ignored.</summary>
+static class RolloutValidation
+{
+    const string Name = RolloutAnnotations.OnConfigChange;
+
+    public static void Check(Findings findings, Resource resource)
+    {
+        if (resource is not (Deployment or StatefulSet or DaemonSet))
+            Misplaced(findings, "metadata", resource.Metadata);
+        else if (resource.Metadata.Annotations.TryGetValue(Name, out var value))
+            findings.Require(
+                value is "true" or "false",
+                $"metadata.annotations.{Name}",
+                $"must be \"true\" or \"false\", not \"{value}\""
+            );
+    }
+
+    public static void Misplaced(Findings findings, string path, ObjectMeta metadata) =>
+        findings.Require(
+            !metadata.Annotations.ContainsKey(Name),
+            $"{path}.annotations.{Name}",
+            "has no effect here; put it in the top-level metadata.annotations of a Deployment, StatefulSet or DaemonSet"
+        );
+}
