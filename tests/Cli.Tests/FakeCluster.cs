@@ -68,6 +68,10 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
             if (json["metadata"]!["finalizers"] is not null) applied.Warnings.Add("metadata.finalizers: is a Kubernetes field that has no effect here yet"); // as above
             if ((string?)json["spec"]?["ingressClassName"] is { } other) applied.Warnings.Add($"spec.ingressClassName: the ingresses here do not serve class {other}");
             reply.Objects.Add(applied);
+            if (name != "rolling") continue;
+            reply.Rollouts.Add(new StartedRollout { Kind = "StatefulSet", Namespace = "default", Name = "db", ChangedConfig = { "secret/rolling" } });
+            reply.Rollouts.Add(new StartedRollout { Kind = "Deployment", Namespace = "shop", Name = "web", TemplateChanged = true, ChangedConfig = { "secret/rolling" } });
+            reply.Rollouts.Add(new StartedRollout { Kind = "DaemonSet", Namespace = "default", Name = "agent" });
         }
 
         return problems.Problems.Count == 0

@@ -33,7 +33,7 @@ static class ApplyCommand
             {
                 var reply = await cluster.AskAsync(client => client.ApplyAsync(request, cancellationToken: token).ResponseAsync);
                 await WarnAsync(reply, set);
-                Report(reply, request.DryRun);
+                Report(reply, request.DryRun, @namespace);
                 return 0;
             }
             catch (RpcException refused) when (Refusals.Of(refused, set) is { } problems)
@@ -61,11 +61,11 @@ static class ApplyCommand
         var request = new ApplyPlanRequest { Id = id, RequestId = Guid.NewGuid().ToString("N") };
         request.Objects.AddRange(PlanFiles.Read(id).Select(line => ByteString.CopyFromUtf8(line)));
         using var cluster = shared.Connect(parsed);
-        Report(await cluster.AskPlannerAsync(client => client.ApplyPlanAsync(request, cancellationToken: token).ResponseAsync), dryRun: false);
+        Report(await cluster.AskPlannerAsync(client => client.ApplyPlanAsync(request, cancellationToken: token).ResponseAsync), dryRun: false, shared.Namespace(parsed));
         return 0;
     }
 
-    static void Report(ApplyReply reply, bool dryRun)
+    static void Report(ApplyReply reply, bool dryRun, string @namespace)
     {
         foreach (var applied in reply.Objects)
         {
@@ -77,6 +77,14 @@ static class ApplyCommand
             };
             var kind = Kinds.Find(applied.Resource.Kind);
             Console.WriteLine($"{kind?.Singular ?? applied.Resource.Kind}/{applied.Resource.Name} {action}{(dryRun ? " (dry run)" : "")}");
+        }
+
+        // On standard error: scripts read one line of standard output for each object.
+        foreach (var rollout in reply.Rollouts)
+        {
+            var name = $"{rollout.Kind.ToLowerInvariant()}/{rollout.Name}{(rollout.Namespace == @namespace ? "" : $" in namespace {rollout.Namespace}")}";
+            var changed = string.Join(", ", rollout.TemplateChanged ? rollout.ChangedConfig.Prepend("its pod template") : rollout.ChangedConfig);
+            Console.Error.WriteLine($"{name} {(dryRun ? "would" : "will")} roll its pods: {(changed.Length > 0 ? $"{changed} changed" : "a held rollout resumes")}");
         }
     }
 }

@@ -85,6 +85,7 @@ static class PlanCommand
             });
         }
 
+        if (reply.Incomplete) Console.Error.WriteLine("Warning: the change takes more steps than a plan follows; more pods are affected than are listed");
         if (reply.Changes.Count == 0 && reply.Pods.Count == 0) Console.WriteLine("Nothing would change.");
     }
 

@@ -22,9 +22,10 @@ sealed partial class ClusterService
             var id = Attempt(request.RequestId, attempt);
             if (decision.Outdated.Count > 0 && state.Answers.Of(id) is null) throw RpcErrors.Outdated(decision.Outdated); // else it is this request that has changed them
             if (decision.Problems.Count > 0) throw RpcErrors.Invalid(decision.Problems);
-            if (request.DryRun || decision.Operations.Count == 0) return Reply(decision, []);
+            var rollouts = RolloutMessages.Of(state, decision.Operations, clock.GetUtcNow());
+            if (request.DryRun || decision.Operations.Count == 0) return Reply(decision, [], rollouts);
             var result = await store.WriteAsync(Command(context, id, decision.Operations), context.CancellationToken);
-            if (result is Applied applied) return Reply(decision, applied.Resources);
+            if (result is Applied applied) return Reply(decision, applied.Resources, rollouts);
             if (result is not (Conflict or AlreadyExists or NotFound) || attempt == MaxTries) throw RpcErrors.Of(result);
         }
     });
@@ -32,9 +33,9 @@ sealed partial class ClusterService
     // A retry after a conflict is another request: the first one was answered with the conflict.
     static string Attempt(string requestId, int attempt) => attempt == 1 || requestId.Length == 0 ? requestId : $"{requestId}/{attempt}";
 
-    static ApplyReply Reply(Admission.Decision decision, IReadOnlyList<Model.Meta.Resource?> stored)
+    static ApplyReply Reply(Admission.Decision decision, IReadOnlyList<Model.Meta.Resource?> stored, IEnumerable<StartedRollout> rollouts)
     {
-        var reply = new ApplyReply();
+        var reply = new ApplyReply { Rollouts = { rollouts } };
         var written = 0;
         foreach (var step in decision.Steps)
         {

@@ -36,15 +36,16 @@ sealed class PlannerService(ClusterStore store, ControlPlaneOptions options, Tim
         var change = request.SuppositionCase switch
         {
             PlanRequest.SuppositionOneofCase.Objects => Admitted(state, objects).Operations,
-            PlanRequest.SuppositionOneofCase.Drain => Suppositions.Drain(state, request.Drain) ?? throw RpcErrors.NotFound(new ResourceKey(Model.Nodes.Node.KindName, "", request.Drain)),
+            PlanRequest.SuppositionOneofCase.Drain => Suppositions.Drain(state, request.Drain, clock.GetUtcNow()) ?? throw RpcErrors.NotFound(new ResourceKey(Model.Nodes.Node.KindName, "", request.Drain)),
             PlanRequest.SuppositionOneofCase.Lose => Suppositions.Lose(state, Selector(request.Lose), clock.GetUtcNow()) ?? throw RpcErrors.Invalid($"no node has {request.Lose}"),
             PlanRequest.SuppositionOneofCase.Add => Suppositions.Add(request.Add) ?? throw RpcErrors.Invalid($"{request.Add} names no nodes; write how many, their cores and their GiB, such as 2x4c8g"),
             PlanRequest.SuppositionOneofCase.None => throw RpcErrors.Invalid("say what is to be planned: objects, drain, lose or add"),
         };
-        var foresight = Foresight.Of(state, change, clock.GetUtcNow());
-        var reply = new PlanReply { Id = PlanId(state, objects) };
-        foreach (var resource in change.Select(Resource).OfType<Resource>()) reply.Changes.AddRange(Difference.OfFields(state.Find(resource.Key), resource));
-        reply.Pods.AddRange(Difference.OfPods(state, foresight));
+        var foresight = Foresight.Of(state, change, clock.GetUtcNow(), context.CancellationToken);
+        var reply = new PlanReply { Id = PlanId(state, objects), Incomplete = !foresight.IsComplete };
+        var edited = change.Select(Resource).OfType<Resource>().Where(each => objects.Count > 0 || each is not Pod); // a drain's evictions show as pods
+        foreach (var resource in edited) reply.Changes.AddRange(Difference.OfFields(state.Find(resource.Key), resource));
+        reply.Pods.AddRange(PodOutcomes.Of(state, foresight));
         return reply;
     });
 
@@ -62,7 +63,7 @@ sealed class PlannerService(ClusterStore store, ControlPlaneOptions options, Tim
             if (result is not Applied) throw RpcErrors.Of(result);
         }
 
-        var reply = new ApplyReply();
+        var reply = new ApplyReply { Rollouts = { RolloutMessages.Of(state, decision.Operations, clock.GetUtcNow()) } };
         reply.Objects.AddRange(decision.Steps.Select(step => new AppliedObject { Action = step.Action, Resource = step.Resource.ToMessage() }));
         return reply;
     });

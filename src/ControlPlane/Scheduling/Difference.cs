@@ -1,19 +1,22 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Pods;
-using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Scheduling;
 
-/// <summary>What is different after what was foreseen: the fields of what was asked for, and what becomes of pods. Pure.</summary>
+/// <summary>What is different after what was foreseen: the fields of what was asked for. Pure.</summary>
 static class Difference
 {
     /// <summary>Fields that every write changes.</summary>
     static readonly string[] Bookkeeping = ["resourceVersion", "generation", "creationTimestamp", "uid"];
+
+    /// <summary>Values go to a terminal, not into HTML: quotes and angle brackets need no Unicode escapes.</summary>
+    static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static IEnumerable<FieldChange> OfFields(Resource? before, Resource after)
     {
@@ -26,31 +29,6 @@ static class Difference
 
     // Without the manifest that is remembered in it: that repeats the fields, also those of a Secret.
     static Resource Own(Resource resource) => resource with { Metadata = resource.Metadata with { Annotations = resource.Metadata.Annotations.Where(each => each.Key != Apply.LastApplied).ToDictionary() } };
-
-    public static IEnumerable<PodOutcome> OfPods(ClusterState before, Foresight foresight)
-    {
-        var after = foresight.State;
-        foreach (var pod in before.All<Pod>(Pod.KindName).Where(pod => !pod.IsTerminal()))
-        {
-            if (after.Find(pod.Key) is not Pod) yield return Of(pod, foresight.Preempted.Contains(pod.Key) ? PodOutcome.Types.Outcome.Preempted : PodOutcome.Types.Outcome.Removed, pod.Spec.NodeName);
-        }
-
-        foreach (var pod in after.All<Pod>(Pod.KindName).Where(pod => !pod.IsTerminal()))
-        {
-            var earlier = before.Find<Pod>(Pod.KindName, pod.Namespace, pod.Name);
-            if (pod.Spec.NodeName is { } node && earlier?.Spec.NodeName != node) yield return Of(pod, PodOutcome.Types.Outcome.Placed, node, isNew: earlier is null);
-            else if (pod.Spec.NodeName is null) yield return Of(pod, PodOutcome.Types.Outcome.Waiting, null, isNew: earlier is null, foresight.Waiting.GetValueOrDefault(pod.Key));
-        }
-    }
-
-    static PodOutcome Of(Pod pod, PodOutcome.Types.Outcome outcome, string? node, bool isNew = false, string? reason = null) => new()
-    {
-        Outcome = outcome,
-        Namespace = pod.Namespace,
-        Pod = isNew && pod.Metadata.Controller() is { } owner ? $"{owner.Name}-*" : pod.Name,
-        Node = node ?? "",
-        Reason = reason ?? "",
-    };
 
     static IEnumerable<(string Path, string? Before, string? After)> Fields(JsonNode? before, JsonNode? after, string path)
     {
@@ -65,6 +43,6 @@ static class Difference
             for (var i = 0; i < old.Count; i++)
                 foreach (var each in Fields(old[i], fresh[i], $"{path}[{i}]")) yield return each;
         }
-        else yield return (path, before?.ToJsonString(), after?.ToJsonString());
+        else yield return (path, before?.ToJsonString(Readable), after?.ToJsonString(Readable));
     }
 }

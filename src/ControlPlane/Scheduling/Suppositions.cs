@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
-using Orchestrator.Reconcile.Evictions;
 
 namespace Orchestrator.ControlPlane.Scheduling;
 
@@ -16,25 +16,21 @@ public static partial class Suppositions
     /// <summary>So many nodes can be supposed at once.</summary>
     const int MostNodes = 1000;
 
-    /// <summary>The node is cordoned and its pods are stopped, but for those of DaemonSets. Null when there is no such node.</summary>
-    public static IReadOnlyList<Operation>? Drain(ClusterState state, string name)
+    /// <summary>The node is cordoned and its pods are asked to leave as by <c>orch drain</c>, but for those of DaemonSets. Null when there is no such node.</summary>
+    public static IReadOnlyList<Operation>? Drain(ClusterState state, string name, DateTimeOffset now)
     {
         if (state.Find<Node>(Node.KindName, "", name) is not { } node) return null;
         var cordoned = new Update(node with { Spec = node.Spec with { Unschedulable = true } });
-        return [cordoned, .. PodsOn(state, [name]).Where(pod => pod.Metadata.Controller()?.Kind != DaemonSet.KindName).Select(pod => new Delete(pod.Key, pod.Metadata.Uid))];
+        return [cordoned, .. PodsOn(state, name).Where(pod => pod.Metadata.Controller()?.Kind != DaemonSet.KindName).Select(pod => new Update(Eviction.Ask(pod, now)))];
     }
 
-    /// <summary>The nodes stop answering and their pods are given up, unless they tolerate that for ever. Null when none has the label.</summary>
+    /// <summary>The nodes stop responding; the node controller decides what becomes of their pods. Null when none has the label.</summary>
     public static IReadOnlyList<Operation>? Lose(ClusterState state, LabelSelector selector, DateTimeOffset now)
     {
         var lost = state.All<Node>(Node.KindName).Where(node => selector.Matches(node.Metadata.Labels)).ToList();
         if (lost.Count == 0) return null;
         var unknown = new Condition { Type = NodeConditions.Ready, Status = ConditionStatus.Unknown, Reason = "Supposed", LastTransitionTime = now };
-        return
-        [
-            .. lost.Select(node => new UpdateStatus(node with { Status = node.Status with { Conditions = node.Status.Conditions.With(unknown) } })),
-            .. PodsOn(state, [.. lost.Select(node => node.Name)]).Where(pod => Tolerance.EndOf(pod, NodeConditions.Unreachable, now) is not null).Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0)),
-        ];
+        return [.. lost.Select(node => new UpdateStatus(node with { Status = node.Status with { Conditions = node.Status.Conditions.With(unknown) } }))];
     }
 
     /// <param name="text">How many, their cores and their GiB of memory: <c>2x4c8g</c>.</param>
@@ -59,8 +55,8 @@ public static partial class Suppositions
         }))];
     }
 
-    static IEnumerable<Pod> PodsOn(ClusterState state, HashSet<string> nodes) =>
-        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName is { } node && nodes.Contains(node) && !pod.IsTerminal());
+    static IEnumerable<Pod> PodsOn(ClusterState state, string node) =>
+        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node && !pod.IsTerminal());
 
     [GeneratedRegex("^(?<count>[0-9]{1,4})x(?<cores>[0-9]{1,4})c(?<gibibytes>[0-9]{1,5})g$", RegexOptions.CultureInvariant)]
     private static partial Regex NodesText();

@@ -30,13 +30,14 @@ public sealed class ForesightTests
         }, iter: Cases);
 
     [Fact]
-    public void Nothing_runs_on_a_drained_node_and_what_ran_there_runs_elsewhere_or_waits() =>
+    public void A_pod_stays_on_a_drained_node_only_while_its_replacement_waits() =>
         AnyCluster.Sample(state =>
         {
-            var after = Foresight.Of(state, Suppositions.Drain(state, "n0")!, Now);
+            var after = Foresight.Of(state, Suppositions.Drain(state, "n0", Now)!, Now);
             var wanted = state.All<Deployment>(Deployment.KindName).Sum(each => each.Spec.Replicas ?? 1);
             var pods = after.State.All<Pod>(Pod.KindName).ToList();
-            return pods.TrueForAll(pod => pod.Spec.NodeName != "n0") && pods.Count == wanted && pods.Count(pod => pod.Spec.NodeName is null) == after.Waiting.Count;
+            return pods.Where(pod => pod.Spec.NodeName == "n0").All(left => pods.Exists(pod => pod.Spec.NodeName is null && pod.Metadata.Controller() == left.Metadata.Controller()))
+                && pods.Count(pod => pod.Spec.NodeName != "n0") == wanted && pods.Count(pod => pod.Spec.NodeName is null) == after.Waiting.Count;
         }, iter: Cases);
 
     [Fact]
@@ -76,7 +77,7 @@ public sealed class ForesightTests
     [InlineData("2x4c8g extra", null)]
     public void Nodes_to_add_are_read_from_one_word(string text, int? nodes) => Assert.Equal(nodes, Suppositions.Add(text)?.Count);
 
-    static List<string> Nodes(ClusterState state) => [.. state.All<Pod>(Pod.KindName).Select(pod => pod.Spec.NodeName).OfType<string>().Order(StringComparer.Ordinal)];
+    static List<string> Nodes(ClusterState state) => [.. state.All<Pod>(Pod.KindName).Where(pod => !pod.IsBeingDeleted()).Select(pod => pod.Spec.NodeName).OfType<string>().Order(StringComparer.Ordinal)];
 
     static Node ANode(string name, string zone = "a") => new()
     {

@@ -1,0 +1,124 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Evictions;
+using Orchestrator.Reconcile.Nodes;
+
+namespace Orchestrator.ControlPlane.Scheduling;
+
+/// <summary>
+/// The leader's controllers in a plan. Waits that end by themselves are skipped: minReadySeconds, timed canary steps and
+/// tolerationSeconds. Deadlines and cron schedules never fire, so a stuck rollout shows its pending pod and not the
+/// rollback that follows ten minutes later.
+/// </summary>
+public sealed partial class Foresight
+{
+    /// <summary>Longer than any fence: a lost node stays lost.</summary>
+    static readonly TimeSpan LostFor = TimeSpan.FromDays(1);
+
+    readonly HashSet<Work> _woken = [];
+    readonly Dictionary<Work, DateTimeOffset> _timers = [];
+
+    /// <summary>Each Deployment's own time, which only the steps of its canary move.</summary>
+    readonly Dictionary<Work, DateTimeOffset> _deploymentClocks = [];
+
+    /// <summary>Whether a node is lost, so that nothing starts or stops on it.</summary>
+    public static bool IsLost(Node node) => NodeHealth.IsSilent(node) && !node.Serves();
+
+    void Controllers()
+    {
+        // Evictions poll for budgets and readiness; no change wakes them.
+        _woken.Add(new Work(Controller.Evictions, "", ""));
+        _woken.UnionWith(_timers.Where(timer => timer.Value <= TimeOf(timer.Key)).Select(timer => timer.Key));
+        var due = _woken
+            .Where(AffectsPods)
+            .OrderBy(work => work.Controller)
+            .ThenBy(work => work.Namespace, StringComparer.Ordinal)
+            .ThenBy(work => work.Name, StringComparer.Ordinal)
+            .ToList();
+        _woken.Clear();
+        foreach (var work in due)
+        {
+            var plan = work.Decide(
+                State,
+                TimeOf(work),
+                _ids,
+                nodeLease: TimeSpan.Zero,
+                ControlPlaneOptions.UsualClusterCidr
+            );
+            CarryOut(plan);
+            if (plan.NextCheck is { } next && WaitsForTimer(work))
+                _timers[work] = next;
+            else
+                _timers.Remove(work);
+        }
+    }
+
+    static bool AffectsPods(Work work) =>
+        work.Controller
+            is not (
+                Controller.NodeCidrs
+                or Controller.NetworkPolicies
+                or Controller.Ingresses
+                or Controller.Gateways
+                or Controller.LoadBalancers
+            );
+
+    DateTimeOffset TimeOf(Work work) =>
+        work.Controller is Controller.Deployments or Controller.Jobs or Controller.CronJobs
+            ? _deploymentClocks.GetValueOrDefault(work, _start)
+            : _now;
+
+    bool WaitsForTimer(Work work) =>
+        work.Controller switch
+        {
+            Controller.Jobs or Controller.CronJobs or Controller.Evictions => false,
+            Controller.Deployments => State
+                .Find<Deployment>(Deployment.KindName, work.Namespace, work.Name)
+                ?.Status.Conditions.Find(DeploymentConditions.Progressing)
+                ?.Reason == DeploymentConditions.CanaryStep,
+            _ => true,
+        };
+
+    /// <summary>Moves a clock to the timer that is due first. False when there is none.</summary>
+    bool SkipToNextTimer()
+    {
+        var next = _timers
+            .Select(timer => (Work: (Work?)timer.Key, Wait: timer.Value - TimeOf(timer.Key)))
+            .Concat(TolerationEnds().Select(end => (Work: (Work?)null, Wait: end - _now)))
+            .OrderBy(timer => timer.Wait)
+            .ToList();
+        if (next is not [var (work, wait), ..])
+            return false;
+        if (work is { Controller: Controller.Deployments } canary)
+            _deploymentClocks[canary] = _timers[canary];
+        else if (wait > TimeSpan.Zero)
+            _now += wait;
+        return true;
+    }
+
+    IEnumerable<DateTimeOffset> TolerationEnds() =>
+        from node in State.All<Node>(Node.KindName).Where(IsLost)
+        let since = node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime
+        where since is not null
+        from pod in State.All<Pod>(Pod.KindName)
+        where pod.Spec.NodeName == node.Name && !pod.IsTerminal() && !pod.IsBeingDeleted()
+        let end = Tolerance.EndOf(pod, NodeConditions.Unreachable, since.Value)
+        where end is not null
+        select end.Value;
+
+    void LostNodes()
+    {
+        foreach (var node in State.All<Node>(Node.KindName).Where(IsLost).ToList())
+            CarryOut(
+                NodeHealth.Judge(
+                    State,
+                    node,
+                    new LeaseObservation(node.Status.SessionEpoch, Expired: true, LostFor),
+                    _now
+                )
+            );
+    }
+}

@@ -1,0 +1,4 @@
+apiVersion: v1
+kind: Secret
+metadata: {name: rolling}
+stringData: {password: two}
