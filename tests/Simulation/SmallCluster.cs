@@ -1,4 +1,5 @@
 using System.Net;
+using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -53,6 +54,9 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
 
     /// <summary>What the nodes' agents promise; null for nothing.</summary>
     public int? FenceSeconds { get; set; }
+
+    /// <summary>Whether the scheduler also preempts pods and marks those that fit nowhere, as the real one does.</summary>
+    public bool PreemptsAndExplains { get; init; }
 
     public void Join(string node) => Write(new OpenSession(new Node
     {
@@ -136,8 +140,12 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
         if (_scheduledAt == State.Revision) return;
         _scheduledAt = State.Revision;
         if (Placement.Pending(State) is not [_, ..] pending) return;
-        foreach (var placed in Placement.Decide(State, pending).OfType<Placed>())
+        var decisions = Placement.Decide(State, pending);
+        foreach (var placed in decisions.OfType<Placed>())
             Write(new Bind(placed.Pod.Key, placed.Pod.Metadata.Uid!, placed.Node)); // stored objects have a uid
+        if (!PreemptsAndExplains) return;
+        foreach (var preempting in decisions.OfType<Preempting>()) Write(Bindings.Of(preempting, Now));
+        foreach (var unplaced in decisions.OfType<Unplaced>()) Write(new UpdateStatus(unplaced.Pod with { Status = Bindings.Waiting(unplaced.Pod.Status, unplaced.Summary(), Now) }));
     }
 
     T[] InSomeOrder<T>(IEnumerable<T> all)
