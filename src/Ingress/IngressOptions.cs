@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Orchestrator.Ingress;
 
@@ -11,6 +13,12 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
 {
     /// <summary>Where requests over TLS come in; null for nowhere.</summary>
     public IPEndPoint? TlsEndpoint { get; init; }
+
+    /// <summary>Returns the bound TCP socket for an endpoint.</summary>
+    public Func<EndPoint, Socket> Listener { get; init; } = SocketTransportOptions.CreateDefaultBoundListenSocket;
+
+    /// <summary>Once cancelled, each HTTP/1 connection is closed after its next response.</summary>
+    public CancellationToken Draining { get; init; }
 
     /// <summary>What carries HTTP/3; null for the system's library, where there is one.</summary>
     internal IMultiplexedConnectionListenerFactory? Quic { get; init; }

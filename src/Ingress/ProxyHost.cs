@@ -76,6 +76,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Configuration.Sources.Clear();
         builder.Services.AddSingleton(logs);
         builder.Services.AddSingleton<IProxyConfigProvider>(routes);
+        builder.Services.AddSingleton(options);
         builder.Services.AddSingleton(sites);
         builder.Services.AddSingleton(challenges);
         builder.Services.AddSingleton(TimeProvider.System);
@@ -102,7 +103,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         WithoutKeyRing(builder.Services);
         builder.Services.RemoveAll<IAuthorizationHandlerProvider>(); // YARP brings it, and each request would be asked for what no route ever demands
         // A request is some microseconds of work, and then waits: to hand it to another thread costs more than the work.
-        builder.WebHost.UseSockets(static sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, StillThere.Listener));
+        builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => StillThere.Listener(options.Listener(endpoint))));
         var hasHttp3 = options.TlsEndpoint is { } door && Http3.TryUse(builder.WebHost, options, door, logs.CreateLogger<ProxyHost>());
         ClientConnections clients = new(options, logs.CreateLogger<ClientConnections>());
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -136,6 +137,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         });
         var app = builder.Build();
         routes.CheckBy(app.Services.GetRequiredService<IConfigValidator>());
+        app.Use(next => DrainingConnections.Use(next, options.Draining));
         ProxiedRequests.Use(app, options.ProxyHeadersFrom);
         OneSlash.UseRouting(app); // by what trusted proxies say
         app.Use(InlineCompletions.InShortTurns);

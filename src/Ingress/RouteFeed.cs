@@ -15,6 +15,9 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
     /// <summary>A table has all certificates with their chains: thousands of sites take some megabytes.</summary>
     const int MostTableBytes = 256 << 20;
 
+    /// <summary>The failures logged since the last table: an outage of hours must not log three lines a second.</summary>
+    readonly Dictionary<Uri, string> _logged = [];
+
     /// <summary>The last table is in force before the proxy, which starts after this, takes requests.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -69,6 +72,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
                         continue;
                     }
 
+                    _logged.Clear();
                     file.Keep(table);
                     reports.Applied(table.Revision);
                     Published(table.Revision, table.Routes.Count, table.Backends.Sum(backend => backend.Destinations.Count));
@@ -84,7 +88,9 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
         {
             // A server that ends amid a message is not always told of by an RpcException.
             token.ThrowIfCancellationRequested();
-            Lost(server, lost.Reason());
+            var reason = lost.Reason();
+            if (_logged.GetValueOrDefault(server) != reason) Lost(server, reason);
+            _logged[server] = reason;
         }
     }
 

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Orchestrator.Ingress;
 
@@ -18,9 +16,8 @@ static class StillThere
     const int Tcp = 6, UserTimeout = 18;
 
     /// <summary>A listener for clients; connections that it takes are made like it.</summary>
-    public static Socket Listener(EndPoint endpoint)
+    public static Socket Listener(Socket socket)
     {
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
         Ask(socket);
         return socket;
     }

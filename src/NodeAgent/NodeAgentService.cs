@@ -43,7 +43,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using PolicyFilter policies = new(home, time, log);
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer);
-        using ServiceFollower services = new(options.NodeName, new ServiceMaps(home, options.NodeName, () => network.Pods, () => network.Ipv6, unanswered, log), policies, journal, time, log);
+        DnsRecordsWriter records = new(options.RunDirectory, () => network.Pods is { } all ? new DnsNetwork(network.OwnRange, all, network.Ipv6) : null, log);
+        using ServiceFollower services = new(options.NodeName, new ServiceMaps(home, options.NodeName, () => network.Pods, () => network.Ipv6, unanswered, log), policies, records, journal, time, log);
         Withdrawals withdrawals = new(network.Node, time, log);
         ContentStore contents = new(journal);
         NodeLease lease = new(time);
@@ -64,21 +65,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PressureWatch pressure = new(options, pods, places, volumes, garbage, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel), AnswerNamesAsync());
-
-        async Task AnswerNamesAsync()
-        {
-            await Task.WhenAny(network.Known, Task.Delay(Timeout.InfiniteTimeSpan, time, cancel));
-            while (!cancel.IsCancellationRequested)
-            {
-                var known = await network.Known;
-                using var moved = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                var answering = new NameServer(home, () => services.Told, () => network.Ipv6, upstream, time, log).RunAsync(known.OwnRange, known.ClusterRange, moved.Token);
-                await Task.WhenAny(answering, network.LeavesAsync(known.OwnRange, cancel));
-                await moved.CancelAsync();
-                await answering;
-            }
-        }
+        await Task.WhenAll(session, network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));
     }
 
     /// <summary>Opens the image store that an agent with these options has: for imports on the machine itself.</summary>

@@ -55,7 +55,7 @@ public sealed class AgentRestartTests
         for (var left = Cases.Or(3, 20) - 1; left > 0; left--)
         {
             await host.KillAsync();
-            StartAgain();
+            await StartAgainAsync();
             await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("logs", "--tail", "1", "counter-0")).ExitCode == 0, "the agent's answer");
         }
 
@@ -66,7 +66,7 @@ public sealed class AgentRestartTests
         foreach (var (process, _) in ending.SelectMany(pod => host.FirstProcesses(pod.Uid))) Signals.Send(process, RunningProgram.Terminate);
         await cluster.HoldsAsync(() => Task.FromResult(ending.TrueForAll(pod => host.Containers(pod.Uid).Count == 0)), "the end of five");
 
-        StartAgain();
+        await StartAgainAsync();
         await cluster.HoldsAsync(async () => (await cluster.ListAsync("pods", "-l", "app=counter")).Count(pod => (string?)pod["status"]?["phase"] == "Failed") == ending.Count, "their ends to be known");
         var after = (await cluster.ListAsync("pods", "-l", "app=counter")).ToDictionary(pod => (string)pod["metadata"]!["name"]!); // every object has one
         Assert.All(ending, pod => Assert.Equal(7, (int)after[pod.Name]["status"]!["containerStatuses"]![0]!["state"]!["terminated"]!["exitCode"]!)); // it has ended
@@ -85,9 +85,10 @@ public sealed class AgentRestartTests
         Figures.Note("kills of orchd beside 50 containers", Cases.Or(3, 20));
         if (earlier is not null) Figures.Note("of them with a change of release", Cases.Or(3, 20));
 
-        void StartAgain()
+        async Task StartAgainAsync()
         {
             if (earlier is not null) host.Orchd = host.Orchd == earlier ? Programs.Orchd : earlier;
+            if (earlier is not null && host.Orchd == earlier) (await host.OrchdAsync("stop-edge")).Succeeded(); // it may not know the edge process
             cluster.Start(host);
         }
     }

@@ -47,6 +47,7 @@ public sealed class UpgradeTests
         async Task ReplaceAsync(LanHost host, string release)
         {
             Assert.Equal(0, await host.StopAsync());
+            if (release == Earlier) (await host.OrchdAsync("stop-edge")).Succeeded(); // it may not know the edge process
             host.Orchd = release;
             cluster.Start(host);
             await cluster.HoldsAsync(async () => (await cluster.TryOrchAtAsync(host, "get", "nodes")).ExitCode == 0, $"{host.Name} answers");

@@ -14,6 +14,7 @@ static class CommandTree
             IngressCommand.Create(),
             DevCommand.Create(),
             ResetCommand.Create(),
+            StopEdgeCommand.Create(),
         };
         root.Subcommands.Add(ConfigCommand.Create(root));
         return root;

@@ -4,7 +4,7 @@ using Orchestrator.Daemon.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 
-/// <summary><c>orchd dev</c>: a whole cluster in one process on one machine, with nothing to configure.</summary>
+/// <summary><c>orchd dev</c>: a whole cluster on one machine, with nothing to configure.</summary>
 static class DevCommand
 {
     const int IngressPort = 8080, IngressTlsPort = 8443;

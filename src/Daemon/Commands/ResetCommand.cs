@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.NodeAgent.Pods;
 
@@ -22,6 +23,7 @@ static class ResetCommand
             var settings = shared.Read(parsed, fallback: System.Net.IPAddress.Loopback);
             Machine.CheckRoot();
             using var held = Directory.Exists(settings.DataDirectory) ? DataDirectoryLock.Take(settings.DataDirectory) : null; // what a daemon works on is not taken away from under it
+            await EdgeProcesses.StopAsync(settings.DataDirectory);
             var agent = OrchdHost.AgentOptions(settings);
             var (keeps, keepsVolumes) = (parsed.GetValue(keep), parsed.GetValue(keepVolumes));
             if (!keeps && !keepsVolumes) TellVolumes(agent.ClaimDirectory);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Daemon.Edge;
 
 namespace Orchestrator.Daemon.Hosting;
 
@@ -25,6 +26,23 @@ static class Listening
         }
     }
 
+    /// <exception cref="StartException">The port can't be listened on.</exception>
+    public static Socket OpenIngress(IPEndPoint endpoint, bool isTls, Func<Socket> open)
+    {
+        try
+        {
+            return open();
+        }
+        catch (SocketException refused)
+        {
+            var (_, what, option) = Ingress(endpoint, isTls);
+            throw new StartException(Explanation(refused, endpoint, what, option));
+        }
+    }
+
+    static (IPEndPoint Endpoint, string What, string Option) Ingress(IPEndPoint endpoint, bool isTls) =>
+        isTls ? (endpoint, "the ingress's TLS", "--ingress-tls-port") : (endpoint, "the ingress", "--ingress-port");
+
     static void CheckAddress(IPAddress address)
     {
         try
@@ -49,8 +67,11 @@ static class Listening
         }
 
         yield return (settings.Health, "health and metrics", Ports);
-        if (settings.Ingress is { } ingress) yield return (ingress, "the ingress", "--ingress-port");
-        if (settings.IngressTls is { } tls) yield return (tls, "the ingress's TLS", "--ingress-tls-port");
+        if (settings.Ingress is not { } ingress) yield break;
+        // A running edge process may have the ports. Then only the address is tried, and a successor reports a port that is taken.
+        var hasEdge = EdgeProcesses.Find(settings.DataDirectory).Count > 0;
+        yield return Ingress(hasEdge ? new IPEndPoint(ingress.Address, 0) : ingress, isTls: false);
+        if (settings.IngressTls is { } tls && !hasEdge) yield return Ingress(tls, isTls: true);
     }
 
     static string Explanation(SocketException refused, IPEndPoint endpoint, string what, string option) => refused.SocketErrorCode switch

@@ -1,13 +1,12 @@
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using OpenTelemetry.Metrics;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Store;
 using Orchestrator.ControlPlane.Store.Raft;
-using Orchestrator.Ingress;
+using Orchestrator.Daemon.Edge;
 using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Images;
 using Serilog;
@@ -28,13 +27,17 @@ static partial class OrchdHost
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
+        await using var edge = new EdgeSupervisor(settings, log);
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         using var peers = new PeerClients(membership.Files);
         var gate = new Gate(membership.Files, logs);
         var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, agent, logs, token) : null;
         Announce(log, settings);
         await using var app = Build(settings, membership, gate, store, peers, agent, log);
+        app.MapHealth(settings, edge);
+        await edge.Started.WaitAsync(token);
         await app.StartAsync(token);
+        edge.DaemonStarted();
         log.Information("{Name} is up", settings.Name);
         if (membership.Founded) await JoinCommands.PrintAsync(settings, app.Services.GetRequiredService<ClusterAuthority>(), token);
         var failed = store?.Failed ?? new TaskCompletionSource<Exception>().Task; // without a store nothing of it can fail
@@ -70,10 +73,7 @@ static partial class OrchdHost
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<IHostLifetime, SignalsAreHeardElsewhere>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
-        builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
-            .AddMeter("Orchestrator.*", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
-            .AddView("http.server.active_requests", MetricStreamConfiguration.Drop) // paid for twice by every call, and it counts mostly streams that never end
-            .AddPrometheusExporter());
+        builder.Services.AddPrometheusMetrics();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -107,19 +107,8 @@ static partial class OrchdHost
         builder.Services.AddHostedService(_ => new CertificateRenewal(membership, settings.CertificateLife, TimeProvider.System, log));
         builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, store));
         if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
-        if (settings.Ingress is { } ingress)
-            builder.Services.AddIngress(new IngressOptions(settings.Name, ingress, membership.Servers)
-            {
-                TlsEndpoint = settings.IngressTls,
-                ProxyProtocolFrom = settings.IngressProxyProtocol,
-                ProxyHeadersFrom = settings.IngressProxyHeaders,
-                AccessLog = settings.IngressAccessLog,
-                TableFile = Path.Combine(settings.DataDirectory, "routes"),
-                ConfigureConnections = membership.Files.Secure,
-            });
 
         var app = builder.Build();
-        app.MapHealth($"*:{settings.Ports.Http}");
         if (store is not null) app.MapControlPlane();
         return app;
     }
@@ -217,7 +206,7 @@ static partial class OrchdHost
     }
 
     /// <summary>The command line turns signals into the cancellation of what runs; the framework's own hearing would stop it before its time.</summary>
-    sealed class SignalsAreHeardElsewhere : IHostLifetime
+    internal sealed class SignalsAreHeardElsewhere : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

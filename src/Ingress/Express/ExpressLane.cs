@@ -10,7 +10,7 @@ namespace Orchestrator.Ingress.Express;
 /// Serves the ordinary requests of connections without TLS before the server makes objects of them: a request that changes nothing, on a route that changes nothing, with a small answer. With the
 /// first one that is anything else a connection becomes the server's for good, and the request with it.
 /// </summary>
-sealed class ExpressLane(ExpressRoutes routes, IProxyStateLookup proxy, PodConnections pods, RequestDurations durations)
+sealed class ExpressLane(ExpressRoutes routes, IProxyStateLookup proxy, PodConnections pods, RequestDurations durations, IngressOptions options)
 {
     public RequestDurations Durations => durations;
 
@@ -22,7 +22,7 @@ sealed class ExpressLane(ExpressRoutes routes, IProxyStateLookup proxy, PodConne
 
     /// <returns>Null where the pipeline has to say what becomes of a request.</returns>
     public ExpressWay? For(OrdinaryRequest request) =>
-        routes.For(request.Host, request.Path) is { } route && proxy.TryGetCluster(route.Backend, out var backend)
+        !options.Draining.IsCancellationRequested && routes.For(request.Host, request.Path) is { } route && proxy.TryGetCluster(route.Backend, out var backend)
         && PodLoad.Least(backend.DestinationsState.AvailableDestinations) is { } pod && pods.Of(pod.Model.Config.Address) is { } connections
             ? new ExpressWay(route, pod, connections)
             : null;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
 
@@ -12,7 +13,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// Follows the services and policies as the control plane tells of them, makes the node's packet filter follow, and acknowledges what it is. While no server is there, and
 /// after a restart, the last that was told stays in force.
 /// </summary>
-sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter policies, PodJournal journal, TimeProvider time, ILogger log) : IDisposable
+sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter policies, DnsRecordsWriter records, PodJournal journal, TimeProvider time, ILogger log) : IDisposable
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -117,6 +118,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
         await _turn.WaitAsync(cancel);
         try
         {
+            records.Publish(Told, fromServer: false);
             await maps.MendAsync(Objects, cancel);
         }
         finally
@@ -132,6 +134,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
         try
         {
             var objects = Objects; // the newest, whoever waited for the turn longer
+            records.Publish(Told, fromServer: revision is not null);
             var limits = policies.SetAsync(objects.Policies.Values, revision, cancel);
             await limits.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await maps.SetAsync(objects, touched, cancel);

@@ -36,7 +36,7 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         network.Attach("pod", _pod, Range);
         File.WriteAllText(_directory["resolv.conf"], $"nameserver {Outside.Address}\n");
         Upstream upstream = new(_directory["resolv.conf"], TimeProvider.System);
-        _serving = new NameServer(_host.Namespace, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance).RunAsync(Range, AllPods, _end.Token);
+        _serving = new NameServer(Listen, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance).RunAsync(Range, AllPods, _end.Token);
         await Eventually.HoldsAsync(() => Ask("up.example", RecordType.A) is not null, "it answers");
     }
 
@@ -70,7 +70,7 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         {
             using CancellationTokenSource end = new();
             WhenItLogs stop = new(end.Cancel);
-            await new NameServer(_host.Namespace, () => _services, static () => null, new Upstream(_directory["resolv.conf"], TimeProvider.System), TimeProvider.System, stop).RunAsync(elsewhere, AllPods, end.Token);
+            await new NameServer(Listen, () => _services, static () => null, new Upstream(_directory["resolv.conf"], TimeProvider.System), TimeProvider.System, stop).RunAsync(elsewhere, AllPods, end.Token);
         }
     }
 
@@ -143,6 +143,14 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         foreach (var junk in (byte[][])[[], [1, 2, 3], [.. Enumerable.Repeat((byte)0xC0, 40)], [.. Query("db.shop.svc.cluster.local", RecordType.A)[..20]]]) _ = Exchange(junk, patience: 50);
         Assert.Single(Ask("db.shop.svc.cluster.local", RecordType.A)!.AnswerRecords);
     }
+
+    Socket Listen(IPEndPoint endpoint, SocketType type) => _host.Namespace.Run(() =>
+    {
+        Socket socket = new(endpoint.AddressFamily, type, ProtocolType.Unspecified);
+        socket.Bind(endpoint);
+        if (type == SocketType.Stream) socket.Listen();
+        return socket;
+    });
 
     DnsMessage? Ask(string name, RecordType type) => Exchange(Query(name, type), patience: 6000) is { } answer ? DnsMessage.Parse(answer) : null;
 

@@ -37,7 +37,10 @@ public sealed partial class NetworkNamespace
     public async Task<string> IdAsync() => (await RunAsync("readlink", "/proc/self/ns/net")).Output.Trim();
 
     /// <summary>A connection of this process from in here: a socket stays in the namespace that it was made in (network_namespaces(7)).</summary>
-    public async Task<Socket> ConnectAsync(IPEndPoint to, CancellationToken cancel = default)
+    public Task<Socket> ConnectAsync(IPEndPoint to, CancellationToken cancel = default) => ConnectAsync(to, SocketType.Stream, cancel);
+
+    /// <summary>The same for TCP or UDP.</summary>
+    public async Task<Socket> ConnectAsync(IPEndPoint to, SocketType type, CancellationToken cancel)
     {
         var made = new TaskCompletionSource<Socket>();
         // A thread of its own, which ends in there: no other work ever runs on it.
@@ -47,7 +50,7 @@ public sealed partial class NetworkNamespace
             {
                 using var handle = File.OpenHandle(Path);
                 if (SetNamespace((int)handle.DangerousGetHandle(), NetworkOnly) != 0) throw new IOException($"setns {Path}: errno {Marshal.GetLastPInvokeError()}");
-                made.SetResult(new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+                made.SetResult(type == SocketType.Stream ? new Socket(to.AddressFamily, type, ProtocolType.Tcp) { NoDelay = true } : new Socket(to.AddressFamily, type, ProtocolType.Udp));
             }
             catch (Exception failure) when (failure is IOException or SocketException)
             {

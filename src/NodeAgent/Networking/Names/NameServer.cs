@@ -10,19 +10,22 @@ namespace Orchestrator.NodeAgent.Networking.Names;
 /// Answers the node's pods: the cluster's names from what the node knows itself, with or without a server, and all others by asking the machine's own name servers.
 /// It listens at the node's address on the pods' bridge, over UDP and TCP.
 /// </summary>
+/// <param name="listen">Returns a bound socket, listening if it is for TCP.</param>
 /// <param name="services">What the node knows of services now; null while it has never been told.</param>
 /// <param name="ipv6">The cluster's IPv6 addresses; null while it has none.</param>
-sealed partial class NameServer(NetworkNamespace home, Func<NetworkObjects?> services, Func<Ipv6Plan?> ipv6, Upstream upstream, TimeProvider time, ILogger log)
+sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Func<NetworkObjects?> services, Func<Ipv6Plan?> ipv6, Upstream upstream, TimeProvider time, ILogger log)
 {
     public const int Port = 53;
-
-    /// <summary>For one TCP connection that says nothing, in milliseconds.</summary>
-    const int IdleTimeout = 10_000;
 
     /// <summary>Names that lead to each other, before it is taken for a circle.</summary>
     const int MostNames = 8;
 
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>For queries in flight at a stop; a stub resolver gives up after as long.</summary>
+    static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(5);
 
     volatile Known? _known;
 
@@ -36,8 +39,9 @@ sealed partial class NameServer(NetworkNamespace home, Func<NetworkObjects?> ser
         {
             try
             {
-                using var udp = home.Run(() => new UdpServerTransport(own, IdleTimeout));
-                using var tcp = home.Run(() => new TcpServerTransport(own, IdleTimeout, IdleTimeout));
+                using var datagrams = listen(own, SocketType.Dgram);
+                using var connections = listen(own, SocketType.Stream);
+                using DnsTransport udp = new(datagrams, log, cancel), tcp = new(connections, log, cancel);
 #pragma warning disable CA2000 // to dispose of it is to stop it, which throws where Stop does
                 DnsServer server = new(udp, tcp);
 #pragma warning restore CA2000
@@ -47,9 +51,11 @@ sealed partial class NameServer(NetworkNamespace home, Func<NetworkObjects?> ser
                     LogQuestion(log, thrown.Exception.Message);
                     return Task.CompletedTask;
                 };
-                home.Run(server.Start);
+                server.Start();
                 LogListening(log, own);
                 await Task.Delay(Timeout.InfiniteTimeSpan, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                for (var began = time.GetTimestamp(); !(udp.IsIdle && tcp.IsIdle) && time.GetElapsedTime(began) < DrainTimeout;)
+                    await Task.Delay(DrainPoll, time, CancellationToken.None);
                 Stop(server);
             }
             catch (SocketException e)

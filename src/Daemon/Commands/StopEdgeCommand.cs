@@ -1,0 +1,32 @@
+using System.CommandLine;
+using System.Net;
+using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Daemon.Edge;
+
+namespace Orchestrator.Daemon.Commands;
+
+/// <summary><c>orchd stop-edge</c>: frees the ports of the ingress and the DNS server, and leaves pods and data alone.</summary>
+static class StopEdgeCommand
+{
+    public static Command Create()
+    {
+        var shared = new SharedOptions();
+        var command = new Command(
+            "stop-edge",
+            "Stop the ingress and the DNS server, which keep running after orchd has stopped. Pods keep running."
+        );
+        shared.AddTo(command, joins: false);
+        command.SetAction(
+            async (parsed, _) =>
+            {
+                var directory = shared.Read(parsed, fallback: IPAddress.Loopback).DataDirectory;
+                using var held = Directory.Exists(directory) ? DataDirectoryLock.Take(directory) : null; // a running daemon would restart it
+                if (EdgeProcesses.Find(directory).Count == 0)
+                    Console.WriteLine($"no edge process runs for the data directory {directory}");
+                await EdgeProcesses.StopAsync(directory);
+                return 0;
+            }
+        );
+        return command;
+    }
+}

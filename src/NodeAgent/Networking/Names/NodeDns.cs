@@ -1,0 +1,59 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+
+namespace Orchestrator.NodeAgent.Networking.Names;
+
+/// <summary>Runs a node's DNS server from the records that its agent publishes, whether or not the agent runs.</summary>
+public static class NodeDns
+{
+    internal const string MachineResolvConf = "/etc/resolv.conf";
+
+    /// <summary>Short until the node has a network: its first pod follows at once.</summary>
+    static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>For a change of the node's address range, which is rare. Queries read the records themselves.</summary>
+    static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+
+    /// <summary>Serves until cancelled, then finishes the queries in flight. If there are records, the sockets are open when this returns its task.</summary>
+    /// <param name="listen">Returns a bound socket, listening if it is for TCP.</param>
+    public static async Task RunAsync(
+        string runDirectory,
+        Func<IPEndPoint, SocketType, Socket> listen,
+        TimeProvider time,
+        ILogger log,
+        CancellationToken cancel
+    )
+    {
+        DnsRecordsReader records = new(runDirectory, log);
+        NameServer server = new(
+            listen,
+            () => records.Read()?.Services,
+            () => records.Read()?.Network.Ipv6,
+            new Upstream(MachineResolvConf, time),
+            time,
+            log
+        );
+        while (!cancel.IsCancellationRequested)
+        {
+            if (records.Read()?.Network is not { } network)
+            {
+                await Task.Delay(FirstPoll, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                continue;
+            }
+
+            using var moved = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            var serving = server.RunAsync(network.OwnRange, network.AllPods, moved.Token);
+            while (
+                !serving.IsCompleted
+                && records.Read()?.Network is { } now
+                && (now.OwnRange, now.AllPods) == (network.OwnRange, network.AllPods)
+            )
+                await serving
+                    .WaitAsync(Poll, time, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await moved.CancelAsync();
+            await serving;
+        }
+    }
+}
