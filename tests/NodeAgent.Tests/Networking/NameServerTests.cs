@@ -100,6 +100,22 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public void A_TCP_client_that_has_finished_sending_gets_its_response_and_then_the_connection_is_closed()
+    {
+        _services = Services(1);
+        using var socket = new NetworkNamespace(_pod.Network).Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 6000 });
+        socket.Connect(Server);
+        using NetworkStream stream = new(socket);
+        var query = Query("db.shop.svc.cluster.local", RecordType.A);
+        stream.Write([0, (byte)query.Length, .. query]);
+        socket.Shutdown(SocketShutdown.Send);
+
+        using MemoryStream all = new();
+        stream.CopyTo(all);
+        Assert.Single(DnsMessage.Parse(all.ToArray()[2..]).AnswerRecords);
+    }
+
+    [Fact]
     public void Other_names_are_asked_of_the_machine_s_name_servers_once()
     {
         _services = Services(0);

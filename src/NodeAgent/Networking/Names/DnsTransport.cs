@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using ARSoft.Tools.Net.Dns;
 using Microsoft.Extensions.Logging;
 
@@ -148,29 +149,32 @@ sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken 
     sealed class TcpConnection(DnsTransport transport, Socket socket)
         : Connection(transport, (IPEndPoint)socket.RemoteEndPoint!)
     {
+        /// <summary>One item per response sent.</summary>
+        readonly Channel<bool> _responses = Channel.CreateUnbounded<bool>();
+
+        int _pending;
+
         public override async Task<DnsReceivedRawPackage?> ReceiveAsync(CancellationToken token = default)
         {
-            using CancellationTokenSource idle = new(IdleTimeout);
             try
             {
-                var prefix = new byte[PrefixBytes];
-                await FillAsync(prefix, idle.Token);
-                SetBusy(true);
-                var buffer = new byte[PrefixBytes + BinaryPrimitives.ReadUInt16BigEndian(prefix)];
-                prefix.CopyTo(buffer, 0);
-                await FillAsync(buffer.AsMemory(PrefixBytes), idle.Token);
-                return new(buffer, RemoteEndPoint, LocalEndPoint);
+                var query = await ReadQueryAsync();
+                for (_pending++; _responses.Reader.TryRead(out _); )
+                    _pending--;
+                return query;
             }
-            catch (Exception ended)
-                when (ended
-                        is EndOfStreamException
-                            or SocketException
-                            or OperationCanceledException
-                            or ObjectDisposedException
-                )
+            catch (Exception ended) // mostly the client's close; also its silence, or whatever the parser throws
             {
-                // The usual end of a connection: the client closes it or lets it idle.
-                SetBusy(false);
+                // The library leaves the socket to the finalizer. A client that has only shut down its sending side still gets its responses.
+                using CancellationTokenSource idle = new(IdleTimeout);
+                for (; _pending > 0; _pending--)
+                    await ((Task)_responses.Reader.ReadAsync(idle.Token).AsTask()).ConfigureAwait(
+                        ConfigureAwaitOptions.SuppressThrowing
+                    );
+                if (ended is EndOfStreamException)
+                    Dispose();
+                else
+                    Close(ended);
                 return null;
             }
         }
@@ -186,6 +190,19 @@ sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken 
         {
             using CancellationTokenSource idle = new(IdleTimeout);
             await socket.SendAsync(package.ToArraySegment(true).AsMemory(), idle.Token);
+            _responses.Writer.TryWrite(true);
+        }
+
+        async Task<DnsReceivedRawPackage> ReadQueryAsync()
+        {
+            using CancellationTokenSource idle = new(IdleTimeout);
+            var prefix = new byte[PrefixBytes];
+            await FillAsync(prefix, idle.Token);
+            SetBusy(true);
+            var buffer = new byte[PrefixBytes + BinaryPrimitives.ReadUInt16BigEndian(prefix)];
+            prefix.CopyTo(buffer, 0);
+            await FillAsync(buffer.AsMemory(PrefixBytes), idle.Token);
+            return new(buffer, RemoteEndPoint, LocalEndPoint);
         }
 
         async Task FillAsync(Memory<byte> buffer, CancellationToken cancel)
