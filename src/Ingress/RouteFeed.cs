@@ -89,7 +89,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
             // A server that ends amid a message is not always told of by an RpcException.
             token.ThrowIfCancellationRequested();
             var reason = lost.Reason();
-            if (_logged.GetValueOrDefault(server) != reason) Lost(server, reason);
+            if (_logged.GetValueOrDefault(server) != reason) Lost(server.ToString(), reason);
             _logged[server] = reason;
         }
     }
@@ -98,7 +98,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
     partial void Published(long revision, int routes, int destinations);
 
     [LoggerMessage(3001, LogLevel.Warning, "The routes from {Server} have stopped; the last ones stay in force: {Detail}")]
-    partial void Lost(Uri server, string detail);
+    partial void Lost(string server, string detail);
 
     [LoggerMessage(3002, LogLevel.Error, "The proxy refuses the routes of revision {Revision}; the last ones stay in force")]
     partial void Refused(long revision);
