@@ -107,7 +107,12 @@ public sealed class EdgeTests
         Assert.Equal(0, await host.StopAsync(RunningProgram.Interrupt));
         Assert.Empty(await ListenersAsync(host));
 
-        await StartAsync(cluster);
+        cluster.Start(host);
+        await Eventually.HoldsAsync(
+            () => File.Exists($"{host.DataDirectory}/edge.sock"),
+            "a new edge process",
+            host.LogTail
+        );
         await host.KillAsync();
         Assert.Equal(4, (await ListenersAsync(host)).Count); // HTTP, TLS, and DNS over UDP and TCP
         (await host.ResetAsync()).Succeeded();
