@@ -119,12 +119,19 @@ public sealed class EdgeTests
         Assert.Empty(await ListenersAsync(host));
     }
 
+    /// <summary>Waits until the agent and the ingress follow the new control plane, which could still take their routes away.</summary>
     static Task StartAsync(TestCluster cluster)
     {
-        cluster.Start(cluster.Hosts[0]);
-        return cluster.HoldsAsync(
-            async () => (await cluster.Hosts[0].CurlAsync("-f", "http://127.0.0.1:6443/readyz")).ExitCode == 0,
-            "orchd to be ready"
+        var host = cluster.Hosts[0];
+        var logged = host.LogText().Length;
+        cluster.Start(host);
+        return Eventually.HoldsAsync(
+            () =>
+                host.LogText()[logged..] is var log
+                && log.Contains("has opened session", StringComparison.Ordinal)
+                && log.Contains("asks for the routes", StringComparison.Ordinal),
+            "orchd to be back",
+            host.LogTail
         );
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Orchestrator.Ingress.Pods;
 
 namespace Orchestrator.Ingress.Tests;
@@ -77,7 +78,7 @@ public sealed class PodPoolTests : IDisposable
     [Fact]
     public async Task Who_is_silent_is_asked_now_and_then_whether_it_is_still_there()
     {
-        using var listener = StillThere.Listener(new IPEndPoint(IPAddress.Loopback, 0));
+        using var listener = StillThere.Listener(SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(IPAddress.Loopback, 0)));
         listener.Listen();
         using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         StillThere.AskPod(client);
