@@ -36,7 +36,7 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         network.Attach("pod", _pod, Range);
         File.WriteAllText(_directory["resolv.conf"], $"nameserver {Outside.Address}\n");
         Upstream upstream = new(_directory["resolv.conf"], TimeProvider.System);
-        _serving = new NameServer(_host.Namespace, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance).RunAsync(Range, AllPods, _end.Token);
+        _serving = new NameServer(Listen, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance).RunAsync(Range, AllPods, _end.Token);
         await Eventually.HoldsAsync(() => Ask("up.example", RecordType.A) is not null, "it answers");
     }
 
@@ -70,7 +70,7 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         {
             using CancellationTokenSource end = new();
             WhenItLogs stop = new(end.Cancel);
-            await new NameServer(_host.Namespace, () => _services, static () => null, new Upstream(_directory["resolv.conf"], TimeProvider.System), TimeProvider.System, stop).RunAsync(elsewhere, AllPods, end.Token);
+            await new NameServer(Listen, () => _services, static () => null, new Upstream(_directory["resolv.conf"], TimeProvider.System), TimeProvider.System, stop).RunAsync(elsewhere, AllPods, end.Token);
         }
     }
 
@@ -97,6 +97,22 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         var whole = AskOverTcp("db.shop.svc.cluster.local", RecordType.A);
         Assert.False(whole.IsTruncated);
         Assert.Equal(200, whole.AnswerRecords.Count);
+    }
+
+    [Fact]
+    public void A_TCP_client_that_has_finished_sending_gets_its_response_and_then_the_connection_is_closed()
+    {
+        _services = Services(1);
+        using var socket = new NetworkNamespace(_pod.Network).Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 6000 });
+        socket.Connect(Server);
+        using NetworkStream stream = new(socket);
+        var query = Query("db.shop.svc.cluster.local", RecordType.A);
+        stream.Write([0, (byte)query.Length, .. query]);
+        socket.Shutdown(SocketShutdown.Send);
+
+        using MemoryStream all = new();
+        stream.CopyTo(all);
+        Assert.Single(DnsMessage.Parse(all.ToArray()[2..]).AnswerRecords);
     }
 
     [Fact]
@@ -143,6 +159,14 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         foreach (var junk in (byte[][])[[], [1, 2, 3], [.. Enumerable.Repeat((byte)0xC0, 40)], [.. Query("db.shop.svc.cluster.local", RecordType.A)[..20]]]) _ = Exchange(junk, patience: 50);
         Assert.Single(Ask("db.shop.svc.cluster.local", RecordType.A)!.AnswerRecords);
     }
+
+    Socket Listen(IPEndPoint endpoint, SocketType type) => _host.Namespace.Run(() =>
+    {
+        Socket socket = new(endpoint.AddressFamily, type, ProtocolType.Unspecified);
+        socket.Bind(endpoint);
+        if (type == SocketType.Stream) socket.Listen();
+        return socket;
+    });
 
     DnsMessage? Ask(string name, RecordType type) => Exchange(Query(name, type), patience: 6000) is { } answer ? DnsMessage.Parse(answer) : null;
 
