@@ -56,6 +56,9 @@ if $conformance; then
 fi
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# Hundreds of processes live for seconds and share the cores, so none should profile itself or spin. A full run keeps
+# the runtime's settings as users have them.
+$full || export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # what people run, and it starts in a twentieth of the time
 rm -rf artifacts/leftovers.log "$reports"
 mkdir -p "$reports"
@@ -64,8 +67,8 @@ trap 'exit 130' INT TERM
 
 dotnet tool restore >/dev/null || build_failed
 dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
-# In Release, so that the programs are published from the same compilation. Profiling itself only slows the compiler.
-DOTNET_TieredPGO=0 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
+# In Release, so that the programs are published from the same compilation.
+dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
 ./build.sh orun || build_failed
 
 # Most tests wait more than they compute, so lanes run side by side. Work that only computes gets the lowest priority:
@@ -73,16 +76,19 @@ DOTNET_TieredPGO=0 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true
 start_lane run_projects NodeAgent.Tests
 start_lane run_projects Ingress.Tests Runtime.Tests
 nice -n 19 ./build.sh || build_failed
-start_lane run_projects Cluster
+if $full; then start_lane run_projects Cluster; else DOTNET_TC_CallCounting=0 start_lane run_projects Cluster; fi
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
 start_lane run_projects Cli.Tests Compatibility ControlPlane.Tests Faults
+mapfile -t lanes <<<"$(jobs -p)"
 niceness=19 start_lane run_projects Simulation Scheduler.Tests Reconcile.Tests Manifests.Tests Model.Tests Architecture
+wait "${lanes[@]}"
+run_projects Load.Tests # its thresholds allow no other cluster beside it
 wait
 
-# What is in no lane has the machine to itself, as the load scenarios need it.
+# What is in no lane has the machine to itself.
 run_projects "${projects[@]}"
 for commit in "${upgrades[@]}"; do
   { tree=$(tree_of "$commit") && "$tree/build.sh"; } || build_failed

@@ -31,7 +31,8 @@ sealed class Running(Process process) : IAsyncDisposable
         return one.WorkingSet64;
     });
 
-    static IEnumerable<int> Family(int pid) => File.ReadAllText($"/proc/{pid}/task/{pid}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+    static IEnumerable<int> Family(int pid) => Directory.GetDirectories($"/proc/{pid}/task") // each thread lists only its own children
+        .SelectMany(thread => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
         .SelectMany(child => Family(int.Parse(child, System.Globalization.CultureInfo.InvariantCulture))).Prepend(pid);
 
     public async ValueTask DisposeAsync()
