@@ -105,6 +105,7 @@ public sealed partial class Foresight
         where since is not null
         from pod in State.All<Pod>(Pod.KindName)
         where pod.Spec.NodeName == node.Name && !pod.IsTerminal() && !pod.IsBeingDeleted()
+        where !Fencing.WaitsForOperator(node, pod)
         let end = Tolerance.EndOf(pod, NodeConditions.Unreachable, since.Value)
         where end is not null
         select end.Value;

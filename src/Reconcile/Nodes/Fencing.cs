@@ -56,4 +56,7 @@ public static class Fencing
 
     /// <summary>Whether the control plane may replace this pod of a lost node without the operator.</summary>
     public static bool Covers(Node node, Pod pod) => SecondsOf(node) is not null && CanMove(pod);
+
+    /// <summary>Whether a pod stays on its lost node until the operator replaces it.</summary>
+    public static bool WaitsForOperator(Node node, Pod pod) => RunsAtMostOnce(pod) && !Covers(node, pod);
 }

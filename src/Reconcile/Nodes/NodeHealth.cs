@@ -77,7 +77,7 @@ public static class NodeHealth
         foreach (var pod in pods.Where(pod => !pod.IsTerminal()))
         {
             if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now); // also one that goes: else it is its service's last resort for as long as the node is away
-            if (Fencing.RunsAtMostOnce(pod) && !Fencing.Covers(node, pod)) continue; // it runs on, and only the operator may replace it
+            if (Fencing.WaitsForOperator(node, pod)) continue;
             if (!pod.IsBeingDeleted() && Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
         }
     }
