@@ -74,17 +74,17 @@ dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMo
 # Most tests wait more than they compute, so lanes run side by side. Work that only computes gets the lowest priority:
 # it fills the gaps and delays no election or probe.
 start_lane run_projects NodeAgent.Tests
-start_lane run_projects Ingress.Tests Runtime.Tests
+start_lane run_projects Ingress.Tests Runtime.Tests Compatibility
 nice -n 19 ./build.sh || build_failed
-if $full; then start_lane run_projects Cluster; else DOTNET_TC_CallCounting=0 start_lane run_projects Cluster; fi
+DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cli.Tests Cluster # no recompiling either
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
-start_lane run_projects Cli.Tests Compatibility ControlPlane.Tests Faults
-mapfile -t lanes <<<"$(jobs -p)"
+start_lane run_projects ControlPlane.Tests Faults
+urgent=("${lanes[@]}")
 niceness=19 start_lane run_projects Simulation Scheduler.Tests Reconcile.Tests Manifests.Tests Model.Tests Architecture
-wait "${lanes[@]}"
+wait "${urgent[@]}"
 run_projects Load.Tests # its thresholds allow no other cluster beside it
 wait
 

@@ -110,7 +110,7 @@ part() {
       use Cluster; mix; repeat 'upgrades and back' run UpgradeTests ORCH_CASES=5 ;;
     simulation) use Simulation; for figure in 'seeds of the simulation' 'simulated days'; do repeat "$figure" run WorkloadProperties ORCH_CASES=7500; done ;;
     replicas) use Cluster; repeat 'kills of containers, daemons and hosts' run ChaosTests ;;
-    agents) use Cluster; mix; repeat 'kills of orchd beside 50 containers' run Fifty_containers ORCH_CASES=50 ;;
+    agents) use Cluster; mix; repeat 'kills of orchd beside 50 containers' run Many_containers ORCH_CASES=50 ;;
     churn) use Cluster; repeat 'pods that came and went' run Each_end_is_told ORCH_CASES=20000 ;;
     cold-starts) use Cluster; repeat 'cold starts' run Every_orchd_killed ORCH_CASES=20 ;;
     all) for each in kills crashes power nemesis failpoints members slow-disk restores ${EARLIER:+upgrades} simulation replicas agents churn cold-starts; do part "$each"; done ;;

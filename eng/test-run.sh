@@ -2,6 +2,7 @@
 # Sourced by test.sh: runs the test projects in its array `projects`, and sums up their reports.
 
 reports=$PWD/artifacts/test-reports
+lanes=()
 
 selected() { [[ " ${projects[*]} " = *" $1 "* ]]; }
 
@@ -16,6 +17,7 @@ build_failed() {
 start_lane() { # COMMAND...
   set -m
   "$@" </dev/null &
+  lanes+=($!)
   set +m
 }
 

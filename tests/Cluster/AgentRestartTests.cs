@@ -42,15 +42,15 @@ public sealed class AgentRestartTests
 
     /// <summary>With ORCH_EARLIER, the orchd that comes back is of the other release each time.</summary>
     [Fact]
-    public async Task Fifty_containers_lose_no_line_and_no_end_when_orchd_is_killed_and_are_known_again_within_seconds()
+    public async Task Many_containers_lose_no_line_and_no_end_when_orchd_is_killed_and_are_known_again_within_seconds()
     {
-        const int Count = 50;
+        var count = Cases.Full ? 50 : 10;
         var earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER");
         await using var cluster = await TestCluster.StartAsync(earlier ?? Programs.Orchd, hosts: 1, []);
         var host = cluster.Hosts[0];
         // Each counts until it is asked to stop, and ends with the last digit of its number. It rests on a pipe that stays empty: sleep would be 250 new processes a second.
-        await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, Count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; busybox mkfifo /rest || exit; while :; do n=$((n + 1)); echo line $n; read -t 0.2 <>/rest; done", labels: "{app: counter}", cpu: "1m"))));
-        var pods = await PodView.ReadyAsync(cluster, "counter", Count);
+        await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; busybox mkfifo /rest || exit; while :; do n=$((n + 1)); echo line $n; read -t 0.2 <>/rest; done", labels: "{app: counter}", cpu: "1m"))));
+        var pods = await PodView.ReadyAsync(cluster, "counter", count);
         var before = host.FirstProcesses();
         for (var left = Cases.Or(3, 20) - 1; left > 0; left--)
         {
@@ -61,10 +61,10 @@ public sealed class AgentRestartTests
 
         await host.KillAsync();
         Assert.Equal(before, host.FirstProcesses());
-        // Five end while nobody looks.
+        // One in ten ends while nobody looks.
         var ending = pods.Where(pod => pod.Name.EndsWith('7')).ToList();
         foreach (var (process, _) in ending.SelectMany(pod => host.FirstProcesses(pod.Uid))) Signals.Send(process, RunningProgram.Terminate);
-        await cluster.HoldsAsync(() => Task.FromResult(ending.TrueForAll(pod => host.Containers(pod.Uid).Count == 0)), "the end of five");
+        await cluster.HoldsAsync(() => Task.FromResult(ending.TrueForAll(pod => host.Containers(pod.Uid).Count == 0)), "their end");
 
         await StartAgainAsync();
         await cluster.HoldsAsync(async () => (await cluster.ListAsync("pods", "-l", "app=counter")).Count(pod => (string?)pod["status"]?["phase"] == "Failed") == ending.Count, "their ends to be known");

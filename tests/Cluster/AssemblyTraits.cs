@@ -1,3 +1,3 @@
-// Two clusters at a time: one computes while the other waits. More would starve elections on two cores.
-[assembly: CollectionBehavior(MaxParallelThreads = 2)]
+// Three clusters at a time: one computes while the others wait. More would starve elections on two cores.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]
 [assembly: TestCollectionOrderer("Orchestrator.Cluster.LongestFirst", "Cluster")]

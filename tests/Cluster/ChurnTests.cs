@@ -25,13 +25,13 @@ public sealed class ChurnTests(ITestOutputHelper output)
     };
 
     [Fact]
-    public async Task Each_end_is_told_as_it_was_and_nothing_is_left_of_hundreds_of_pods()
+    public async Task Each_end_is_told_as_it_was_and_nothing_is_left_of_many_pods()
     {
         await using var cluster = await TestCluster.StartApartAsync();
         var host = cluster.Hosts[1];
         int? descriptors = null;
         List<long> resident = [];
-        for (var made = 0; made < Cases.Or(250, 1_000); made += OfEachWay * Ways.Count)
+        for (var made = 0; made < Cases.Or(100, 1_000); made += OfEachWay * Ways.Count)
         {
             await cluster.ApplyAsync(string.Join("\n---\n", from i in Enumerable.Range(0, OfEachWay) from way in Ways select Pod(way.Key, i, way.Value.Script)));
             var uids = (await cluster.ListAsync("pods")).Select(pod => (string)pod["metadata"]!["uid"]!).ToList(); // every object has one

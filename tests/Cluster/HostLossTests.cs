@@ -1,3 +1,4 @@
+using Orchestrator.Testing;
 using static Orchestrator.Cluster.FailoverChecks;
 
 namespace Orchestrator.Cluster;
@@ -60,7 +61,7 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
         Assert.NotEmpty(its);
         var first = await RevisionAsync(cluster);
 
-        foreach (var powerless in (bool[])[false, true, false])
+        foreach (var powerless in Cases.Full ? [false, true, false] : (bool[])[false, true])
         {
             await (powerless ? host.CutPowerAsync() : cluster.Lan.ConnectAsync(host, connected: false));
             await cluster.MissedAsync(host);

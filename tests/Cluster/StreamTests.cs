@@ -115,7 +115,7 @@ public sealed class StreamTests(SharedCluster shared)
     public async Task Hundreds_of_connections_one_right_after_the_other_lead_into_a_pod_through_every_server()
     {
         await RunningAsync("busy", "mkdir -p /tmp/w && echo here > /tmp/w/index.html && exec httpd -f -p 9001 -h /tmp/w", Cluster.Hosts[1].Name);
-        var connections = Cases.Or(150, 400);
+        var connections = Cases.Or(70, 400);
         foreach (var server in Cluster.Hosts)
         {
             await using var program = RunningProgram.Start(Cluster.OrchCommand(["port-forward", "pod/busy", "18070:9001"], server));

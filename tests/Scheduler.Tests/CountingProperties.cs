@@ -8,7 +8,7 @@ namespace Orchestrator.Scheduler.Tests;
 /// <summary>What is kept of pods in places, against counting them anew by the words of the KEPs, without the scheduler's terms.</summary>
 public sealed class CountingProperties
 {
-    static readonly int Clusters = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 500;
+    static readonly int Clusters = Testing.Cases.Or(100, 500);
 
     [Fact]
     public void A_spread_sees_in_each_place_the_pods_of_the_nodes_that_its_policies_leave_in() => AnyCluster.Any.Sample(each =>

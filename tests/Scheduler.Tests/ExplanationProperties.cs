@@ -7,7 +7,7 @@ namespace Orchestrator.Scheduler.Tests;
 /// <summary>What is said of a pod that waits is true.</summary>
 public sealed class ExplanationProperties
 {
-    static readonly int Clusters = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 300;
+    static readonly int Clusters = Testing.Cases.Or(60, 300);
 
     [Fact]
     public void Each_change_that_is_named_places_the_pod_on_the_node_that_is_named() => AnyCluster.Any.Sample(each =>

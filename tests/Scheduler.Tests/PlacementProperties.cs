@@ -8,7 +8,7 @@ namespace Orchestrator.Scheduler.Tests;
 public sealed class PlacementProperties
 {
     /// <summary>How many clusters each property is tried on; ORCH_CASES sets another number, such as 100000.</summary>
-    static readonly int Clusters = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 1000;
+    static readonly int Clusters = Testing.Cases.Or(200, 1000);
 
     [Fact]
     public void No_node_is_filled_past_what_it_has_in_any_dimension() => AnyCluster.Any.Sample(each =>

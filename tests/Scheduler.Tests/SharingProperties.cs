@@ -10,7 +10,7 @@ namespace Orchestrator.Scheduler.Tests;
 /// <summary>Who gets room when there is too little: by fair shares, by priority, within budgets.</summary>
 public sealed class SharingProperties
 {
-    static readonly int Clusters = int.TryParse(Environment.GetEnvironmentVariable("ORCH_CASES"), out var cases) ? cases : 500;
+    static readonly int Clusters = Testing.Cases.Or(100, 500);
 
     [Fact]
     public void Dominant_shares_by_weight_differ_by_one_pod_at_most() =>
