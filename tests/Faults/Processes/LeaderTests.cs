@@ -12,7 +12,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     const int Bulk = 250;
 
     /// <summary>More than come while a member is away, far fewer than come in all.</summary>
-    const int History = 10_000;
+    static readonly int History = Cases.Full ? 10_000 : 5_000;
 
     static int Kills => Cases.Or(5, 50);
 
