@@ -71,20 +71,20 @@ dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them";
 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
 ./build.sh orun || build_failed
 
-# Most tests wait more than they compute, so lanes run side by side. Work that only computes gets the lowest priority:
+# Most tests wait more than they compute, so lanes run side by side. Work that only computes gets a lower priority:
 # it fills the gaps and delays no election or probe.
+niceness=19 start_lane run_projects Simulation Scheduler.Tests Reconcile.Tests Manifests.Tests Model.Tests Architecture
 start_lane run_projects NodeAgent.Tests
 start_lane run_projects Ingress.Tests Runtime.Tests Compatibility
-nice -n 19 ./build.sh || build_failed
-DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cli.Tests Cluster # no recompiling either
+nice -n 5 ./build.sh || build_failed
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
-start_lane run_projects ControlPlane.Tests Faults
-urgent=("${lanes[@]}")
-niceness=19 start_lane run_projects Simulation Scheduler.Tests Reconcile.Tests Manifests.Tests Model.Tests Architecture
-wait "${urgent[@]}"
+DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster # no recompiling either
+start_lane run_projects Faults
+start_lane run_projects Cli.Tests ControlPlane.Tests
+wait "${lanes[@]:1}"
 run_projects Load.Tests # its thresholds allow no other cluster beside it
 wait
 
@@ -96,7 +96,7 @@ for commit in "${upgrades[@]}"; do
 done
 
 [ ! -s artifacts/leftovers.log ] || { echo "clusters that did not end cleanly:"; cat artifacts/leftovers.log; }
-$full || echo "left out: more repetitions, and a live upgrade from each release (./test.sh --full)"
+$full || echo "left out: more repetitions and variants, and a live upgrade from each release (./test.sh --full)"
 echo "left out: a cluster of virtual machines (./test.sh --vm)"
 $conformance || echo "left out: orun below other engines and under other suites (./test.sh --conformance)"
 summarize

@@ -28,9 +28,10 @@ stop_lanes() {
 
 # Runs those of the projects that are selected and have not run yet, one after the other.
 run_projects() { # PROJECT...
-  local project
+  local project filter='Run!=upgrade&Run!=full'
+  [ -z "${ORCH_FULL:-}" ] || filter='Run!=upgrade'
   for project in "$@"; do
-    if selected "$project" && [ ! -e "$reports/$project.log" ]; then run_tests "$project" "$project" 'Run!=upgrade'; fi
+    if selected "$project" && [ ! -e "$reports/$project.log" ]; then run_tests "$project" "$project" "$filter"; fi
   done
 }
 

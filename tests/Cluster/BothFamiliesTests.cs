@@ -63,6 +63,7 @@ public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IC
     }
 
     [Fact]
+    [Trait("Run", "full")] // repeats LoadBalancerTests for IPv6
     public async Task A_service_has_an_IPv6_address_on_the_hosts_link_and_another_host_answers_when_one_dies()
     {
         const string Address = "2001:db8:88::200";

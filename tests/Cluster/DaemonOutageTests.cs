@@ -7,6 +7,7 @@ namespace Orchestrator.Cluster;
 public sealed class DaemonOutageTests
 {
     [Fact]
+    [Trait("Run", "full")] // repeats the daemon restarts of DatabaseTests and ChaosTests
     public async Task A_host_keeps_its_pods_through_a_restart_of_orchd_that_outlasts_its_lease_but_only_while_it_answers()
     {
         await using var cluster = await TestCluster.StartAsync(options: ["--restart-grace", "600"]);

@@ -1,4 +1,3 @@
-using Orchestrator.Testing;
 using static Orchestrator.Cluster.FailoverChecks;
 
 namespace Orchestrator.Cluster;
@@ -50,6 +49,7 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
+    [Trait("Run", "full")] // repeats the loss of a host
     public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_leave_one_too_many()
     {
         var cluster = await reusable.ResetAsync();
@@ -61,7 +61,7 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
         Assert.NotEmpty(its);
         var first = await RevisionAsync(cluster);
 
-        foreach (var powerless in Cases.Full ? [false, true, false] : (bool[])[false, true])
+        foreach (var powerless in (bool[])[false, true, false])
         {
             await (powerless ? host.CutPowerAsync() : cluster.Lan.ConnectAsync(host, connected: false));
             await cluster.MissedAsync(host);
