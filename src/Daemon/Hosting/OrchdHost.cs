@@ -26,6 +26,7 @@ static partial class OrchdHost
         if (settings.Server) Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute); // Secrets are in clear there
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
+        if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
         await using var edge = new EdgeSupervisor(settings, log);
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
