@@ -23,7 +23,7 @@ sealed class Hitless(TimeSpan length) : Scenario
 
     static readonly TimeSpan BetweenMessages = TimeSpan.FromMilliseconds(100);
 
-    readonly List<RunningProgram> _ingresses = [];
+    readonly List<(RunningProgram Daemon, string Data)> _ingresses = [];
     readonly List<HttpMessageInvoker> _clients = [];
     int _rollouts, _scales, _drains, _rebalances, _leaders;
 
@@ -105,7 +105,11 @@ sealed class Hitless(TimeSpan length) : Scenario
     public override async ValueTask CleanAsync()
     {
         foreach (var client in _clients) client.Dispose();
-        foreach (var ingress in _ingresses) await ingress.DisposeAsync();
+        foreach (var (daemon, data) in _ingresses)
+        {
+            await daemon.DisposeAsync();
+            await Shell.RunAsync(Programs.Orchd, "stop-edge", "--data-dir", data);
+        }
     }
 
     static async Task<Outcome> PageAsync(HttpMessageInvoker client, Version version, CancellationToken token)
@@ -167,7 +171,7 @@ sealed class Hitless(TimeSpan length) : Scenario
         var ingress = RunningProgram.Start(host.Namespace.Enter(
             Programs.Orchd, "ingress", "--name", name, "--advertise", host.Address, "--data-dir", data, "--port", "7440", "--ingress-port", $"{WebPort}", "--ingress-tls-port", $"{TlsPort}",
             "--join", $"{cluster.Cluster.Hosts[2].Address}:6440", "--token", await cluster.Cluster.TokenAsync("ingress")));
-        _ingresses.Add(ingress);
+        _ingresses.Add((ingress, data));
         // Whatever the name in a request, its connection goes to this host.
         var handler = cluster.Cluster.Lan.Outer.Handler(IPAddress.Parse(host.Address));
         handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null; // a certificate of today's own
