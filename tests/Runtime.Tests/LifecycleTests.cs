@@ -141,11 +141,10 @@ public sealed class LifecycleTests
     {
         using var sandbox = new Sandbox("true");
         sandbox.Save();
-        var mounts = File.ReadAllLines("/proc/self/mountinfo").Length;
         for (var i = 0; i < 50; i++) sandbox.RunContainer().Succeeds();
         Assert.Empty(sandbox.CgroupDirectories());
         Assert.Empty(Directory.EnumerateFileSystemEntries(sandbox.State));
-        Assert.Equal(mounts, File.ReadAllLines("/proc/self/mountinfo").Length);
+        Assert.DoesNotContain(sandbox.Directory, File.ReadAllText("/proc/self/mountinfo"), StringComparison.Ordinal); // other tests mount things meanwhile
     }
 
     [LegacyCgroupFact("cpuset")]
