@@ -84,7 +84,7 @@ sealed class ContentRevision
         return changed;
     }
 
-    // Null once a value has changed, and for good: its pods may have read the other value, even if the old one returns.
+    // Null permanently once a value has changed: its pods may have read the other value, even if the old one returns.
     string? DigestOf(Resource revision)
     {
         var template = TemplateOf(revision);

@@ -29,7 +29,7 @@ static class EdgeProcesses
     /// <summary>Returns once the process serves, which it says by a line on standard output, or has exited with an error.</summary>
     public static async Task<(int Process, string Error)> StartAsync(EdgeSettings settings, CancellationToken cancel)
     {
-        // The run directory is there for whoever looks for a node's processes: the shims name it too.
+        // The run directory is there for tools that look for a node's processes: the shims name it too.
         string[] arguments = [Subcommand, IdOf(settings.DataDirectory), settings.RunDirectory];
         ProcessStartInfo start = new(Path.Combine(AppContext.BaseDirectory, "orchd"), arguments)
         {
