@@ -73,18 +73,19 @@ dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMo
 
 # Most tests wait more than they compute, so lanes run side by side. Work that only computes gets a lower priority:
 # it fills the gaps and delays no election or probe.
-niceness=19 start_lane run_projects Simulation Scheduler.Tests Reconcile.Tests Manifests.Tests Model.Tests Architecture
+niceness=19 start_lane run_projects Simulation Architecture
 start_lane run_projects NodeAgent.Tests
 start_lane run_projects Ingress.Tests Runtime.Tests Compatibility
 nice -n 5 ./build.sh || build_failed
+DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster # no recompiling either
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
-DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster # no recompiling either
 start_lane run_projects Faults
 start_lane run_projects Cli.Tests ControlPlane.Tests
 wait "${lanes[@]:1}"
+niceness=19 start_lane run_projects Reconcile.Tests Model.Tests Scheduler.Tests Manifests.Tests
 run_projects Load.Tests # its thresholds allow no other cluster beside it
 wait
 

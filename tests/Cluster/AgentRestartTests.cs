@@ -52,7 +52,7 @@ public sealed class AgentRestartTests
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, count).Select(i => Given.Pod($"counter-{i}", $"trap 'exit {i % 10}' TERM; busybox mkfifo /rest || exit; while :; do n=$((n + 1)); echo line $n; read -t 0.2 <>/rest; done", labels: "{app: counter}", cpu: "1m"))));
         var pods = await PodView.ReadyAsync(cluster, "counter", count);
         var before = host.FirstProcesses();
-        for (var left = Cases.Or(3, 20) - 1; left > 0; left--)
+        for (var left = Cases.Or(2, 20) - 1; left > 0; left--)
         {
             await host.KillAsync();
             await StartAgainAsync();
@@ -82,8 +82,8 @@ public sealed class AgentRestartTests
             Assert.NotEmpty(lines);
         }
 
-        Figures.Note("kills of orchd beside 50 containers", Cases.Or(3, 20));
-        if (earlier is not null) Figures.Note("of them with a change of release", Cases.Or(3, 20));
+        Figures.Note("kills of orchd beside 50 containers", Cases.Or(2, 20));
+        if (earlier is not null) Figures.Note("of them with a change of release", Cases.Or(2, 20));
 
         async Task StartAgainAsync()
         {

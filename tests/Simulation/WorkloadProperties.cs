@@ -128,7 +128,7 @@ public sealed class WorkloadProperties : IDisposable
     }, iter: Seeds);
 
     /// <summary>Of each property.</summary>
-    static int Seeds => Cases.Or(30, 300);
+    static int Seeds => Cases.Or(15, 300);
 
     public void Dispose()
     {

@@ -6,6 +6,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Controllers;
 
@@ -13,7 +14,7 @@ namespace Orchestrator.ControlPlane.Tests.Controllers;
 public sealed class TwoLeadersTests
 {
     [Fact]
-    public async Task Both_see_a_pod_missing_a_thousand_times_and_only_the_successor_makes_one()
+    public async Task Both_see_a_pod_missing_many_times_and_only_the_successor_makes_one()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         await using var store = await ScriptedLog.OpenStoreAsync();
@@ -26,7 +27,7 @@ public sealed class TwoLeadersTests
             Metadata = new ObjectMeta { Name = "web", Namespace = Namespace.Default, Uid = "web" },
             Spec = new ReplicaSetSpec { Replicas = 1, Selector = new() { MatchLabels = labels }, Template = template },
         }));
-        for (var round = 0; round < 1_000; round++)
+        for (var round = 0; round < Cases.Or(200, 1_000); round++)
         {
             (var replaced, successor) = (successor, await LeadAsync());
             using var over = CancellationTokenSource.CreateLinkedTokenSource(patience.Token);

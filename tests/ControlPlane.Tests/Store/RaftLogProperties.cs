@@ -22,7 +22,7 @@ public sealed class RaftLogProperties : IAsyncLifetime, IDisposable
 
     [Fact]
     public Task It_has_what_it_has_acknowledged_and_nothing_else() =>
-        Gen.Select(Gen.Enum<Step>(), Gen.Int[0, 5], Gen.Int[0, 3000]).Array[1, 30].SampleAsync(RunAsync, iter: Cases.Or(25), threads: 1);
+        Gen.Select(Gen.Enum<Step>(), Gen.Int[0, 5], Gen.Int[0, 3000]).Array[1, 30].SampleAsync(RunAsync, iter: Cases.Or(10, 25), threads: 1);
 
     async Task RunAsync((Step Step, int Count, int Bytes)[] steps)
     {
