@@ -48,7 +48,7 @@ fi
 
 need_dotnet || exit 1
 need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 || exit 1
-need_conda prometheus=2.34.0 || exit 1
+need_conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd kubernetes-helm=4 k9s stern || exit 1
 eng/vm-kernel.sh || exit 1
 if $conformance; then
   need docker.io podman containerd || exit 1

@@ -13,7 +13,7 @@ using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane;
 

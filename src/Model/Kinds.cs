@@ -25,7 +25,7 @@ public sealed record Kind(
     public string Singular => Name.ToLowerInvariant();
 }
 
-/// <summary>All kinds there are.</summary>
+/// <summary>The kinds that have a record. Objects of any other are <see cref="Unstructured"/>.</summary>
 public static class Kinds
 {
     public static IReadOnlyList<Kind> All { get; } =
@@ -67,6 +67,19 @@ public static class Kinds
 
     /// <summary>The kind of exactly this name (<c>Deployment</c>), or null.</summary>
     public static Kind? Find(string name) => ByName.GetValueOrDefault(name);
+
+    /// <summary>The kind of this name if it is also of this API group, or null.</summary>
+    public static Kind? Find(string apiVersion, string name) =>
+        Find(name) is { } kind && GroupOf(kind.ApiVersion).SequenceEqual(GroupOf(apiVersion)) ? kind : null;
+
+    /// <summary>
+    /// What stands for a kind in a <see cref="ResourceKey"/>: <c>Kind.group</c>. Kinds of the core group have their bare name, and so have those with a record,
+    /// which were stored before keys had groups.
+    /// </summary>
+    public static string StorageName(string apiVersion, string name) =>
+        Find(apiVersion, name) is not null || (GroupOf(apiVersion).IsEmpty && Find(name) is null) ? name : $"{name}.{GroupOf(apiVersion)}";
+
+    static ReadOnlySpan<char> GroupOf(string apiVersion) => apiVersion.AsSpan(..Math.Max(0, apiVersion.IndexOf('/', StringComparison.Ordinal)));
 
     /// <summary>The kind a person means by <c>deployment</c>, <c>deployments</c> or <c>deploy</c>, in any case, or null.</summary>
     public static Kind? Named(string word) => Find(word) ?? All.FirstOrDefault(kind =>

@@ -24,8 +24,14 @@ namespace Orchestrator.Model;
 /// </summary>
 public static class ModelJson
 {
-    /// <summary>Leaves out nulls, false and what is empty; ignores fields it does not know, so that a newer writer can be read.</summary>
-    public static JsonSerializerOptions Options { get; } = MakeOptions();
+    /// <summary>Leaves out nulls, false and what is empty; keeps fields it does not know, so that a newer writer can be read.</summary>
+    public static JsonSerializerOptions Options { get; } = MakeOptions(LeaveOutWhatSaysNothing);
+
+    static readonly JsonSerializerOptions Declared = MakeOptions(static type =>
+    {
+        LeaveOutWhatSaysNothing(type);
+        if (type.Properties.FirstOrDefault(static property => property.IsExtensionData) is { } others) type.Properties.Remove(others);
+    });
 
     /// <summary>The fields of a type, with the attributes they are declared with.</summary>
     public static JsonTypeInfo SchemaOf<T>() => Options.GetTypeInfo(typeof(T));
@@ -45,16 +51,19 @@ public static class ModelJson
     public static T Decode<T>(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize(json, InfoOf<T>()) ?? throw new JsonException($"expected a {typeof(T).Name}, found null");
 
+    /// <summary>Only the fields that have an effect: without <see cref="Schema.Extensible.OtherFields"/>.</summary>
+    public static byte[] EncodeDeclared<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)Declared.GetTypeInfo(typeof(T)));
+
     /// <summary>True when two values say the same, whatever objects they are made of.</summary>
     public static bool Same<T>(T left, T right) => Encode(left).AsSpan().SequenceEqual(Encode(right));
 
     static JsonTypeInfo<T> InfoOf<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 
-    static JsonSerializerOptions MakeOptions()
+    static JsonSerializerOptions MakeOptions(Action<JsonTypeInfo> modifier)
     {
         var options = new JsonSerializerOptions(ModelContext.Default.Options)
         {
-            TypeInfoResolver = ModelContext.Default.WithAddedModifier(LeaveOutWhatSaysNothing),
+            TypeInfoResolver = ModelContext.Default.WithAddedModifier(modifier),
         };
         options.MakeReadOnly();
         return options;
@@ -62,7 +71,7 @@ public static class ModelJson
 
     static void LeaveOutWhatSaysNothing(JsonTypeInfo type)
     {
-        foreach (var property in type.Properties)
+        foreach (var property in type.Properties.Where(static property => !property.IsExtensionData))
         {
             if (typeof(System.Collections.IEnumerable).IsAssignableFrom(property.PropertyType) && property.PropertyType != typeof(string))
                 property.ShouldSerialize = static (_, value) => value is System.Collections.ICollection counted ? counted.Count > 0 : value is System.Collections.IEnumerable items && items.GetEnumerator().MoveNext();
@@ -111,6 +120,7 @@ public static class ModelJson
 [JsonSerializable(typeof(StorageClass))]
 [JsonSerializable(typeof(Secret))]
 [JsonSerializable(typeof(Service))]
+[JsonSerializable(typeof(Unstructured))]
 [JsonSerializable(typeof(Command))]
 [JsonSerializable(typeof(ApplyResult))]
 [JsonSerializable(typeof(Snapshot))]

@@ -118,7 +118,7 @@ sealed class ContentRevision
     bool HasOwnTemplate(Resource revision)
     {
         var own = With(_ownTemplate, VersionsIn(revision));
-        return revision is ReplicaSet set ? TemplateHash.Of(own) == TemplateHash.On(set) : ModelJson.Same(own, TemplateOf(revision));
+        return revision is ReplicaSet set ? TemplateHash.Of(own) == TemplateHash.On(set) : TemplateHash.Of(own) == TemplateHash.Of(TemplateOf(revision));
     }
 
     string? Versions(PodTemplate template)

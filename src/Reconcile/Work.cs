@@ -186,7 +186,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     };
 
     // A new status leaves the parts of the metadata the very same objects.
-    static bool IsSameButNewer(Resource was, Resource now) => was.Metadata with { ResourceVersion = null } == now.Metadata with { ResourceVersion = null };
+    static bool IsSameButNewer(Resource was, Resource now) => was.Metadata.Unversioned() == now.Metadata.Unversioned();
 
     static bool HasPools(ClusterState state) => state.All<IpAddressPool>(IpAddressPool.KindName).Any();
 

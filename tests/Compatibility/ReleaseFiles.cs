@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.Compatibility;
 

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 using Orchestrator.Model.State;
 using Record = Orchestrator.Model.Meta.Record;
 

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;

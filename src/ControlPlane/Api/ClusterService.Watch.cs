@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

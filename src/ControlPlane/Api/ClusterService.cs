@@ -5,7 +5,7 @@ using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

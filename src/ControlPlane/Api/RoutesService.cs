@@ -5,7 +5,7 @@ using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Reconcile.Routes;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

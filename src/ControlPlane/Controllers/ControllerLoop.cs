@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 

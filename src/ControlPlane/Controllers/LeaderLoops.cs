@@ -5,7 +5,7 @@ using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

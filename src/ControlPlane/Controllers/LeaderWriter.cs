@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Controllers;

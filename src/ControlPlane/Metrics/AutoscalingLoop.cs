@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

@@ -1,5 +1,5 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.ControlPlane.Network;

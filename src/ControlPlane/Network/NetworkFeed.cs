@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;

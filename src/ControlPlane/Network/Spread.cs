@@ -3,7 +3,7 @@ using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
 

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;

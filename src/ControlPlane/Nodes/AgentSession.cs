@@ -6,7 +6,7 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

@@ -2,7 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 

@@ -40,7 +40,7 @@ sealed class ToldPods(bool takesChanges)
     static bool IsSame(Pod was, Pod pod) => ReferenceEquals(was, pod)
         || (ReferenceEquals(was.Spec, pod.Spec)
             && was.Status.Conditions.Find(PodConditions.PodScheduled) == pod.Status.Conditions.Find(PodConditions.PodScheduled)
-            && IsSame(was.Metadata with { ResourceVersion = null }, pod.Metadata with { ResourceVersion = null }));
+            && IsSame(was.Metadata.Unversioned(), pod.Metadata.Unversioned()));
 
     // A new status leaves the parts of the metadata the very same objects, which costs less to see.
     static bool IsSame(ObjectMeta was, ObjectMeta now) => was == now || ModelJson.Same(was, now);

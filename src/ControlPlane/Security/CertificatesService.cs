@@ -4,7 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Security;

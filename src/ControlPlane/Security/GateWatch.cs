@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Hosting;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 

@@ -8,7 +8,7 @@ using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;

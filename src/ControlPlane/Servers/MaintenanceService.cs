@@ -5,7 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Servers;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store.Raft;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.NodeAgent.Pods;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Daemon.Hosting;
 
 namespace Orchestrator.Daemon.Commands;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Net;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store.Raft;
 using Orchestrator.Daemon.Edge;
 
 namespace Orchestrator.Daemon.Commands;

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Daemon.Edge;
 
 namespace Orchestrator.Daemon.Hosting;

@@ -1,6 +1,6 @@
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Hosting;
 

@@ -4,7 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Hosting;
 

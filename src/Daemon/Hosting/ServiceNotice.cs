@@ -1,5 +1,5 @@
 using System.Globalization;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Hosting;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Hosting;
 

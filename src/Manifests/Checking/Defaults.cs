@@ -13,7 +13,7 @@ static class Defaults
         switch (json)
         {
             case JsonObject map when schema.Kind == JsonTypeInfoKind.Object:
-                foreach (var property in schema.Properties)
+                foreach (var property in schema.Properties.Where(static property => !property.IsExtensionData))
                 {
                     if (!map.ContainsKey(property.Name) && property.Said<DefaultAttribute>() is { } said) map[property.Name] = JsonNode.Parse(said.Json);
                     Fill(map[property.Name], Field.TypeOf(property));

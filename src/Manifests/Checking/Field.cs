@@ -8,7 +8,7 @@ namespace Orchestrator.Manifests.Checking;
 /// <summary>The fields of a record as its schema declares them.</summary>
 static class Field
 {
-    public static JsonPropertyInfo? Find(JsonTypeInfo type, string name) => type.Properties.FirstOrDefault(property => property.Name == name);
+    public static JsonPropertyInfo? Find(JsonTypeInfo type, string name) => type.Properties.FirstOrDefault(property => property.Name == name && !property.IsExtensionData);
 
     public static IReadOnlyList<string> KnownUpstream(JsonTypeInfo type) =>
         Attribute.GetCustomAttribute(type.Type, typeof(KnownUpstreamAttribute)) is KnownUpstreamAttribute known ? known.Fields : [];

@@ -90,7 +90,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings)
             return;
         }
 
-        var names = schema.Properties.Where(property => property.Said<SystemWrittenAttribute>() is null).Select(property => property.Name);
+        var names = schema.Properties.Where(property => !property.IsExtensionData && property.Said<SystemWrittenAttribute>() is null).Select(property => property.Name);
         var near = Spelling.Nearest(entry.Key, names.Concat(upstream));
         if (near is not null) _meant.Add(Field.Below(path, near));
         problems.Add(new Problem(entry.Place, below, near is null ? "there is no such field" : $"there is no such field; did you mean {near}?"));

@@ -111,7 +111,7 @@ public static class Apply
     static IEnumerable<(string Path, string Message)> Fixed(JsonNode? after, JsonNode? live, JsonTypeInfo schema, string path)
     {
         if (schema.Kind != JsonTypeInfoKind.Object || after is not JsonObject || live is not JsonObject) yield break;
-        foreach (var property in schema.Properties)
+        foreach (var property in schema.Properties.Where(static property => !property.IsExtensionData))
         {
             var below = Field.Below(path, property.Name);
             if (property.Said<ImmutableAttribute>() is not null && !JsonNode.DeepEquals(after[property.Name], live[property.Name]))

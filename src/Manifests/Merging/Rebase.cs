@@ -32,7 +32,7 @@ public sealed class Rebase
     }
 
     // The revision that was read is no change of anybody's.
-    static JsonNode? Json(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource with { Metadata = resource.Metadata with { ResourceVersion = null } }));
+    static JsonNode? Json(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource with { Metadata = resource.Metadata.Unversioned() }));
 
     JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo schema, MergeKeyAttribute? key, string path)
     {

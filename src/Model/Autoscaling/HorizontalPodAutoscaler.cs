@@ -12,7 +12,7 @@ public sealed record HorizontalPodAutoscaler() : Resource<HorizontalPodAutoscale
     public ResourceKey Target() => new(Spec.ScaleTargetRef.Kind, Namespace, Spec.ScaleTargetRef.Name);
 }
 
-public sealed record HorizontalPodAutoscalerSpec
+public sealed record HorizontalPodAutoscalerSpec : Extensible
 {
     public CrossVersionObjectReference ScaleTargetRef { get; init => field = value ?? new(); } = new();
 
@@ -29,7 +29,7 @@ public sealed record HorizontalPodAutoscalerSpec
 }
 
 /// <summary>An object of the same namespace.</summary>
-public sealed record CrossVersionObjectReference
+public sealed record CrossVersionObjectReference : Extensible
 {
     public string? ApiVersion { get; init; }
 
@@ -39,7 +39,7 @@ public sealed record CrossVersionObjectReference
 }
 
 /// <summary>How fast it goes up and down.</summary>
-public sealed record ScalingBehavior
+public sealed record ScalingBehavior : Extensible
 {
     public ScalingRules? ScaleUp { get; init; }
 
@@ -47,7 +47,7 @@ public sealed record ScalingBehavior
 }
 
 [KnownUpstream("tolerance")]
-public sealed record ScalingRules
+public sealed record ScalingRules : Extensible
 {
     /// <summary>For how long back the gentlest recommendation counts; by default 0 upwards and 300 downwards.</summary>
     public int? StabilizationWindowSeconds { get; init; }
@@ -69,7 +69,7 @@ public enum ScalingPolicySelect
 }
 
 /// <summary>No more than this in so much time.</summary>
-public sealed record ScalingPolicy
+public sealed record ScalingPolicy : Extensible
 {
     public ScalingPolicyType Type { get; init; }
 
@@ -84,7 +84,7 @@ public enum ScalingPolicyType
     Percent,
 }
 
-public sealed record HorizontalPodAutoscalerStatus
+public sealed record HorizontalPodAutoscalerStatus : Extensible
 {
     public long? ObservedGeneration { get; init; }
 

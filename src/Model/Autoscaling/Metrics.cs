@@ -6,7 +6,7 @@ namespace Orchestrator.Model.Autoscaling;
 
 /// <summary>What is looked at, and what it should be. Source: Kubernetes autoscaling/v2 MetricSpec.</summary>
 [KnownUpstream("pods", "external")]
-public sealed record MetricSpec
+public sealed record MetricSpec : Extensible
 {
     public MetricType Type { get; init; }
 
@@ -29,14 +29,14 @@ public enum MetricType
     Object,
 }
 
-public sealed record ResourceMetric
+public sealed record ResourceMetric : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 
     public MetricTarget Target { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ContainerResourceMetric
+public sealed record ContainerResourceMetric : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 
@@ -45,7 +45,7 @@ public sealed record ContainerResourceMetric
     public MetricTarget Target { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ObjectMetric
+public sealed record ObjectMetric : Extensible
 {
     /// <summary>The one metric there is of objects: the requests a second through an Ingress or an HTTPRoute, over all ingress hosts.</summary>
     public const string RequestsPerSecond = "requests-per-second";
@@ -61,12 +61,12 @@ public sealed record ObjectMetric
 }
 
 [KnownUpstream("selector")]
-public sealed record MetricIdentifier
+public sealed record MetricIdentifier : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 }
 
-public sealed record MetricTarget
+public sealed record MetricTarget : Extensible
 {
     public MetricTargetType Type { get; init; }
 
@@ -88,7 +88,7 @@ public enum MetricTargetType
 }
 
 /// <summary>What a metric is now.</summary>
-public sealed record MetricStatus
+public sealed record MetricStatus : Extensible
 {
     public MetricType Type { get; init; }
 
@@ -99,14 +99,14 @@ public sealed record MetricStatus
     public ObjectMetricStatus? Object { get; init; }
 }
 
-public sealed record ResourceMetricStatus
+public sealed record ResourceMetricStatus : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 
     public MetricValueStatus Current { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ContainerResourceMetricStatus
+public sealed record ContainerResourceMetricStatus : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 
@@ -115,7 +115,7 @@ public sealed record ContainerResourceMetricStatus
     public MetricValueStatus Current { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ObjectMetricStatus
+public sealed record ObjectMetricStatus : Extensible
 {
     public CrossVersionObjectReference DescribedObject { get; init => field = value ?? new(); } = new();
 
@@ -124,7 +124,7 @@ public sealed record ObjectMetricStatus
     public MetricValueStatus Current { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record MetricValueStatus
+public sealed record MetricValueStatus : Extensible
 {
     public int? AverageUtilization { get; init; }
 

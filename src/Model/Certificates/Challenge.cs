@@ -1,4 +1,5 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Model.Certificates;
 
@@ -11,7 +12,7 @@ public sealed record Challenge() : Resource<ChallengeSpec, ChallengeStatus>("acm
     public const string KindName = "Challenge";
 }
 
-public sealed record ChallengeSpec
+public sealed record ChallengeSpec : Extensible
 {
     public string DnsName { get; init => field = value ?? ""; } = "";
 
@@ -22,4 +23,4 @@ public sealed record ChallengeSpec
     public string Key { get; init => field = value ?? ""; } = "";
 }
 
-public sealed record ChallengeStatus;
+public sealed record ChallengeStatus : Extensible;

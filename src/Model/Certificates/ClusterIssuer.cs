@@ -13,13 +13,13 @@ public sealed record ClusterIssuer() : Resource<ClusterIssuerSpec, ClusterIssuer
 }
 
 [KnownUpstream("ca", "selfSigned", "vault", "venafi")]
-public sealed record ClusterIssuerSpec
+public sealed record ClusterIssuerSpec : Extensible
 {
     public AcmeIssuer? Acme { get; init; }
 }
 
 [KnownUpstream("disableAccountKeyGeneration", "enableDurationFeature", "externalAccountBinding", "preferredChain", "profile", "skipTLSVerify")]
-public sealed record AcmeIssuer
+public sealed record AcmeIssuer : Extensible
 {
     /// <summary>Where the authority's directory is, such as https://acme-v02.api.letsencrypt.org/directory. Its terms of service are agreed to.</summary>
     public string Server { get; init => field = value ?? ""; } = "";
@@ -38,28 +38,28 @@ public sealed record AcmeIssuer
 }
 
 [KnownUpstream("key")]
-public sealed record KeyReference
+public sealed record KeyReference : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 }
 
 [KnownUpstream("dns01", "selector")]
-public sealed record AcmeSolver
+public sealed record AcmeSolver : Extensible
 {
     /// <summary>The ingresses answer for the name on port 80 (RFC 8555, section 8.3).</summary>
     public HttpSolver? Http01 { get; init; }
 }
 
 [KnownUpstream("gatewayHTTPRoute")]
-public sealed record HttpSolver
+public sealed record HttpSolver : Extensible
 {
     public IngressSolver? Ingress { get; init; }
 }
 
 [KnownUpstream("class", "ingressClassName", "ingressTemplate", "name", "podTemplate", "serviceType")]
-public sealed record IngressSolver;
+public sealed record IngressSolver : Extensible;
 
-public sealed record ClusterIssuerStatus
+public sealed record ClusterIssuerStatus : Extensible
 {
     /// <summary>The condition that says whether certificates come, and why not.</summary>
     public const string Ready = "Ready";

@@ -22,7 +22,7 @@ public sealed record Gateway() : Resource<GatewaySpec, GatewayStatus>("gateway.n
 
 [KnownUpstream("addresses", "backendTLS", "infrastructure", "allowedListeners", "tls")]
 [UpstreamRestriction("tls", Part = "frontend")]
-public sealed record GatewaySpec
+public sealed record GatewaySpec : Extensible
 {
     /// <summary>"orch" for the ingresses here.</summary>
     public string GatewayClassName { get; init => field = value ?? ""; } = "";
@@ -31,7 +31,7 @@ public sealed record GatewaySpec
     public IReadOnlyList<GatewayListener> Listeners { get; init => field = value ?? []; } = [];
 }
 
-public sealed record GatewayListener
+public sealed record GatewayListener : Extensible
 {
     public required string Name { get; init; }
 
@@ -56,7 +56,7 @@ public enum GatewayProtocol
 
 [KnownUpstream("options", "frontendValidation")]
 [UpstreamRestriction("frontendValidation")]
-public sealed record GatewayTls
+public sealed record GatewayTls : Extensible
 {
     [Default("\"Terminate\"")]
     public GatewayTlsMode Mode { get; init; }
@@ -72,18 +72,18 @@ public enum GatewayTlsMode
 }
 
 [KnownUpstream("group", "kind", "namespace")]
-public sealed record GatewaySecret
+public sealed record GatewaySecret : Extensible
 {
     public required string Name { get; init; }
 }
 
 [KnownUpstream("kinds")]
-public sealed record AllowedRoutes
+public sealed record AllowedRoutes : Extensible
 {
     public RouteNamespaces? Namespaces { get; init; }
 }
 
-public sealed record RouteNamespaces
+public sealed record RouteNamespaces : Extensible
 {
     [Default("\"Same\"")]
     public RoutesFrom From { get; init; } = RoutesFrom.Same;
@@ -99,7 +99,7 @@ public enum RoutesFrom
     Selector,
 }
 
-public sealed record GatewayStatus
+public sealed record GatewayStatus : Extensible
 {
     public const string Accepted = "Accepted", Programmed = "Programmed";
 
@@ -110,7 +110,7 @@ public sealed record GatewayStatus
 }
 
 /// <summary>An ingress's address.</summary>
-public sealed record GatewayAddress
+public sealed record GatewayAddress : Extensible
 {
     public required string Value { get; init; }
 }

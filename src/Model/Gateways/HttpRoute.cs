@@ -10,7 +10,7 @@ public sealed record HttpRoute() : Resource<HttpRouteSpec, HttpRouteStatus>("gat
 }
 
 [KnownUpstream("useDefaultGateways")]
-public sealed record HttpRouteSpec
+public sealed record HttpRouteSpec : Extensible
 {
     /// <summary>The gateways it attaches to.</summary>
     public IReadOnlyList<ParentRef> ParentRefs { get; init => field = value ?? []; } = [];
@@ -22,7 +22,7 @@ public sealed record HttpRouteSpec
 }
 
 [KnownUpstream("group", "kind", "port")]
-public sealed record ParentRef
+public sealed record ParentRef : Extensible
 {
     public required string Name { get; init; }
 
@@ -34,7 +34,7 @@ public sealed record ParentRef
 }
 
 [KnownUpstream("name", "retry", "sessionPersistence")]
-public sealed record HttpRouteRule
+public sealed record HttpRouteRule : Extensible
 {
     /// <summary>Any of them is enough; none takes everything.</summary>
     public IReadOnlyList<HttpRouteMatch> Matches { get; init => field = value ?? []; } = [];
@@ -47,7 +47,7 @@ public sealed record HttpRouteRule
 }
 
 /// <summary>What all has to be true of a request.</summary>
-public sealed record HttpRouteMatch
+public sealed record HttpRouteMatch : Extensible
 {
     public HttpPathMatch? Path { get; init; }
 
@@ -58,7 +58,7 @@ public sealed record HttpRouteMatch
     public string? Method { get; init; }
 }
 
-public sealed record HttpPathMatch
+public sealed record HttpPathMatch : Extensible
 {
     [Default("\"PathPrefix\"")]
     public HttpPathMatchType Type { get; init; } = HttpPathMatchType.PathPrefix;
@@ -74,7 +74,7 @@ public enum HttpPathMatchType
 }
 
 /// <summary>A header or a parameter of the query with exactly this value.</summary>
-public sealed record HttpValueMatch
+public sealed record HttpValueMatch : Extensible
 {
     [Default("\"Exact\"")]
     public HttpValueMatchType Type { get; init; }
@@ -90,7 +90,7 @@ public enum HttpValueMatchType
 }
 
 [KnownUpstream("group", "kind")]
-public sealed record HttpBackendRef
+public sealed record HttpBackendRef : Extensible
 {
     /// <summary>A service in the route's namespace.</summary>
     public required string Name { get; init; }
@@ -105,7 +105,7 @@ public sealed record HttpBackendRef
     public int Weight { get; init; } = 1;
 }
 
-public sealed record HttpRouteTimeouts
+public sealed record HttpRouteTimeouts : Extensible
 {
     /// <summary>How long the whole of a request may take, such as 10s or 500ms; 0s for no limit.</summary>
     public string? Request { get; init; }
@@ -114,13 +114,13 @@ public sealed record HttpRouteTimeouts
     public string? BackendRequest { get; init; }
 }
 
-public sealed record HttpRouteStatus
+public sealed record HttpRouteStatus : Extensible
 {
     public IReadOnlyList<RouteParentStatus> Parents { get; init => field = value ?? []; } = [];
 }
 
 /// <summary>What became of a route at one of its gateways.</summary>
-public sealed record RouteParentStatus
+public sealed record RouteParentStatus : Extensible
 {
     public const string Controller = "orchestrator/ingress";
     public const string Accepted = "Accepted", ResolvedRefs = "ResolvedRefs";

@@ -4,7 +4,7 @@ using Orchestrator.Model.Schema;
 namespace Orchestrator.Model.Gateways;
 
 /// <summary>What is done to a request or its answer on the way. Source: Gateway API, HTTPRouteFilter.</summary>
-public sealed record HttpRouteFilter
+public sealed record HttpRouteFilter : Extensible
 {
     public required HttpRouteFilterType Type { get; init; }
 
@@ -25,7 +25,7 @@ public enum HttpRouteFilterType
     URLRewrite,
 }
 
-public sealed record HttpHeaderModifier
+public sealed record HttpHeaderModifier : Extensible
 {
     [MergeKey("name")]
     public IReadOnlyList<HttpHeader> Set { get; init => field = value ?? []; } = [];
@@ -37,7 +37,7 @@ public sealed record HttpHeaderModifier
 }
 
 /// <summary>Answers with another place to ask; what is null stays as the client asked.</summary>
-public sealed record HttpRequestRedirect
+public sealed record HttpRequestRedirect : Extensible
 {
     public string? Scheme { get; init; }
 
@@ -52,14 +52,14 @@ public sealed record HttpRequestRedirect
 }
 
 /// <summary>Asks the pod for another path or host than the client did.</summary>
-public sealed record HttpUrlRewrite
+public sealed record HttpUrlRewrite : Extensible
 {
     public string? Hostname { get; init; }
 
     public HttpPathModifier? Path { get; init; }
 }
 
-public sealed record HttpPathModifier
+public sealed record HttpPathModifier : Extensible
 {
     public required HttpPathModifierType Type { get; init; }
 

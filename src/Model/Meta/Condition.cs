@@ -1,7 +1,9 @@
+using Orchestrator.Model.Schema;
+
 namespace Orchestrator.Model.Meta;
 
 /// <summary>One observed aspect of an object: whether it holds, since when, and why. Source: Kubernetes API conventions.</summary>
-public sealed record Condition
+public sealed record Condition : Extensible
 {
     public required string Type { get; init; }
 

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Meta;
@@ -23,9 +24,9 @@ public sealed record Namespace() : Resource<NamespaceSpec, NamespaceStatus>("v1"
     public bool IsBeingDeleted() => Metadata.DeletionTimestamp is not null;
 }
 
-public sealed record NamespaceSpec;
+public sealed record NamespaceSpec : Extensible;
 
-public sealed record NamespaceStatus
+public sealed record NamespaceStatus : Extensible
 {
     public string? Phase { get; init; }
 }

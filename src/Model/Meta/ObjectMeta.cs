@@ -1,11 +1,12 @@
+using System.Text.Json;
 using Orchestrator.Model.Schema;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Meta;
 
 /// <summary>What every object carries about itself. Source: Kubernetes ObjectMeta.</summary>
-[KnownUpstream("finalizers", "generateName", "managedFields", "selfLink")]
-public sealed record ObjectMeta
+[KnownUpstream("selfLink")]
+public sealed record ObjectMeta : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 
@@ -40,6 +41,27 @@ public sealed record ObjectMeta
     [MergeKey("uid")]
     public IReadOnlyList<OwnerReference> OwnerReferences { get; init => field = value ?? []; } = [];
 
+    /// <summary>For an object without a name: the server adds a random suffix to this.</summary>
+    public string? GenerateName { get; init; }
+
+    /// <summary>A deleted object is kept until all of these are removed.</summary>
+    public IReadOnlyList<string> Finalizers { get; init => field = value ?? []; } = [];
+
+    /// <summary>Which client set which field, for server-side apply. Empty until a Kubernetes client writes the object.</summary>
+    [SystemWritten]
+    public IReadOnlyList<JsonElement> ManagedFields { get; init => field = value ?? []; } = [];
+
+    /// <summary>Set when a workload is created, and handed down to what it creates.</summary>
+    [SystemWritten]
+    public WorkloadBehavior? Behavior { get; init; }
+
+    /// <summary>The position of the object's last change among those of its revision; null for the first.</summary>
+    [SystemWritten]
+    public int? ChangeIndex { get; init; }
+
+    /// <summary>Without what differs from one stored version to the next.</summary>
+    public ObjectMeta Unversioned() => this with { ResourceVersion = null, ChangeIndex = null };
+
     /// <summary>The resource version as a number; 0 for an object that was never stored.</summary>
     public long Revision() => long.TryParse(ResourceVersion, out var revision) ? revision : 0;
 
@@ -48,7 +70,7 @@ public sealed record ObjectMeta
 }
 
 /// <summary>Names an object that this one belongs to: it goes when its owners are gone.</summary>
-public sealed record OwnerReference
+public sealed record OwnerReference : Extensible
 {
     public required string ApiVersion { get; init; }
 

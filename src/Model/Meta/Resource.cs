@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Model.Meta;
 
@@ -8,7 +9,7 @@ namespace Orchestrator.Model.Meta;
 [JsonConverter(typeof(ResourceConverter))]
 public abstract record Resource(
     [property: JsonPropertyOrder(-9)] string ApiVersion,
-    [property: JsonPropertyOrder(-8)] string Kind)
+    [property: JsonPropertyOrder(-8)] string Kind) : Extensible
 {
     [JsonPropertyOrder(-7)]
     public ObjectMeta Metadata { get; init => field = value ?? new(); } = new();
@@ -21,7 +22,10 @@ public abstract record Resource(
     public string Namespace => Metadata.Namespace ?? "";
 
     [JsonIgnore]
-    public ResourceKey Key => new(Kind, Namespace, Name);
+    public ResourceKey Key => new(StorageKind(), Namespace, Name);
+
+    /// <summary>See <see cref="Kinds.StorageName"/>.</summary>
+    protected virtual string StorageKind() => Kind;
 
     /// <summary>This object's spec and metadata with the status of <paramref name="other"/>; itself for a kind without a status.</summary>
     public virtual Resource WithStatusOf(Resource other) => this;
@@ -45,7 +49,7 @@ public abstract record Resource<TSpec, TStatus>(string ApiVersion, string Kind) 
     public TSpec Spec { get; init => field = value ?? new(); } = new();
 
     [JsonPropertyOrder(2)]
-    [Schema.SystemWritten]
+    [SystemWritten]
     public TStatus Status { get; init => field = value ?? new(); } = new();
 
     public override Resource WithStatusOf(Resource other) => this with { Status = ((Resource<TSpec, TStatus>)other).Status };

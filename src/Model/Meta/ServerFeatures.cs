@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Orchestrator.Model.State;
 
@@ -17,13 +18,31 @@ public static class ServerFeatures
     /// <summary>Finds a workload's revision by the digest of the keys that its pods read.</summary>
     public const string ConfigDigests = "config-digests";
 
-    public static IReadOnlyList<string> Own { get; } = [ConfigDigests];
+    /// <summary>
+    /// Stores any kind and every field, and knows finalizers. Nothing of that is written until all servers do, and from
+    /// then on no earlier release can read the log.
+    /// </summary>
+    public const string KubernetesApi = "kubernetes-api";
+
+    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi];
+
+    // Every write asks, and the records seldom change.
+    static readonly ConditionalWeakTable<object, string[]> Common = [];
 
     public static bool AllHave(ClusterState state, string feature) =>
-        state
-            .All<Record>(Record.KindName)
-            .Where(record => record.Name.StartsWith(RecordPrefix, StringComparison.Ordinal))
-            .All(record =>
-                JsonNode.Parse(record.Data)?[Field] is JsonArray listed && listed.GetValues<string>().Contains(feature)
-            );
+        !state.Objects.TryGetValue(Record.KindName, out var records)
+        || (Common.TryGetValue(records, out var common) ? common : Common.GetOrAdd(records, CommonTo(state))).Contains(
+            feature
+        );
+
+    static string[] CommonTo(ClusterState state) =>
+        [
+            .. state
+                .All<Record>(Record.KindName)
+                .Where(record => record.Name.StartsWith(RecordPrefix, StringComparison.Ordinal))
+                .Aggregate(
+                    Own.AsEnumerable(),
+                    (common, record) => common.Intersect(JsonNode.Parse(record.Data)?[Field]?.AsArray().GetValues<string>() ?? [])
+                ),
+        ];
 }

@@ -27,7 +27,7 @@ public sealed record Node() : Resource<NodeSpec, NodeStatus>("v1", KindName)
 }
 
 [KnownUpstream("configSource", "externalID", "providerID")]
-public sealed record NodeSpec
+public sealed record NodeSpec : Extensible
 {
     /// <summary>The range its pods get their addresses from, given by the control plane: <c>10.244.1.0/24</c>.</summary>
     [JsonPropertyName("podCIDR")]
@@ -44,7 +44,7 @@ public sealed record NodeSpec
 }
 
 /// <summary>Keeps pods away that don't tolerate it.</summary>
-public sealed record Taint
+public sealed record Taint : Extensible
 {
     public required string Key { get; init; }
 
@@ -56,7 +56,7 @@ public sealed record Taint
     public DateTimeOffset? TimeAdded { get; init; }
 }
 
-public sealed record NodeStatus
+public sealed record NodeStatus : Extensible
 {
     /// <summary>What the machine has.</summary>
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
@@ -134,7 +134,7 @@ public static class NodeConditions
     };
 }
 
-public sealed record NodeAddress
+public sealed record NodeAddress : Extensible
 {
     public const string InternalIp = "InternalIP";
 
@@ -143,7 +143,7 @@ public sealed record NodeAddress
     public required string Address { get; init; }
 }
 
-public sealed record NodeImage
+public sealed record NodeImage : Extensible
 {
     public IReadOnlyList<string> Names { get; init => field = value ?? []; } = [];
 
@@ -151,7 +151,7 @@ public sealed record NodeImage
 }
 
 /// <summary>What the agent says of its machine.</summary>
-public sealed record NodeInfo
+public sealed record NodeInfo : Extensible
 {
     public string? Architecture { get; init; }
 

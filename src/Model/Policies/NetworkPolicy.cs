@@ -15,7 +15,7 @@ public sealed record NetworkPolicy() : Resource<NetworkPolicySpec, NetworkPolicy
     public const string KindName = "NetworkPolicy";
 }
 
-public sealed record NetworkPolicySpec
+public sealed record NetworkPolicySpec : Extensible
 {
     /// <summary>The pods of the namespace that it is for; an empty one selects all of them.</summary>
     public LabelSelector PodSelector { get; init => field = value ?? new(); } = new();
@@ -40,7 +40,7 @@ public enum PolicyType
     Egress,
 }
 
-public sealed record NetworkPolicyIngressRule
+public sealed record NetworkPolicyIngressRule : Extensible
 {
     /// <summary>Who may connect; everyone when it is empty.</summary>
     public IReadOnlyList<NetworkPolicyPeer> From { get; init => field = value ?? []; } = [];
@@ -49,7 +49,7 @@ public sealed record NetworkPolicyIngressRule
     public IReadOnlyList<NetworkPolicyPort> Ports { get; init => field = value ?? []; } = [];
 }
 
-public sealed record NetworkPolicyEgressRule
+public sealed record NetworkPolicyEgressRule : Extensible
 {
     /// <summary>To whom they may connect; to everyone when it is empty.</summary>
     public IReadOnlyList<NetworkPolicyPeer> To { get; init => field = value ?? []; } = [];
@@ -58,7 +58,7 @@ public sealed record NetworkPolicyEgressRule
 }
 
 /// <summary>Pods by their labels and those of their namespaces (the policy's own when none are chosen), or addresses.</summary>
-public sealed record NetworkPolicyPeer
+public sealed record NetworkPolicyPeer : Extensible
 {
     public LabelSelector? PodSelector { get; init; }
 
@@ -67,7 +67,7 @@ public sealed record NetworkPolicyPeer
     public IpBlock? IpBlock { get; init; }
 }
 
-public sealed record IpBlock
+public sealed record IpBlock : Extensible
 {
     /// <summary>A range of addresses, such as 192.168.1.0/24.</summary>
     public string Cidr { get; init => field = value ?? ""; } = "";
@@ -76,7 +76,7 @@ public sealed record IpBlock
     public IReadOnlyList<string> Except { get; init => field = value ?? []; } = [];
 }
 
-public sealed record NetworkPolicyPort
+public sealed record NetworkPolicyPort : Extensible
 {
     [Default("\"TCP\"")]
     public PortProtocol Protocol { get; init; }
@@ -89,14 +89,14 @@ public sealed record NetworkPolicyPort
 }
 
 /// <summary>The addresses of the pods that the rules' selectors choose now, kept by the control plane for the nodes: by rule, in the rules' order.</summary>
-public sealed record NetworkPolicyStatus
+public sealed record NetworkPolicyStatus : Extensible
 {
     public IReadOnlyList<PeerAddresses> Ingress { get; init => field = value ?? []; } = [];
 
     public IReadOnlyList<PeerAddresses> Egress { get; init => field = value ?? []; } = [];
 }
 
-public sealed record PeerAddresses
+public sealed record PeerAddresses : Extensible
 {
     public IReadOnlyList<string> Addresses { get; init => field = value ?? []; } = [];
 
@@ -104,7 +104,7 @@ public sealed record PeerAddresses
     public IReadOnlyList<NamedPortAddresses> Named { get; init => field = value ?? []; } = [];
 }
 
-public sealed record NamedPortAddresses
+public sealed record NamedPortAddresses : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
 

@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Scheduling;
@@ -10,14 +11,14 @@ public sealed record LimitRange() : Resource<LimitRangeSpec, LimitRangeStatus>("
     public const string KindName = "LimitRange";
 }
 
-public sealed record LimitRangeSpec
+public sealed record LimitRangeSpec : Extensible
 {
     public IReadOnlyList<LimitRangeItem> Limits { get; init => field = value ?? []; } = [];
 }
 
-public sealed record LimitRangeStatus;
+public sealed record LimitRangeStatus : Extensible;
 
-public sealed record LimitRangeItem
+public sealed record LimitRangeItem : Extensible
 {
     public required LimitType Type { get; init; }
 

@@ -21,7 +21,7 @@ public sealed record PodDisruptionBudget() : Resource<PodDisruptionBudgetSpec, P
     }
 }
 
-public sealed record PodDisruptionBudgetSpec
+public sealed record PodDisruptionBudgetSpec : Extensible
 {
     public LabelSelector? Selector { get; init; }
 
@@ -44,4 +44,4 @@ public enum UnhealthyPodEvictionPolicy
 }
 
 [KnownUpstream("conditions", "currentHealthy", "desiredHealthy", "disruptedPods", "disruptionsAllowed", "expectedPods", "observedGeneration")]
-public sealed record PodDisruptionBudgetStatus;
+public sealed record PodDisruptionBudgetStatus : Extensible;

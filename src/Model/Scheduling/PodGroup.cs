@@ -14,7 +14,7 @@ public sealed record PodGroup() : Resource<PodGroupSpec, PodGroupStatus>("schedu
 }
 
 [KnownUpstream("minResources", "scheduleTimeoutSeconds")]
-public sealed record PodGroupSpec
+public sealed record PodGroupSpec : Extensible
 {
     /// <summary>Fewer pods than this are not placed.</summary>
     [Default("1")]
@@ -22,4 +22,4 @@ public sealed record PodGroupSpec
 }
 
 [KnownUpstream("failed", "occupiedBy", "phase", "running", "scheduleStartTime", "scheduled", "succeeded")]
-public sealed record PodGroupStatus;
+public sealed record PodGroupStatus : Extensible;

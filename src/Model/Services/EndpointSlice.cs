@@ -48,7 +48,7 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
 }
 
 [KnownUpstream("deprecatedTopology", "hints", "zone")]
-public sealed record Endpoint
+public sealed record Endpoint : Extensible
 {
     public IReadOnlyList<string> Addresses { get; init => field = value ?? []; } = [];
 
@@ -63,7 +63,7 @@ public sealed record Endpoint
 }
 
 /// <summary>Null means yes for ready and serving, and no for terminating, as upstream.</summary>
-public sealed record EndpointConditions
+public sealed record EndpointConditions : Extensible
 {
     /// <summary>Takes new connections.</summary>
     public bool? Ready { get; init; }
@@ -76,7 +76,7 @@ public sealed record EndpointConditions
 
 /// <summary>The pod behind an address.</summary>
 [KnownUpstream("apiVersion", "fieldPath", "resourceVersion")]
-public sealed record EndpointTarget
+public sealed record EndpointTarget : Extensible
 {
     public required string Kind { get; init; }
 
@@ -88,7 +88,7 @@ public sealed record EndpointTarget
 }
 
 [KnownUpstream("appProtocol")]
-public sealed record EndpointPort
+public sealed record EndpointPort : Extensible
 {
     public string? Name { get; init; }
 

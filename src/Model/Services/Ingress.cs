@@ -20,7 +20,7 @@ public sealed record Ingress() : Resource<IngressSpec, IngressStatus>("networkin
     public IEnumerable<string> Hosts() => Spec.Rules.Select(rule => rule.Host ?? "").DefaultIfEmpty("").Distinct();
 }
 
-public sealed record IngressSpec
+public sealed record IngressSpec : Extensible
 {
     /// <summary>Which ingresses it is for: "orch", or nothing, for those here.</summary>
     public string? IngressClassName { get; init; }
@@ -34,7 +34,7 @@ public sealed record IngressSpec
     public IReadOnlyList<IngressRule> Rules { get; init => field = value ?? []; } = [];
 }
 
-public sealed record IngressTls
+public sealed record IngressTls : Extensible
 {
     /// <summary>The hosts, wildcards among them; all hosts of the rules when there are none.</summary>
     public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
@@ -43,7 +43,7 @@ public sealed record IngressTls
     public required string SecretName { get; init; }
 }
 
-public sealed record IngressRule
+public sealed record IngressRule : Extensible
 {
     /// <summary>The host, or <c>*.example.com</c> for one label in front; null for every host.</summary>
     public string? Host { get; init; }
@@ -51,12 +51,12 @@ public sealed record IngressRule
     public HttpIngress? Http { get; init; }
 }
 
-public sealed record HttpIngress
+public sealed record HttpIngress : Extensible
 {
     public IReadOnlyList<IngressPath> Paths { get; init => field = value ?? []; } = [];
 }
 
-public sealed record IngressPath
+public sealed record IngressPath : Extensible
 {
     [Default("\"/\"")]
     public string Path { get; init => field = value ?? "/"; } = "/";
@@ -74,12 +74,12 @@ public enum IngressPathType
 }
 
 [KnownUpstream("resource")]
-public sealed record IngressBackend
+public sealed record IngressBackend : Extensible
 {
     public required IngressServiceBackend Service { get; init; }
 }
 
-public sealed record IngressServiceBackend
+public sealed record IngressServiceBackend : Extensible
 {
     public required string Name { get; init; }
 
@@ -87,14 +87,14 @@ public sealed record IngressServiceBackend
 }
 
 /// <summary>A service's port by number or by name; one of the two is set.</summary>
-public sealed record ServiceBackendPort
+public sealed record ServiceBackendPort : Extensible
 {
     public int? Number { get; init; }
 
     public string? Name { get; init; }
 }
 
-public sealed record IngressStatus
+public sealed record IngressStatus : Extensible
 {
     /// <summary>The condition that says whether all of it is served, and what is not.</summary>
     public const string Served = "Served";
@@ -106,13 +106,13 @@ public sealed record IngressStatus
 }
 
 /// <summary>Where something is reached from outside.</summary>
-public sealed record LoadBalancerStatus
+public sealed record LoadBalancerStatus : Extensible
 {
     public IReadOnlyList<LoadBalancerIngress> Ingress { get; init => field = value ?? []; } = [];
 }
 
 [KnownUpstream("hostname", "ipMode", "ports")]
-public sealed record LoadBalancerIngress
+public sealed record LoadBalancerIngress : Extensible
 {
     public string? Ip { get; init; }
 }

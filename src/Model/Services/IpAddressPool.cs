@@ -13,7 +13,7 @@ public sealed record IpAddressPool() : Resource<IpAddressPoolSpec, IpAddressPool
 }
 
 [KnownUpstream("avoidBuggyIPs", "serviceAllocation")]
-public sealed record IpAddressPoolSpec
+public sealed record IpAddressPoolSpec : Extensible
 {
     /// <summary>Ranges such as 192.168.1.240-192.168.1.250, 192.168.1.240/28 or 2001:db8::/120.</summary>
     public IReadOnlyList<string> Addresses { get; init => field = value ?? []; } = [];
@@ -23,7 +23,7 @@ public sealed record IpAddressPoolSpec
     public bool AutoAssign { get; init; } = true;
 }
 
-public sealed record IpAddressPoolStatus;
+public sealed record IpAddressPoolStatus : Extensible;
 
 /// <summary>A range of addresses as numbers, both ends included. Those of IPv4 are numbers of IPv6 as well (RFC 4291, section 2.5.5.2), so that none is in ranges of both.</summary>
 public readonly record struct AddressSpan(UInt128 First, UInt128 Last)

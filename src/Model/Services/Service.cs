@@ -15,7 +15,7 @@ public sealed record Service() : Resource<ServiceSpec, ServiceStatus>("v1", Kind
 }
 
 [KnownUpstream("allocateLoadBalancerNodePorts", "externalIPs", "healthCheckNodePort", "loadBalancerClass", "trafficDistribution")]
-public sealed record ServiceSpec
+public sealed record ServiceSpec : Extensible
 {
     /// <summary>What <see cref="ClusterIp"/> says for a service without an address of its own: a name for the pods' addresses.</summary>
     public const string NoAddress = "None";
@@ -109,13 +109,13 @@ public enum TrafficPolicy
     Local,
 }
 
-public sealed record SessionAffinityConfig
+public sealed record SessionAffinityConfig : Extensible
 {
     [JsonPropertyName("clientIP")]
     public ClientIpConfig ClientIp { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ClientIpConfig
+public sealed record ClientIpConfig : Extensible
 {
     /// <summary>Three hours, as upstream.</summary>
     public const int DefaultTimeoutSeconds = 10800;
@@ -125,7 +125,7 @@ public sealed record ClientIpConfig
     public int TimeoutSeconds { get; init; } = DefaultTimeoutSeconds;
 }
 
-public sealed record ServicePort
+public sealed record ServicePort : Extensible
 {
     public string? Name { get; init; }
 
@@ -157,7 +157,7 @@ public sealed record ServicePort
 }
 
 [KnownUpstream("conditions")]
-public sealed record ServiceStatus
+public sealed record ServiceStatus : Extensible
 {
     /// <summary>Of type LoadBalancer: the address that it has on the nodes' link.</summary>
     public LoadBalancerStatus LoadBalancer { get; init => field = value ?? new(); } = new();

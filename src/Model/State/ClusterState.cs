@@ -53,7 +53,7 @@ public sealed record ClusterState
         var kinds = new Dictionary<string, ImmutableSortedDictionary<ResourceKey, Resource>.Builder>(StringComparer.Ordinal);
         foreach (var resource in resources)
         {
-            if (!kinds.TryGetValue(resource.Kind, out var kind)) kinds[resource.Kind] = kind = ImmutableSortedDictionary.CreateBuilder<ResourceKey, Resource>();
+            if (!kinds.TryGetValue(resource.Key.Kind, out var kind)) kinds[resource.Key.Kind] = kind = ImmutableSortedDictionary.CreateBuilder<ResourceKey, Resource>();
             kind[resource.Key] = resource;
         }
 
@@ -72,10 +72,10 @@ public sealed record ClusterState
     /// <summary>The state with this object in it, as a supposition: nothing is counted up.</summary>
     public ClusterState With(Resource resource)
     {
-        var ofKind = Objects.GetValueOrDefault(resource.Kind) ?? ImmutableSortedDictionary<ResourceKey, Resource>.Empty;
+        var ofKind = Objects.GetValueOrDefault(resource.Key.Kind) ?? ImmutableSortedDictionary<ResourceKey, Resource>.Empty;
         return this with
         {
-            Objects = Objects.SetItem(resource.Kind, ofKind.SetItem(resource.Key, resource)),
+            Objects = Objects.SetItem(resource.Key.Kind, ofKind.SetItem(resource.Key, resource)),
             Claims = resource is Service ? Claims.After(ofKind.GetValueOrDefault(resource.Key), resource) : Claims,
         };
     }

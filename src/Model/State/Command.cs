@@ -12,6 +12,9 @@ namespace Orchestrator.Model.State;
 /// <param name="Author">Who asked for it: a user, a controller or a node.</param>
 public sealed record Command(string RequestId, DateTimeOffset Time, string Author)
 {
+    /// <summary>Has each changed object note its <see cref="ObjectMeta.ChangeIndex"/>. Not implied, because servers of earlier releases note none.</summary>
+    public bool Indexed { get; init; }
+
     /// <summary>Refuses the whole command when its writer has been replaced; null for users.</summary>
     public Fence? Fence { get; init; }
 

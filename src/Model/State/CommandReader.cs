@@ -35,6 +35,9 @@ public static class CommandReader
 
         Fence? fence = null;
         var before = reader;
+        var indexed = Field(ref reader, "indexed"u8, JsonTokenType.True);
+        if (indexed) before = reader;
+        else reader = before;
         if (Field(ref reader, "fence"u8, JsonTokenType.StartObject)) fence = (Fence?)JsonSerializer.Deserialize(ref reader, ModelJson.SchemaOf<Fence>());
         else reader = before;
 
@@ -47,7 +50,7 @@ public static class CommandReader
         }
 
         return reader.TokenType == JsonTokenType.EndArray && Next(ref reader, JsonTokenType.EndObject) && !reader.Read()
-            ? new Command(requestId, time.ToUniversalTime(), author) { Fence = fence, Operations = operations }
+            ? new Command(requestId, time.ToUniversalTime(), author) { Indexed = indexed, Fence = fence, Operations = operations }
             : null;
     }
 

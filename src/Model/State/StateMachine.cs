@@ -4,7 +4,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
-using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Model.State;
 
@@ -25,14 +24,15 @@ public static class StateMachine
         var resources = new List<Resource?>(command.Operations.Count);
         foreach (var operation in command.Operations)
         {
+            var version = new Version(revision, command.Indexed ? changes.Count : 0);
             var step = operation switch
             {
-                Create create => Created(next, create, command, revision),
-                Update update => Updated(next, update, revision),
-                UpdateStatus update => StatusUpdated(next, update, revision),
-                Delete delete => Deleted(next, delete, command, revision),
-                Bind bind => Bound(next, bind, command, revision),
-                OpenSession open => SessionOpened(next, open, command, revision),
+                Create create => Created(next, create, command, version),
+                Update update => Updated(next, update, version),
+                UpdateStatus update => StatusUpdated(next, update, version),
+                Delete delete => Deleted(next, delete, command, version),
+                Bind bind => Bound(next, bind, command, version),
+                OpenSession open => SessionOpened(next, open, command, version),
                 Expect expect => Expected(next, expect),
                 ClaimLeadership claim => Step.To(next with { LeaderEpoch = revision, Leader = claim.Server }),
                 _ => throw new System.Diagnostics.UnreachableException($"no rule for {operation.GetType().Name}"),
@@ -70,7 +70,7 @@ public static class StateMachine
             : new Fenced($"written in session {session.Epoch} of node {session.Node}, whose present session is {node.Status.SessionEpoch}");
     }
 
-    static Step Created(ClusterState state, Create create, Command command, long revision)
+    static Step Created(ClusterState state, Create create, Command command, Version version)
     {
         var resource = create.Resource;
         if (state.Find(resource.Key) is not null) return Step.Refuse(new AlreadyExists(resource.Key));
@@ -80,10 +80,10 @@ public static class StateMachine
         return Stored(state, resource with
         {
             Metadata = resource.Metadata with { Generation = 1, CreationTimestamp = command.Time, DeletionTimestamp = null },
-        }, revision);
+        }, version);
     }
 
-    static Step Updated(ClusterState state, Update update, long revision)
+    static Step Updated(ClusterState state, Update update, Version version)
     {
         var resource = update.Resource;
         if (Checked(state, resource, out var stored) is { } refused) return Step.Refuse(refused);
@@ -100,45 +100,33 @@ public static class StateMachine
                 DeletionGracePeriodSeconds = stored.Metadata.DeletionGracePeriodSeconds,
                 Generation = sameSpec ? stored.Metadata.Generation : stored.Metadata.Generation + 1,
                 ResourceVersion = stored.Metadata.ResourceVersion,
+                ChangeIndex = stored.Metadata.ChangeIndex,
             },
         };
-        return sameSpec && ModelJson.Same(next.Metadata, stored.Metadata) ? Step.To(state, stored.Key) : Stored(state, next, revision);
+        if (Deletion.IsFinalized(state, stored, next)) return Step.To(state.Without(stored.Key), stored.Key);
+        return sameSpec && ModelJson.Same(next.Metadata, stored.Metadata) && SameOtherFields(next, stored) ? Step.To(state, stored.Key) : Stored(state, next, version);
     }
+
+    static bool SameOtherFields(Resource next, Resource stored) =>
+        next is Unstructured || ReferenceEquals(next.OtherFields, stored.OtherFields) || ModelJson.Same(next.OtherFields, stored.OtherFields);
 
     static Conflict Taken(ResourceKey key, ResourceKey holder) => new(key, 0, 0, $"its address or one of its ports of the nodes belongs to {holder} already");
 
-    static Step StatusUpdated(ClusterState state, UpdateStatus update, long revision)
+    static Step StatusUpdated(ClusterState state, UpdateStatus update, Version version)
     {
         if (Checked(state, update.Resource, out var stored) is { } refused) return Step.Refuse(refused);
-        return stored!.SameStatusAs(update.Resource) ? Step.To(state, stored.Key) : Stored(state, stored.WithStatusOf(update.Resource), revision);
+        return stored!.SameStatusAs(update.Resource) ? Step.To(state, stored.Key) : Stored(state, stored.WithStatusOf(update.Resource), version);
     }
 
-    static Step Deleted(ClusterState state, Delete delete, Command command, long revision)
+    static Step Deleted(ClusterState state, Delete delete, Command command, Version version)
     {
         var stored = state.Find(delete.Key);
         if (stored is null || (delete.Uid is not null && stored.Metadata.Uid != delete.Uid)) return Step.Refuse(new NotFound(delete.Key));
-        if (stored is Namespace home && state.IsInUse(home.Name))
+        return Deletion.Apply(state, stored, delete, command.Time) switch
         {
-            // Its content goes first, so that no new namespace of the name finds what is left of the old one.
-            if (home.IsBeingDeleted()) return Step.To(state, delete.Key);
-            return Stored(state, home with { Metadata = home.Metadata with { DeletionTimestamp = command.Time }, Status = home.Status with { Phase = Namespace.Terminating } }, revision);
-        }
-
-        // Pods keep their claims until they end, whoever asks, and claims their volumes.
-        if ((stored is PersistentVolumeClaim claim && claim.IsInUse(state))
-            || (stored is PersistentVolume volume && delete.OnceReleased == true && VolumeChoice.PhaseOf(state, volume) == VolumePhase.Bound))
-        {
-            if (stored.Metadata.DeletionTimestamp is not null) return Step.To(state, delete.Key);
-            return Stored(state, stored with { Metadata = stored.Metadata with { DeletionTimestamp = command.Time } }, revision);
-        }
-
-        if (stored is not Pod { Spec.NodeName: not null } pod || pod.IsTerminal() || delete.GraceSeconds == 0)
-            return Step.To(state.Without(delete.Key), delete.Key);
-
-        var grace = Math.Clamp(delete.GraceSeconds ?? pod.Spec.GraceSeconds(), 0, int.MaxValue); // whatever is asked for, no server may fail to apply it
-        var until = command.Time.AddSeconds(grace);
-        if (pod.Metadata.DeletionTimestamp <= until) return Step.To(state, delete.Key); // a second request may only shorten the grace
-        return Stored(state, pod with { Metadata = pod.Metadata with { DeletionTimestamp = until, DeletionGracePeriodSeconds = grace } }, revision);
+            null => Step.To(state.Without(delete.Key), delete.Key),
+            var marked => ReferenceEquals(marked, stored) ? Step.To(state, delete.Key) : Stored(state, marked, version),
+        };
     }
 
     static Step Expected(ClusterState state, Expect expect)
@@ -152,7 +140,7 @@ public static class StateMachine
         }));
     }
 
-    static Step Bound(ClusterState state, Bind bind, Command command, long revision)
+    static Step Bound(ClusterState state, Bind bind, Command command, Version version)
     {
         if (state.Find(bind.Pod) is not Pod pod || pod.Metadata.Uid != bind.Uid) return Step.Refuse(new NotFound(bind.Pod));
         var node = new ResourceKey(Node.KindName, "", bind.Node);
@@ -167,23 +155,23 @@ public static class StateMachine
             Metadata = bind.Devices.Count == 0 ? pod.Metadata : pod.Metadata with { Annotations = WithDevices(pod.Metadata.Annotations, bind.Devices) },
             Spec = pod.Spec with { NodeName = bind.Node },
             Status = pod.Status with { Conditions = pod.Status.Conditions.With(scheduled) },
-        }, revision);
+        }, version);
     }
 
     static Dictionary<string, string> WithDevices(IReadOnlyDictionary<string, string> annotations, IReadOnlyList<int> devices) =>
         new(annotations) { [Pod.DevicesAnnotation] = string.Join(',', devices) };
 
-    static Step SessionOpened(ClusterState state, OpenSession open, Command command, long revision)
+    static Step SessionOpened(ClusterState state, OpenSession open, Command command, Version version)
     {
         var said = open.Node;
-        var status = said.Status with { SessionEpoch = revision };
+        var status = said.Status with { SessionEpoch = version.Revision };
         if (state.Find(said.Key) is not Node stored)
         {
             return Stored(state, said with
             {
                 Status = status,
                 Metadata = said.Metadata with { Generation = 1, CreationTimestamp = command.Time },
-            }, revision);
+            }, version);
         }
 
         var labels = new Dictionary<string, string>(stored.Metadata.Labels);
@@ -192,14 +180,14 @@ public static class StateMachine
         {
             Metadata = stored.Metadata with { Labels = labels },
             Status = status with { Conditions = stored.Status.Conditions, Bindings = stored.Status.Bindings },
-        }, revision);
+        }, version);
     }
 
-    static Step Stored(ClusterState state, Resource resource, long revision)
+    static Step Stored(ClusterState state, Resource resource, Version version)
     {
         var stored = resource with
         {
-            Metadata = resource.Metadata with { ResourceVersion = revision.ToString(CultureInfo.InvariantCulture) },
+            Metadata = resource.Metadata with { ResourceVersion = version.Revision.ToString(CultureInfo.InvariantCulture), ChangeIndex = version.Index > 0 && resource is not Record ? version.Index : null },
         };
         return Step.To(state.With(stored), stored.Key) with { Stored = stored };
     }
@@ -213,6 +201,9 @@ public static class StateMachine
             ? new Conflict(resource.Key, seen, stored.Metadata.Revision(), "it was changed meanwhile; read it again and repeat the change")
             : null;
     }
+
+    /// <summary>A revision, and a position among its changes.</summary>
+    readonly record struct Version(long Revision, int Index);
 
     /// <summary>The state after one operation, or why the whole command is refused.</summary>
     readonly record struct Step(ClusterState? Next, ResourceKey? Key, ApplyResult? Refused, Resource? Stored = null)

@@ -79,11 +79,11 @@ public sealed class Vocabulary
         SortedDictionary<string, string> words = new(StringComparer.Ordinal);
         if (type == typeof(Resource) || type.IsEnum || schema.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary) types[name] = words; // before what is below it, which may hold it again
         else return Anything;
-        if (type == typeof(Resource)) Kinds.All.ToList().ForEach(kind => words[$"kind={kind.Name}"] = Add(kind.Schema.Type, types));
+        if (type == typeof(Resource)) Kinds.All.Select(kind => (kind.Name, kind.Schema.Type)).Append((Any, typeof(Unstructured))).ToList().ForEach(kind => words[$"kind={kind.Item1}"] = Add(kind.Item2, types));
         else if (type.IsEnum) Enum.GetNames(type).ToList().ForEach(value => words[$"={value}"] = Anything);
         else if (schema.PolymorphismOptions is { } union) union.DerivedTypes.ToList().ForEach(member => words[$"{union.TypeDiscriminatorPropertyName}={member.TypeDiscriminator}"] = Member(member.DerivedType, union, types));
         else if (schema.Kind == JsonTypeInfoKind.Dictionary) words[Any] = Add(schema.ElementType!, types);
-        else schema.Properties.ToList().ForEach(property => words[property.Name] = Add(property.PropertyType, types));
+        else schema.Properties.ToList().ForEach(property => words[property.IsExtensionData ? Any : property.Name] = property.IsExtensionData ? Anything : Add(property.PropertyType, types));
         return name;
     }
 
@@ -114,7 +114,7 @@ public sealed class Vocabulary
                     return good;
                 case JsonObject map when Discriminator(words) is { } field:
                     var member = $"{field}={map[field]}";
-                    if (words.TryGetValue(member, out var of)) return Take(map, of, path);
+                    if (words.TryGetValue(member, out var of) || words.TryGetValue($"{field}={Any}", out of)) return Take(map, of, path);
                     IsUnsayable = true;
                     return No($"{path} with {member}");
                 case JsonObject map:
@@ -130,7 +130,7 @@ public sealed class Vocabulary
             foreach (var (name, value) in map.ToList())
             {
                 var below = path.Length == 0 ? name : $"{path}.{name}";
-                var isKnown = words.TryGetValue(Any, out var type) || words.TryGetValue(name, out type);
+                var isKnown = words.TryGetValue(name, out var type) || words.TryGetValue(Any, out type);
                 if (isKnown ? !Take(value, type!, below) : !No(below)) map.Remove(name); // a known one has a type
             }
         }

@@ -35,7 +35,7 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
 
 [KnownUpstream("awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume", "flocker", "gcePersistentDisk", "glusterfs", "hostPath", "iscsi",
     "mountOptions", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO", "storageos", "volumeAttributesClassName", "volumeMode", "vsphereVolume")]
-public sealed record PersistentVolumeSpec
+public sealed record PersistentVolumeSpec : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
 
@@ -58,7 +58,7 @@ public sealed record PersistentVolumeSpec
 
 /// <summary>A directory that the node has already, such as a disk's mount point. The cluster neither makes nor removes it.</summary>
 [KnownUpstream("fsType")]
-public sealed record LocalVolume
+public sealed record LocalVolume : Extensible
 {
     public required string Path { get; init; }
 }
@@ -73,7 +73,7 @@ public enum ReclaimPolicy
 }
 
 [KnownUpstream("apiVersion", "fieldPath", "kind", "resourceVersion")]
-public sealed record ClaimReference
+public sealed record ClaimReference : Extensible
 {
     public required string Namespace { get; init; }
 
@@ -86,12 +86,12 @@ public sealed record ClaimReference
     public ResourceKey Key => new(PersistentVolumeClaim.KindName, Namespace, Name);
 }
 
-public sealed record VolumeNodeAffinity
+public sealed record VolumeNodeAffinity : Extensible
 {
     public NodeSelector? Required { get; init; }
 }
 
-public sealed record PersistentVolumeStatus
+public sealed record PersistentVolumeStatus : Extensible
 {
     public VolumePhase Phase { get; init; }
 

@@ -43,7 +43,7 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
 }
 
 [KnownUpstream("dataSource", "dataSourceRef", "volumeAttributesClassName", "volumeMode")]
-public sealed record PersistentVolumeClaimSpec
+public sealed record PersistentVolumeClaimSpec : Extensible
 {
     public IReadOnlyList<AccessMode> AccessModes { get; init => field = value ?? []; } = [];
 
@@ -61,7 +61,7 @@ public sealed record PersistentVolumeClaimSpec
 
 /// <summary>How much is asked for. It is kept for the record: a directory of a node has no limit of its own.</summary>
 [KnownUpstream("limits")]
-public sealed record VolumeResources
+public sealed record VolumeResources : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Requests { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
 }
@@ -74,7 +74,7 @@ public enum AccessMode
     ReadWriteOncePod,
 }
 
-public sealed record PersistentVolumeClaimStatus
+public sealed record PersistentVolumeClaimStatus : Extensible
 {
     public ClaimPhase Phase { get; init; }
 

@@ -1,7 +1,9 @@
+using Orchestrator.Model.Schema;
+
 namespace Orchestrator.Model.Values;
 
 /// <summary>Chooses objects by their labels; every requirement has to hold, and an empty selector chooses everything.</summary>
-public sealed record LabelSelector
+public sealed record LabelSelector : Extensible
 {
     public IReadOnlyDictionary<string, string> MatchLabels { get; init => field = value ?? Empty.Map; } = Empty.Map;
 
@@ -20,7 +22,7 @@ public sealed record LabelSelector
 }
 
 /// <summary>One requirement of a selector, such as <c>tier In (web, api)</c>.</summary>
-public sealed record LabelRequirement
+public sealed record LabelRequirement : Extensible
 {
     public required string Key { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Model.Workloads;
 
@@ -22,12 +23,12 @@ public sealed record ControllerRevision() : Resource("apps/v1", KindName)
     public override bool SameSpecAs(Resource other) => other is ControllerRevision same && Revision == same.Revision && ModelJson.Same(Data, same.Data);
 }
 
-public sealed record RevisionData
+public sealed record RevisionData : Extensible
 {
     public RevisionSpec Spec { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record RevisionSpec
+public sealed record RevisionSpec : Extensible
 {
     public PodTemplate Template { get; init => field = value ?? new(); } = new();
 }

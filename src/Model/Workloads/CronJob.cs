@@ -12,7 +12,7 @@ public sealed record CronJob() : Resource<CronJobSpec, CronJobStatus>("batch/v1"
     public const string ScheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 }
 
-public sealed record CronJobSpec
+public sealed record CronJobSpec : Extensible
 {
     /// <summary>Minute, hour, day of month, month, day of week; or @hourly, @daily, @weekly, @monthly, @yearly.</summary>
     public string Schedule { get; init => field = value ?? ""; } = "";
@@ -50,14 +50,14 @@ public enum ConcurrencyPolicy
     Replace,
 }
 
-public sealed record JobTemplate
+public sealed record JobTemplate : Extensible
 {
     public ObjectMeta Metadata { get; init => field = value ?? new(); } = new();
 
     public JobSpec Spec { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record CronJobStatus
+public sealed record CronJobStatus : Extensible
 {
     /// <summary>The jobs that run.</summary>
     public IReadOnlyList<ObjectReference> Active { get; init => field = value ?? []; } = [];
@@ -68,7 +68,7 @@ public sealed record CronJobStatus
 }
 
 /// <summary>Names another object. Source: Kubernetes core/v1 ObjectReference.</summary>
-public sealed record ObjectReference
+public sealed record ObjectReference : Extensible
 {
     public string? ApiVersion { get; init; }
 

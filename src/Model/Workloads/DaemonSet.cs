@@ -11,7 +11,7 @@ public sealed record DaemonSet() : Resource<DaemonSetSpec, DaemonSetStatus>("app
     public const string KindName = "DaemonSet";
 }
 
-public sealed record DaemonSetSpec
+public sealed record DaemonSetSpec : Extensible
 {
     [Immutable]
     public LabelSelector Selector { get; init => field = value ?? new(); } = new();
@@ -28,7 +28,7 @@ public sealed record DaemonSetSpec
     public int? RevisionHistoryLimit { get; init; }
 }
 
-public sealed record DaemonSetUpdateStrategy
+public sealed record DaemonSetUpdateStrategy : Extensible
 {
     [Default("\"RollingUpdate\"")]
     public UpdateStrategyType Type { get; init; }
@@ -44,7 +44,7 @@ public enum UpdateStrategyType
     OnDelete,
 }
 
-public sealed record DaemonSetRollingUpdate
+public sealed record DaemonSetRollingUpdate : Extensible
 {
     /// <summary>How many nodes may be without their pod during a rollout, as a count or a percentage (rounded up).</summary>
     [Default("1")]
@@ -55,7 +55,7 @@ public sealed record DaemonSetRollingUpdate
     public IntOrString? MaxSurge { get; init; }
 }
 
-public sealed record DaemonSetStatus
+public sealed record DaemonSetStatus : Extensible
 {
     /// <summary>Nodes that should have a pod and have one.</summary>
     public int CurrentNumberScheduled { get; init; }

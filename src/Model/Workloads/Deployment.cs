@@ -11,7 +11,7 @@ public sealed record Deployment() : Resource<DeploymentSpec, DeploymentStatus>("
     public const string KindName = "Deployment";
 }
 
-public sealed record DeploymentSpec
+public sealed record DeploymentSpec : Extensible
 {
     [Default("1")]
     public int? Replicas { get; init; }
@@ -38,7 +38,7 @@ public sealed record DeploymentSpec
     public int? ProgressDeadlineSeconds { get; init; }
 }
 
-public sealed record DeploymentStrategy
+public sealed record DeploymentStrategy : Extensible
 {
     [Default("\"RollingUpdate\"")]
     public DeploymentStrategyType Type { get; init; }
@@ -52,7 +52,7 @@ public enum DeploymentStrategyType
     Recreate,
 }
 
-public sealed record RollingUpdate
+public sealed record RollingUpdate : Extensible
 {
     /// <summary>How many pods may be missing during a rollout, as a count or a percentage (rounded down).</summary>
     [Default("\"25%\"")]
@@ -63,7 +63,7 @@ public sealed record RollingUpdate
     public IntOrString? MaxSurge { get; init; }
 }
 
-public sealed record DeploymentStatus
+public sealed record DeploymentStatus : Extensible
 {
     public int Replicas { get; init; }
 

@@ -45,7 +45,7 @@ public static class JobConditions
 }
 
 [KnownUpstream("backoffLimitPerIndex", "managedBy", "manualSelector", "maxFailedIndexes", "podReplacementPolicy", "selector", "successPolicy")]
-public sealed record JobSpec
+public sealed record JobSpec : Extensible
 {
     /// <summary>Pods at a time.</summary>
     [Default("1")]
@@ -88,13 +88,13 @@ public enum CompletionMode
     Indexed,
 }
 
-public sealed record PodFailurePolicy
+public sealed record PodFailurePolicy : Extensible
 {
     public IReadOnlyList<PodFailureRule> Rules { get; init => field = value ?? []; } = [];
 }
 
 /// <summary>Exactly one of the two is asked about.</summary>
-public sealed record PodFailureRule
+public sealed record PodFailureRule : Extensible
 {
     public required PodFailureAction Action { get; init; }
 
@@ -115,7 +115,7 @@ public enum PodFailureAction
     Count,
 }
 
-public sealed record ExitCodeRequirement
+public sealed record ExitCodeRequirement : Extensible
 {
     /// <summary>Null for any container.</summary>
     public string? ContainerName { get; init; }
@@ -131,7 +131,7 @@ public enum ExitCodeOperator
     NotIn,
 }
 
-public sealed record PodConditionRequirement
+public sealed record PodConditionRequirement : Extensible
 {
     public required string Type { get; init; }
 
@@ -139,7 +139,7 @@ public sealed record PodConditionRequirement
     public ConditionStatus Status { get; init; }
 }
 
-public sealed record JobStatus
+public sealed record JobStatus : Extensible
 {
     /// <summary>Pods that are waiting or running.</summary>
     public int Active { get; init; }

@@ -11,7 +11,7 @@ public sealed record ReplicaSet() : Resource<ReplicaSetSpec, ReplicaSetStatus>("
     public const string KindName = "ReplicaSet";
 }
 
-public sealed record ReplicaSetSpec
+public sealed record ReplicaSetSpec : Extensible
 {
     [Default("1")]
     public int? Replicas { get; init; }
@@ -25,7 +25,7 @@ public sealed record ReplicaSetSpec
     public PodTemplate Template { get; init => field = value ?? new(); } = new();
 }
 
-public sealed record ReplicaSetStatus
+public sealed record ReplicaSetStatus : Extensible
 {
     public int Replicas { get; init; }
 

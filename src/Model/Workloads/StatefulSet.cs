@@ -18,7 +18,7 @@ public sealed record StatefulSet() : Resource<StatefulSetSpec, StatefulSetStatus
     public const string PodIndexLabel = "apps.kubernetes.io/pod-index";
 }
 
-public sealed record StatefulSetSpec
+public sealed record StatefulSetSpec : Extensible
 {
     [Default("1")]
     public int? Replicas { get; init; }
@@ -56,7 +56,7 @@ public sealed record StatefulSetSpec
 }
 
 /// <summary>What becomes of the claims of pods that are no longer wanted. What becomes of their files then, the volume's reclaim policy says. Source: KEP-1847.</summary>
-public sealed record ClaimRetentionPolicy
+public sealed record ClaimRetentionPolicy : Extensible
 {
     /// <summary>When the set is deleted.</summary>
     [Default("\"Retain\"")]
@@ -75,7 +75,7 @@ public enum ClaimRetention
 
 /// <summary>What a StatefulSet makes claims from.</summary>
 [KnownUpstream("apiVersion", "kind", "status")]
-public sealed record ClaimTemplate
+public sealed record ClaimTemplate : Extensible
 {
     public ObjectMeta Metadata { get; init => field = value ?? new(); } = new();
 
@@ -91,13 +91,13 @@ public enum PodManagementPolicy
     Parallel,
 }
 
-public sealed record StatefulSetOrdinals
+public sealed record StatefulSetOrdinals : Extensible
 {
     /// <summary>The number of the first pod.</summary>
     public int Start { get; init; }
 }
 
-public sealed record StatefulSetUpdateStrategy
+public sealed record StatefulSetUpdateStrategy : Extensible
 {
     [Default("\"RollingUpdate\"")]
     public UpdateStrategyType Type { get; init; }
@@ -106,13 +106,13 @@ public sealed record StatefulSetUpdateStrategy
 }
 
 [KnownUpstream("maxUnavailable")]
-public sealed record StatefulSetRollingUpdate
+public sealed record StatefulSetRollingUpdate : Extensible
 {
     /// <summary>Pods with a lower number keep the old template.</summary>
     public int Partition { get; init; }
 }
 
-public sealed record StatefulSetStatus
+public sealed record StatefulSetStatus : Extensible
 {
     public int Replicas { get; init; }
 

@@ -9,7 +9,7 @@ static class TemplateHash
 {
     public const string Label = "pod-template-hash";
 
-    public static string Of(PodTemplate template) => ShortHash.Of(ModelJson.Encode(template));
+    public static string Of(PodTemplate template) => ShortHash.Of(ModelJson.EncodeDeclared(template));
 
     /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>
     public static string? On(ReplicaSet set) => set.Spec.Template.Metadata.Labels.GetValueOrDefault(Label);

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;

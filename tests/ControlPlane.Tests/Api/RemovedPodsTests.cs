@@ -1,6 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;

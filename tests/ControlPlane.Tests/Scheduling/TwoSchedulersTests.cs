@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

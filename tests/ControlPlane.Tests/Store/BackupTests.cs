@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

@@ -2,9 +2,9 @@ using System.Text;
 using DotNext.IO.Log;
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
-using Orchestrator.ControlPlane.Store.Raft.Wal;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
+using Orchestrator.Store.Raft.Wal;
 using Orchestrator.Testing;
 using Xunit.Abstractions;
 

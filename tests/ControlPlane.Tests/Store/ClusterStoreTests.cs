@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;

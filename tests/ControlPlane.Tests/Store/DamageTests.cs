@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

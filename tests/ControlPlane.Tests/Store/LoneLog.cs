@@ -3,8 +3,8 @@ using DotNext.IO;
 using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging.Abstractions;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

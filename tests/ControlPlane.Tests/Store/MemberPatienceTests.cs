@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

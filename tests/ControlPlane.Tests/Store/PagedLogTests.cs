@@ -1,8 +1,8 @@
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
-using Orchestrator.ControlPlane.Store.Raft.Wal;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
+using Orchestrator.Store.Raft.Wal;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

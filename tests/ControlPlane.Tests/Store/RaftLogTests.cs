@@ -1,6 +1,6 @@
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
-using Orchestrator.ControlPlane.Store.Raft.Wal;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
+using Orchestrator.Store.Raft.Wal;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

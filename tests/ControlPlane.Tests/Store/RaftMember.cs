@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -2,9 +2,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
-using Orchestrator.ControlPlane.Store.Raft;
-using Orchestrator.ControlPlane.Store.Raft.Wal;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
+using Orchestrator.Store.Raft.Wal;
 using Orchestrator.ControlPlane.Tests.Security;
 using Orchestrator.Testing;
 

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -1,6 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Api;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

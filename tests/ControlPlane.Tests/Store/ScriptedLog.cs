@@ -1,5 +1,5 @@
 using System.Net;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

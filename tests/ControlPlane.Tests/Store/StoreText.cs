@@ -1,5 +1,5 @@
 using System.Text;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Testing;
 using Xunit.Abstractions;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Testing;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Faults.Seeded;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Faults.Traffic;
 

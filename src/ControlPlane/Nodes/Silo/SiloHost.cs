@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orleans.Configuration;
 
 namespace Orchestrator.ControlPlane.Nodes.Silo;

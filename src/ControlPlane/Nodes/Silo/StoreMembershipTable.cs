@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Options;
-using Orchestrator.ControlPlane.Store;
+using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orleans.Configuration;

@@ -1,0 +1,144 @@
+using System.Threading.Channels;
+using DotNext.IO;
+using Orchestrator.Store.Raft.Wal;
+
+namespace Orchestrator.Store.Raft;
+
+/// <summary>From the log into the state: what is committed is applied in the background, and a snapshot takes the place of what is before it.</summary>
+sealed partial class RaftLog
+{
+    readonly Channel<bool> _commits = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    readonly Lock _committing = new();
+    readonly Task _applying;
+
+    // Entries come from the loop here, and snapshots from the network.
+    readonly SemaphoreSlim _feeding = new(1, 1);
+
+    TaskCompletionSource _advanced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    long _committed;
+    long _applied;
+
+    public long Committed => Volatile.Read(ref _committed);
+
+    /// <summary>So far the machine was fed. It may still be loading a snapshot.</summary>
+    public long Applied => Volatile.Read(ref _applied);
+
+    /// <summary>Has the entries up to an index applied, once this member's disk has them: the library counts a leader among the majority without asking.</summary>
+    /// <returns>How many were not committed before.</returns>
+    public long Commit(long index)
+    {
+        ThrowIfEnded();
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(index, long.Max(Last, Committed));
+        if (index <= Committed) return 0;
+        OnDisk(() =>
+        {
+            Failpoints.Reach(Failpoint.Committing);
+            if (Flushed < index) _entries.Flush(index);
+        });
+        var count = CommitFlushed(index);
+        _commits.Writer.TryWrite(true);
+        OnDisk(() => Failpoints.Reach(Failpoint.Committed));
+        return count;
+    }
+
+    /// <exception cref="LogFailedException">It will never be applied here.</exception>
+    public async ValueTask WaitForAppliedAsync(long index, CancellationToken token)
+    {
+        while (true)
+        {
+            var advanced = Volatile.Read(ref _advanced).Task; // before the look, so that no step is missed
+            if (Applied >= index) return;
+            ThrowIfEnded();
+            await advanced.WaitAsync(token);
+        }
+    }
+
+    /// <summary>Takes a leader's snapshot of the entries up to an index.</summary>
+    public async ValueTask InstallAsync(IDataTransferObject snapshot, long index, CancellationToken token)
+    {
+        await _appending.WaitAsync(token);
+        await _feeding.WaitAsync(CancellationToken.None);
+        try
+        {
+            ThrowIfEnded();
+            var accepted = await _machine.InstallAsync(snapshot, index, token);
+            OnDisk(() => _entries.GoOnFrom(accepted.Index, accepted.Term));
+            CommitFlushed(accepted.Index);
+            Volatile.Write(ref _applied, long.Max(_applied, accepted.Index));
+            Advance();
+            Compact(accepted.Index);
+        }
+        finally
+        {
+            _feeding.Release();
+            _appending.Release();
+        }
+    }
+
+    long CommitFlushed(long index)
+    {
+        lock (_committing)
+        {
+            var count = long.Max(0, index - _committed);
+            if (count == 0) return 0;
+            OnDisk(() => _entries.NoteCommitted(index));
+            Volatile.Write(ref _committed, index);
+            return count;
+        }
+    }
+
+    async Task ApplyAlwaysAsync()
+    {
+        try
+        {
+            Compact(Applied); // a crash may have come between a snapshot and this
+            do
+            {
+                while (Applied < Committed) await ApplyNextAsync();
+            }
+            while (await _commits.Reader.WaitToReadAsync() && _commits.Reader.TryRead(out _));
+        }
+        catch (Exception cause)
+        {
+            if (!_closed) Fail(cause);
+        }
+    }
+
+    async ValueTask ApplyNextAsync()
+    {
+        await _feeding.WaitAsync();
+        try
+        {
+            var index = _applied + 1;
+            if (index > Committed) return; // a snapshot came first
+            var record = _entries.Find(index, index)![0]; // what is committed stays until a snapshot has it
+            using var bytes = Read(record);
+            await _machine.ApplyAsync(record, bytes.Memory[LogRecord.HeadBytes..]);
+            Volatile.Write(ref _applied, index);
+        }
+        finally
+        {
+            _feeding.Release();
+        }
+
+        Advance();
+    }
+
+    /// <summary>Deletes what a snapshot stands for.</summary>
+    void Compact(long index)
+    {
+        try
+        {
+            if (index == 0) return;
+            _entries.DropBefore(index);
+            _machine.DeleteSnapshotsBefore(index);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            Fail(cause);
+        }
+    }
+
+    /// <summary>Has all who wait look again.</summary>
+    void Advance() => Interlocked.Exchange(ref _advanced, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+}
