@@ -9,7 +9,7 @@ public static class ResourceMessages
 {
     public static ResourceMessage ToMessage(this Resource resource) => new()
     {
-        Kind = resource.Kind,
+        Kind = resource.Key.Kind,
         Namespace = resource.Namespace,
         Name = resource.Name,
         Revision = resource.Metadata.Revision(),

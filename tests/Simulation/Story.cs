@@ -150,7 +150,7 @@ sealed partial class Story
     string Shown(string word)
     {
         var kind = Kinds.Named(word)!; // a story names kinds that there are
-        var columns = Table.Of(kind).Where(column => !column.Wide || column.Name == "NODE").ToList();
+        var columns = Table.Of(kind.Name).Where(column => !column.Wide || column.Name == "NODE").ToList();
         List<IReadOnlyList<string>> rows = [[.. columns.Select(column => column.Name)]];
         var oldestFirst = _cluster.State.All<Resource>(kind.Name).OrderBy(each => each.Metadata.CreationTimestamp).ThenBy(each => each.Key);
         rows.AddRange(oldestFirst.Select(each => (IReadOnlyList<string>)[.. columns.Select(column => Plain(column.Cell(each, _cluster.Now)))]).ToList().OrderBy(row => row[0], StringComparer.Ordinal));

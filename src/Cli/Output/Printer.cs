@@ -75,7 +75,7 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
 
     string Table(Kind kind, IReadOnlyList<Resource> resources, bool wide, bool withKind)
     {
-        var columns = Model.Tables.Table.Of(kind).Where(column => wide || !column.Wide).ToList();
+        var columns = Model.Tables.Table.Of(kind.Name).Where(column => wide || !column.Wide).ToList();
         var named = showNamespace && kind.Namespaced;
         List<string> titles = [.. named ? ["NAMESPACE"] : Array.Empty<string>(), .. columns.Select(column => column.Name), .. ShowLabels ? ["LABELS"] : Array.Empty<string>()];
         var now = clock.GetUtcNow();

@@ -53,7 +53,11 @@ public sealed record Create(Resource Resource) : Operation;
 public sealed record Update(Resource Resource) : Operation;
 
 /// <summary>Replaces an object's status only. Its resourceVersion, when set, must be the stored one.</summary>
-public sealed record UpdateStatus(Resource Resource) : Operation;
+public sealed record UpdateStatus(Resource Resource) : Operation
+{
+    /// <summary>Also replaces labels, annotations and managed fields, as a Kubernetes client's write to /status does.</summary>
+    public bool WithMetadata { get; init; }
+}
 
 /// <summary>
 /// Removes an object. A pod on a node is first only marked, with the end of its grace, and removed by the node's agent when it has stopped.

@@ -115,6 +115,13 @@ public static class StateMachine
     static Step StatusUpdated(ClusterState state, UpdateStatus update, Version version)
     {
         if (Checked(state, update.Resource, out var stored) is { } refused) return Step.Refuse(refused);
+        if (update.WithMetadata)
+        {
+            var sent = update.Resource.Metadata;
+            var metadata = stored!.Metadata with { Labels = sent.Labels, Annotations = sent.Annotations, ManagedFields = sent.ManagedFields };
+            if (!ModelJson.Same(metadata, stored.Metadata)) return Stored(state, stored.WithStatusOf(update.Resource) with { Metadata = metadata }, version);
+        }
+
         return stored!.SameStatusAs(update.Resource) ? Step.To(state, stored.Key) : Stored(state, stored.WithStatusOf(update.Resource), version);
     }
 

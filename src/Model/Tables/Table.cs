@@ -12,14 +12,15 @@ public static class Table
     const string None = "<none>";
 
     /// <summary>The columns of a kind, the wide ones included.</summary>
-    public static IReadOnlyList<Column> Of(Kind kind) => [Name, .. Own(kind), .. Wide(kind)];
+    /// <param name="kind">As in a <see cref="ResourceKey"/>.</param>
+    public static IReadOnlyList<Column> Of(string kind) => kind == TransientKinds.Event ? UnstructuredColumns.Event : [Name, .. Own(kind), .. Wide(kind)];
 
     static readonly Column Name = new("NAME", static (resource, _) => resource.Name);
 
     static readonly Column Age = new("AGE", static (resource, now) =>
         resource.Metadata.CreationTimestamp is { } created ? Durations.Text(now - created) : "<unknown>");
 
-    static IReadOnlyList<Column> Own(Kind kind) => kind.Name switch
+    static IReadOnlyList<Column> Own(string kind) => kind switch
     {
         Pods.Pod.KindName => [.. PodColumns.Own, Age],
         Workloads.Deployment.KindName => [.. WorkloadColumns.Deployment, Age],
@@ -48,10 +49,10 @@ public static class Table
         Scheduling.ResourceQuota.KindName => [.. SchedulingColumns.Quota, Age],
         Nodes.Node.KindName => [.. NodeColumns.Own, Age, NodeColumns.Version],
         Meta.Namespace.KindName => [new Column("STATUS", static (resource, _) => ((Meta.Namespace)resource).Status.Phase ?? "Active"), Age],
-        _ => [Age],
+        _ => [.. UnstructuredColumns.Of(kind), Age],
     };
 
-    static IReadOnlyList<Column> Wide(Kind kind) => kind.Name switch
+    static IReadOnlyList<Column> Wide(string kind) => kind switch
     {
         Pods.Pod.KindName => PodColumns.Wide,
         Workloads.Deployment.KindName => WorkloadColumns.WideDeployment,

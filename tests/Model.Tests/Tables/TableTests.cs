@@ -39,5 +39,5 @@ public sealed class TableTests
     }
 
     static string Row(Resource resource, params string[] columns) =>
-        string.Join(' ', columns.Select(name => Table.Of(Kinds.Find(resource.Kind)!).Single(column => column.Name == name).Cell(resource, DateTimeOffset.UnixEpoch))); // of known kinds
+        string.Join(' ', columns.Select(name => Table.Of(resource.Key.Kind).Single(column => column.Name == name).Cell(resource, DateTimeOffset.UnixEpoch)));
 }
