@@ -1,0 +1,194 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.ApiMachinery.Registry;
+
+namespace Orchestrator.ApiMachinery.ServerSideApply;
+
+/// <summary>
+/// Server-side apply, and the record in <c>metadata.managedFields</c> of who set which field. Paths are not converted
+/// between the versions of a kind: an entry of another version owns the fields that have the same path in both.
+/// </summary>
+public static class FieldTracking
+{
+    /// <summary>Owns what an untracked object had at its first apply.</summary>
+    const string BeforeFirstApply = "before-first-apply";
+
+    const string ScaleVersion = "autoscaling/v1";
+
+    static readonly FieldSet Replicas = FieldSet.OfPaths("spec.replicas");
+
+    /// <summary>Records a create, update or patch. Both objects are decoded and defaulted.</summary>
+    /// <param name="live">Null for a create.</param>
+    public static JsonObject Update(JsonObject? live, JsonObject updated, ResourceDefinition resource, FieldOwner owner)
+    {
+        var entries = owner.Subresource.Length > 0 ? ManagedFields.Read(live) : RequestedEntries(live, updated);
+        if (live is not null && entries.Count == 0)
+            return ManagedFields.Write(updated, []);
+        entries = Reconciled(entries, resource);
+        return ManagedFields.Write(
+            updated,
+            AfterUpdate(entries, live ?? EmptyObject(resource), updated, resource, owner)
+        );
+    }
+
+    /// <summary>Merges a configuration into the live object. The result is not yet decoded or defaulted.</summary>
+    /// <param name="live">Null for a create.</param>
+    /// <param name="force">Takes fields from their owners instead of failing with a conflict.</param>
+    public static JsonObject Apply(
+        JsonObject? live,
+        JsonObject applied,
+        ResourceDefinition resource,
+        FieldOwner owner,
+        bool force
+    )
+    {
+        AppliedConfiguration.Validate(applied, resource);
+        var (schema, reset) = (resource.Schema, UntrackedFields.Reset(resource, owner.Subresource));
+        var before = live is null ? EmptyObject(resource) : ManagedFields.Write(live, []);
+        var entries = Reconciled(ManagedFields.Read(live), resource);
+        if (live is not null && entries.Count == 0)
+            entries = AfterUpdate(
+                [],
+                EmptyObject(resource),
+                before,
+                resource,
+                owner with
+                {
+                    Manager = BeforeFirstApply,
+                }
+            );
+
+        var applier = ManagedEntry.Of(
+            owner,
+            isApply: true,
+            StructuredMerge.FieldsOf(applied, schema).ExceptSubtrees(reset)
+        );
+        var id = applier.Id;
+        var (last, others) = (entries.Find(entry => entry.Id == id), entries.FindAll(entry => entry.Id != id));
+        var merged = StructuredMerge.Merge(before, applied, schema);
+        if (last is not null)
+        {
+            var owned = FieldSet.Union(others.Append(applier).Select(entry => entry.Fields));
+            merged = StructuredMerge.Prune(merged, last.Fields, owned, schema);
+        }
+
+        var changes = FieldChanges.Between(before, merged, schema).ExceptSubtrees(reset);
+        var isKubectl = owner.Manager == LastApplied.Kubectl;
+        if (!force)
+            ApplyConflicts.RequireNone(
+                others,
+                isKubectl ? changes.Written.Except(LastApplied.UnchangedFields(before, resource)) : changes.Written
+            );
+        applier = applier with
+        {
+            Fields = applier.Fields.Except(UntrackedFields.Identity),
+            Time = JsonValues.Equal(before, merged) ? last?.Time : owner.Time,
+        };
+        if (isKubectl)
+            LastApplied.Refresh(merged, applied);
+        return ManagedFields.Write(merged, [.. others.Without(changes), applier]);
+    }
+
+    /// <summary>Records a write to <c>/scale</c> in the parent object.</summary>
+    /// <param name="owner">Only its manager counts: the entry has the parent's version and, as in Kubernetes, no time.</param>
+    public static JsonObject Scale(JsonObject live, JsonObject updated, FieldOwner owner, bool apply, bool force)
+    {
+        var version = JsonValues.TextOf(live["apiVersion"]) ?? owner.ApiVersion;
+        var writer = ManagedEntry.Of(owner with { ApiVersion = version, Subresource = "scale" }, apply, Replicas) with
+        {
+            Time = null,
+        };
+        var entries = ManagedFields.Read(live);
+        var isOwned = entries.Exists(entry => !entry.Fields.Intersect(Replicas).IsEmpty);
+        var taken = new FieldChanges(Replicas, FieldSet.Empty);
+        // A Scale omits zero replicas. Scaling to zero therefore removes the field, and applying zero adds it.
+        var (before, after) = (ReplicasOf(live), ReplicasOf(updated));
+        if (!apply)
+        {
+            if (isOwned && before != after)
+                entries = after == "0" ? entries.Without(taken) : entries.Without(taken).With(writer);
+            return ManagedFields.Write(updated, entries);
+        }
+
+        if (!isOwned && before != "0")
+            entries = entries.With(writer with { Manager = BeforeFirstApply, IsApply = false });
+        if (before != after || after == "0")
+        {
+            var others = entries.Where(entry => entry.Id != writer.Id);
+            if (!force)
+                ApplyConflicts.RequireNone(others.Select(entry => entry with { ApiVersion = ScaleVersion }), Replicas);
+            entries = entries.Without(taken);
+        }
+        return ManagedFields.Write(updated, entries.With(writer));
+
+        static string ReplicasOf(JsonObject parent) =>
+            JsonValues.Canonical(JsonValues.Field(parent["spec"], "replicas") ?? 0);
+    }
+
+    /// <summary>The live object itself if only the times in managedFields differ, so that nothing is written.</summary>
+    public static JsonObject WithoutTimeOnlyChanges(JsonObject live, JsonObject updated)
+    {
+        var isSame =
+            EqualExcept(live, updated, "metadata")
+            && EqualExcept(live["metadata"], updated["metadata"], "managedFields")
+            && Entries(live) is var before
+            && Entries(updated) is var after
+            && before.Count == after.Count
+            && before.Zip(after).All(pair => EqualExcept(pair.First, pair.Second, "time"));
+        return isSame ? live : updated;
+
+        // The stored order depends on the times.
+        static List<JsonNode?> Entries(JsonObject @object) =>
+            [.. (ManagedFields.ListIn(@object) ?? []).OrderBy(Identity, StringComparer.Ordinal)];
+
+        static string Identity(JsonNode? entry) =>
+            $"{JsonValues.Field(entry, "manager")} {JsonValues.Field(entry, "operation")} "
+            + $"{JsonValues.Field(entry, "apiVersion")} {JsonValues.Field(entry, "subresource")}";
+    }
+
+    static bool EqualExcept(JsonNode? left, JsonNode? right, string name) =>
+        left is JsonObject one && right is JsonObject other
+            ? one.Count(each => each.Key != name) == other.Count(each => each.Key != name)
+                && one.All(each =>
+                    each.Key == name
+                    || (other.TryGetPropertyValue(each.Key, out var value) && JsonValues.Equal(each.Value, value))
+                )
+            : JsonValues.Equal(left, right);
+
+    /// <summary>A client may replace or clear the entries. One that does not know them must not lose them.</summary>
+    static List<ManagedEntry> RequestedEntries(JsonObject? live, JsonObject updated)
+    {
+        if (ManagedFields.ListIn(updated) is [] or [JsonObject { Count: 0 }])
+            return [];
+        return ManagedFields.Read(updated) is { Count: > 0 } sent ? sent : ManagedFields.Read(live);
+    }
+
+    static List<ManagedEntry> AfterUpdate(
+        List<ManagedEntry> entries,
+        JsonObject before,
+        JsonObject after,
+        ResourceDefinition resource,
+        FieldOwner owner
+    )
+    {
+        var changes = FieldChanges
+            .Between(before, after, resource.Schema)
+            .ExceptSubtrees(UntrackedFields.Reset(resource, owner.Subresource));
+        var updater = ManagedEntry.Of(owner, isApply: false, changes.Written.Except(UntrackedFields.Identity));
+        return entries.Without(changes).With(updater).Capped();
+    }
+
+    static List<ManagedEntry> Reconciled(List<ManagedEntry> entries, ResourceDefinition resource) =>
+        entries.ConvertAll(entry =>
+            entry.ApiVersion == resource.ApiVersion
+                ? entry with
+                {
+                    Fields = entry.Fields.WithAtomicValuesWhole(resource.Schema),
+                }
+                : entry
+        );
+
+    /// <summary>What a create is compared with. Nobody owns the fields that even an empty object has.</summary>
+    static JsonObject EmptyObject(ResourceDefinition resource) =>
+        new() { ["apiVersion"] = resource.ApiVersion, ["kind"] = resource.Kind };
+}

@@ -1,0 +1,109 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Patching;
+
+namespace Orchestrator.ApiMachinery.ServerSideApply;
+
+/// <summary>Reads, edits and writes the list in <c>metadata.managedFields</c>.</summary>
+static class ManagedFields
+{
+    /// <summary>As in Kubernetes. Clients with changing names would otherwise grow an object without bound.</summary>
+    const int MaxUpdaters = 10;
+
+    const string Name = "managedFields";
+    const string OldUpdaters = "ancient-changes";
+
+    public static JsonArray? ListIn(JsonObject? @object) => JsonValues.Field(@object?["metadata"], Name) as JsonArray;
+
+    /// <summary>Empty if any entry is invalid. Of entries with one identity the last counts.</summary>
+    public static List<ManagedEntry> Read(JsonObject? @object)
+    {
+        var entries = new Dictionary<string, ManagedEntry>();
+        foreach (var json in ListIn(@object) ?? [])
+        {
+            if (ManagedEntry.Parse(json) is not { } entry)
+                return [];
+            entries[entry.Id] = entry;
+        }
+        return [.. entries.Values];
+    }
+
+    /// <summary>A copy of the object with these entries.</summary>
+    public static JsonObject Write(JsonObject @object, IEnumerable<ManagedEntry> entries)
+    {
+        var metadata = new JsonObject();
+        foreach (var (name, value) in @object["metadata"] as JsonObject ?? [])
+            if (name != Name)
+                metadata[name] = value?.DeepClone();
+        var sorted = entries
+            .Where(entry => !entry.Fields.IsEmpty)
+            .OrderBy(entry => (!entry.IsApply, entry.Seconds))
+            .ThenBy(entry => entry.Manager, StringComparer.Ordinal)
+            .ThenBy(entry => entry.ApiVersion, StringComparer.Ordinal)
+            .ThenBy(entry => entry.Subresource, StringComparer.Ordinal);
+        if (new JsonArray([.. sorted.Select(entry => entry.ToJson())]) is { Count: > 0 } list)
+            metadata[Name] = list;
+
+        var copy = new JsonObject();
+        foreach (var (name, value) in @object)
+            copy[name] = name == "metadata" ? null : value?.DeepClone();
+        copy["metadata"] = metadata;
+        return copy;
+    }
+
+    /// <summary>Takes changed fields away from their owners.</summary>
+    public static List<ManagedEntry> Without(this IEnumerable<ManagedEntry> entries, FieldChanges changes) =>
+        [
+            .. entries
+                .Select(entry => entry with { Fields = entry.Fields.Except(changes.Written).Except(changes.Removed) })
+                .Where(entry => !entry.Fields.IsEmpty),
+        ];
+
+    /// <summary>Adds fields to the entry with the same identity, or adds the entry.</summary>
+    public static List<ManagedEntry> With(this List<ManagedEntry> entries, ManagedEntry added)
+    {
+        if (added.Fields.IsEmpty)
+            return entries;
+        var id = added.Id;
+        var byIsSame = entries.ToLookup(entry => entry.Id == id);
+        var fields = FieldSet.Union(byIsSame[true].Append(added).Select(entry => entry.Fields));
+        return [.. byIsSame[false], added with { Fields = fields }];
+    }
+
+    /// <summary>Merges the oldest updaters into one entry for each version until at most ten are left.</summary>
+    public static List<ManagedEntry> Capped(this List<ManagedEntry> entries)
+    {
+        var excess = entries.Count(entry => !entry.IsApply) - MaxUpdaters;
+        if (excess <= 0)
+            return entries;
+        var updaters = entries
+            .Where(entry => !entry.IsApply)
+            .OrderBy(entry => entry.Seconds)
+            .ThenBy(entry => entry.Id, StringComparer.Ordinal)
+            .ToList();
+        var oldest = updaters
+            .Where(entry => entry is { Manager: OldUpdaters, Subresource: "" })
+            .ToDictionary(entry => entry.ApiVersion, entry => new List<ManagedEntry> { entry });
+        var kept = entries.Where(entry => entry.IsApply).ToList();
+        foreach (var entry in updaters.Where(entry => entry is not { Manager: OldUpdaters, Subresource: "" }))
+        {
+            if (excess == 0)
+                kept.Add(entry);
+            else if (!oldest.TryAdd(entry.ApiVersion, [entry]))
+            {
+                oldest[entry.ApiVersion].Add(entry);
+                excess--;
+            }
+        }
+        return [.. kept, .. oldest.Values.Select(Merged)];
+
+        static ManagedEntry Merged(List<ManagedEntry> group) =>
+            group is [var only]
+                ? only
+                : group[^1] with
+                {
+                    Manager = OldUpdaters,
+                    Subresource = "",
+                    Fields = FieldSet.Union(group.Select(entry => entry.Fields)),
+                };
+    }
+}
