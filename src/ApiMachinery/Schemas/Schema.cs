@@ -14,7 +14,7 @@ public sealed class Schema
     /// <summary>Such as <c>io.k8s.api.core.v1.PodSpec</c>; null for a type that has no name.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Of an object, by JSON name. Set after construction, because types may contain themselves.</summary>
+    /// <summary>Of an object, by JSON name, in Go's order. Set after construction, because types may contain themselves.</summary>
     public IReadOnlyDictionary<string, SchemaField> Fields { get; internal set; } =
         FrozenDictionary<string, SchemaField>.Empty;
 
@@ -32,6 +32,14 @@ public sealed class Schema
 
     /// <summary>An object that keeps the fields which it does not declare.</summary>
     public bool PreservesUnknownFields { get; init; }
+
+    /// <summary>The values that a string may have; empty if it may have any.</summary>
+    public IReadOnlyList<string> EnumValues { get; init; } = [];
+
+    /// <summary>The types that an <see cref="SchemaType.Any"/> is limited to, in the order of their protobuf numbers.</summary>
+    public IReadOnlyList<Schema> Alternatives { get; init; } = [];
+
+    internal StructLayout Layout => field ??= new(Fields);
 }
 
 /// <summary>A field of an object.</summary>
@@ -50,6 +58,15 @@ public sealed record SchemaField(string Name, Schema Schema)
 
     /// <summary>Left out of JSON when it is empty.</summary>
     public bool OmitEmpty { get; init; }
+
+    /// <summary>Left out of JSON when it is zero, which <see cref="OmitEmpty"/> never does to a time.</summary>
+    public bool OmitZero { get; init; }
+
+    /// <summary>Listed as required in OpenAPI.</summary>
+    public bool IsRequired { get; init; }
+
+    /// <summary>Its protobuf number, after those of the inline structs that contain it; empty if it has none.</summary>
+    public IReadOnlyList<int> ProtobufPath { get; init; } = [];
 }
 
 public enum SchemaType

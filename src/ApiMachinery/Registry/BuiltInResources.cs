@@ -1,0 +1,89 @@
+using Orchestrator.ApiMachinery.Schemas;
+
+namespace Orchestrator.ApiMachinery.Registry;
+
+/// <summary>What Kubernetes 1.34 serves by default, and the kinds of other projects that are implemented here.</summary>
+/// <remarks>
+/// resources.txt has a line <c>PLURAL APIVERSION KIND VERBS SCOPE SHORT-NAMES CATEGORIES</c> for each resource, followed by
+/// an indented <c>NAME APIVERSION KIND VERBS</c> for each subresource. <c>-</c> is an empty list.
+/// </remarks>
+public static class BuiltInResources
+{
+    /// <summary>Building it loads no schema.</summary>
+    public static ResourceRegistry Registry { get; } = new([.. Upstream(), .. OfOtherProjects()]);
+
+    static List<ResourceDefinition> Upstream()
+    {
+        var definitions = new List<ResourceDefinition>();
+        var subresources = new List<Subresource>();
+        foreach (var line in GeneratedTable.Read("resources.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var (name, apiVersion, kind, verbs) = (words[0], words[1], words[2], List(words[3]));
+            if (line[0] == ' ')
+            {
+                subresources.Add(new(name, apiVersion, kind, verbs));
+                continue;
+            }
+
+            Schema? schema = null;
+            var slash = apiVersion.IndexOf('/', StringComparison.Ordinal);
+            var isWritable = Array.IndexOf(verbs, "update") >= 0;
+            definitions.Add(
+                new(apiVersion[..Math.Max(slash, 0)], apiVersion[(slash + 1)..], kind, name, words[4] == "Namespaced")
+                {
+                    Verbs = verbs,
+                    ShortNames = List(words[5]),
+                    Categories = List(words[6]),
+                    Subresources = subresources = [],
+                    LoadSchema = () => schema ??= UpstreamSchemas.Find(apiVersion, kind)!, // both tables come from one server
+                    StoredAs = apiVersion switch
+                    {
+                        "autoscaling/v1" => "autoscaling/v2",
+                        "events.k8s.io/v1" => "v1",
+                        _ => null,
+                    },
+                    HasGeneration = UpstreamStrategies.HasGeneration(kind),
+                    CreatesOnUpdate = UpstreamStrategies.CreatesOnUpdate(kind),
+                    UpdatesUnconditionally = isWritable && !UpstreamStrategies.RequiresResourceVersion(kind),
+                    ReturnsDeletedObject = UpstreamStrategies.ReturnsDeletedObject(kind),
+                    SelectableFields = UpstreamStrategies.SelectableFields(apiVersion, kind),
+                    NoEffectWarning = NoEffectWarnings.For(kind),
+                }
+            );
+        }
+
+        return definitions;
+    }
+
+    // Model.Kinds has these too, but loading it takes longer than all the rest.
+    static ResourceDefinition[] OfOtherProjects() =>
+        [
+            Custom("acme.cert-manager.io", "v1", "Challenge", "challenges", namespaced: true),
+            Custom("cert-manager.io", "v1", "ClusterIssuer", "clusterissuers", namespaced: false),
+            Custom("gateway.networking.k8s.io", "v1", "Gateway", "gateways", namespaced: true, "gtw"),
+            Custom("gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes", namespaced: true),
+            Custom("metallb.io", "v1beta1", "IPAddressPool", "ipaddresspools", namespaced: true),
+            Custom("scheduling.x-k8s.io", "v1alpha1", "PodGroup", "podgroups", namespaced: true, "pg"),
+        ];
+
+    static ResourceDefinition Custom(
+        string group,
+        string version,
+        string kind,
+        string plural,
+        bool namespaced,
+        params string[] shortNames
+    ) =>
+        new(group, version, kind, plural, namespaced)
+        {
+            Verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"],
+            ShortNames = shortNames,
+            Subresources = [new("status", $"{group}/{version}", kind, ["get", "patch", "update"])],
+            LoadSchema = () => UpstreamSchemas.Schemaless,
+            IsBuiltIn = false,
+            HasGeneration = true,
+        };
+
+    static string[] List(string text) => text == "-" ? [] : text.Split(',');
+}

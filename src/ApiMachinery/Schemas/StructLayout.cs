@@ -1,0 +1,40 @@
+namespace Orchestrator.ApiMachinery.Schemas;
+
+/// <summary>The fields of a struct, indexed for decoding.</summary>
+sealed class StructLayout
+{
+    /// <summary>Upstream's field numbers stay below 100.</summary>
+    const int MaxProtobufNumber = 1023;
+
+    readonly Dictionary<string, int> _positions = [];
+    readonly Dictionary<long, SchemaField?> _byProtobufPath = [];
+
+    public StructLayout(IReadOnlyDictionary<string, SchemaField> fields)
+    {
+        Fields = [.. fields.Values];
+        foreach (var field in Fields)
+        {
+            _positions.Add(field.Name, _positions.Count);
+            var path = 0L;
+            foreach (var number in field.ProtobufPath)
+                _byProtobufPath[path = Append(path, number)] = null;
+            if (path != 0)
+                _byProtobufPath[path] = field;
+        }
+    }
+
+    public SchemaField[] Fields { get; }
+
+    /// <summary>The index in <see cref="Fields"/>, or -1.</summary>
+    public int PositionOf(string name) => _positions.TryGetValue(name, out var position) ? position : -1;
+
+    /// <param name="parent">0 in the struct's own message, or the <paramref name="path"/> of an inline struct.</param>
+    /// <param name="field">Null if the number is that of an inline struct.</param>
+    public bool TryFindProtobufField(long parent, int number, out long path, out SchemaField? field)
+    {
+        (path, field) = (Append(parent, number), null);
+        return number <= MaxProtobufNumber && _byProtobufPath.TryGetValue(path, out field);
+    }
+
+    static long Append(long path, int number) => path * (MaxProtobufNumber + 1) + number;
+}
