@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Registry;
 
@@ -190,5 +191,5 @@ public static class FieldTracking
 
     /// <summary>What a create is compared with. Nobody owns the fields that even an empty object has.</summary>
     static JsonObject EmptyObject(ResourceDefinition resource) =>
-        new() { ["apiVersion"] = resource.ApiVersion, ["kind"] = resource.Kind };
+        ObjectDecoder.Decode(new() { ["apiVersion"] = resource.ApiVersion, ["kind"] = resource.Kind }, resource.Schema);
 }
