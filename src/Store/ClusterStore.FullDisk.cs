@@ -6,10 +6,10 @@ namespace Orchestrator.Store;
 public sealed partial class ClusterStore
 {
     /// <summary>The author of the writes that keep the membership of the servers' silos.</summary>
-    internal const string SiloAuthor = "silo";
+    public const string SiloAuthor = "silo";
 
     /// <summary>How the author of a server's writes about itself begins.</summary>
-    internal const string ServerAuthorPrefix = "server ";
+    public const string ServerAuthorPrefix = "server ";
 
     /// <summary>Agents retry a refused write every few seconds, so after this long without a refusal it is over.</summary>
     static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(10);

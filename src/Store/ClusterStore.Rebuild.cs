@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
+using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
-using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
 

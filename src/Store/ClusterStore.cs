@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
-using Orchestrator.Store.Raft;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Store;
 
@@ -12,6 +12,9 @@ namespace Orchestrator.Store;
 /// </summary>
 public sealed partial class ClusterStore : IAsyncDisposable
 {
+    /// <summary>Every watch sees the revisions that are a multiple of this, so that it can send a bookmark.</summary>
+    public const long BookmarkEvery = History.BookmarkEvery;
+
     readonly StoreOptions _options;
     readonly ReplicatedCluster _cluster;
     readonly IStateLog _log;
@@ -87,10 +90,10 @@ public sealed partial class ClusterStore : IAsyncDisposable
         _cluster.History.WatchAsync(fromRevision, token);
 
     /// <inheritdoc cref="History.WatchAsync"/>
-    internal IAsyncEnumerable<RevisionChanges> WatchAsync(long after, string kind, CancellationToken token) => _cluster.History.WatchAsync(after, token, kind);
+    public IAsyncEnumerable<RevisionChanges> WatchAsync(long after, string kind, CancellationToken token) => _cluster.History.WatchAsync(after, token, kind);
 
     /// <inheritdoc cref="History.ChangeAsync"/>
-    internal Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token) => _cluster.History.ChangeAsync(after, concerns, token);
+    public Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token) => _cluster.History.ChangeAsync(after, concerns, token);
 
     /// <summary>
     /// Waits until this server leads, and claims the leadership in the log: from then on what an earlier leader's

@@ -11,15 +11,18 @@ public sealed class ArrowTests
     static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["Model"] = [],
-        ["Manifests"] = ["Model"],
+        ["ApiMachinery"] = ["Model"],
+        ["Manifests"] = ["Model", "ApiMachinery"],
         ["Scheduler"] = ["Model"],
         ["Reconcile"] = ["Model"],
         ["Contracts"] = ["Model"],
-        ["ControlPlane"] = ["Model", "Manifests", "Scheduler", "Reconcile", "Contracts"],
+        ["Store"] = ["Model", "Contracts"],
+        ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
+        ["ControlPlane"] = ["Model", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer"],
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts"],
         ["Ingress"] = ["Contracts"],
-        ["Cli"] = ["Model", "Manifests", "Scheduler", "Contracts"],
-        ["Daemon"] = ["Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts"],
+        ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts"],
+        ["Daemon"] = ["Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer"],
         ["Runtime"] = [],
     };
 
@@ -41,6 +44,7 @@ public sealed class ArrowTests
     [InlineData("Scheduler")]
     [InlineData("Reconcile")]
     [InlineData("Manifests")]
+    [InlineData("ApiMachinery")]
     public void A_pure_room_says_so_and_uses_no_network_and_no_process(string room)
     {
         Assert.Contains("<Pure>true</Pure>", File.ReadAllText(RepoRoot.Below("src", room, $"{room}.csproj")), StringComparison.Ordinal);

@@ -117,6 +117,7 @@ public sealed partial class TidyTests
     [InlineData("Scheduler")]
     [InlineData("Reconcile")]
     [InlineData("Manifests")]
+    [InlineData("ApiMachinery")]
     public void Deciding_code_is_synchronous(string room)
     {
         var files = Sources().Where(file => file.Contains($"/src/{room}/", StringComparison.Ordinal)).ToList();

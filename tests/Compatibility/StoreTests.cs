@@ -4,9 +4,9 @@ using System.Text.Json.Nodes;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Model.State;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
-using Orchestrator.Model.State;
 using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.Compatibility;

@@ -6,13 +6,13 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.Store;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Acme;
 

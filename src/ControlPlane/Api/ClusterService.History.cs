@@ -1,10 +1,10 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Api;
 

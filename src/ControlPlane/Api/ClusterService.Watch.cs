@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Api;
 
@@ -65,7 +65,7 @@ sealed partial class ClusterService
                 await responses.WriteAsync(message, token);
             }
 
-            if (messages.Count == 0 && revision.Revision % Store.History.BookmarkEvery == 0)
+            if (messages.Count == 0 && revision.Revision % ClusterStore.BookmarkEvery == 0)
                 await responses.WriteAsync(new WatchReply { Type = WatchReply.Types.Type.Bookmark, Revision = revision.Revision }, token);
         }
     }

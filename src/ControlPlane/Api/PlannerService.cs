@@ -3,11 +3,11 @@ using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Api;
 

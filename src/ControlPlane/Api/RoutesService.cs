@@ -5,10 +5,10 @@ using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.Store;
 using Contract = Orchestrator.Contracts;
 
 namespace Orchestrator.ControlPlane.Api;

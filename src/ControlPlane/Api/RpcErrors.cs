@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Api;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;
 

@@ -2,11 +2,11 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Nodes;
-using Orchestrator.Store;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Reconcile.Volumes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;
 

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.Store;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;
 

@@ -1,6 +1,6 @@
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
 

@@ -1,11 +1,11 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
 

@@ -1,8 +1,8 @@
-using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Services;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
 

@@ -1,10 +1,10 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

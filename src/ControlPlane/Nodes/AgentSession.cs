@@ -6,7 +6,6 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -15,6 +14,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

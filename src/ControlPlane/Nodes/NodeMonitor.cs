@@ -2,10 +2,10 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

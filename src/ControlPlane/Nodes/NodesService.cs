@@ -5,9 +5,9 @@ using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Evictions;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

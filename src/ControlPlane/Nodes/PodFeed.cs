@@ -1,10 +1,10 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -8,6 +7,7 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Scheduler;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Scheduling;
 

@@ -4,8 +4,8 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 

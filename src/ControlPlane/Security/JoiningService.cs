@@ -8,10 +8,10 @@ using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 

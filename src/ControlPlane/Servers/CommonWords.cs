@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;
 

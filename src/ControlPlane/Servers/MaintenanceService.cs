@@ -5,8 +5,8 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
-using Orchestrator.Store;
 using Orchestrator.Daemon.Hosting;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Orchestrator.Store.Raft;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.NodeAgent.Pods;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Orchestrator.Store;
 using Orchestrator.Daemon.Hosting;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Commands;
 

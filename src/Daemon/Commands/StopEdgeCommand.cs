@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
-using Orchestrator.Store.Raft;
 using Orchestrator.Daemon.Edge;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,5 +1,5 @@
-using Orchestrator.Store;
 using Orchestrator.Daemon.Edge;
+using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Hosting;
 

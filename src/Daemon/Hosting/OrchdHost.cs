@@ -4,11 +4,11 @@ using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Store;
-using Orchestrator.Store.Raft;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 using Serilog;
 using Serilog.Extensions.Logging;
 

@@ -11,6 +11,9 @@ namespace Orchestrator.Store.Raft;
 /// </summary>
 public sealed partial class RaftStateLog : IStateLog
 {
+    /// <summary>The released prefix of SourceContext in JSON logs, which users filter by.</summary>
+    const string LogCategory = "Orchestrator.ControlPlane.Store.Raft.";
+
     /// <summary>A heartbeat goes out after this share of the lower election timeout without other traffic.</summary>
     const double HeartbeatShare = 0.3;
 
@@ -47,7 +50,7 @@ public sealed partial class RaftStateLog : IStateLog
         _lock = held;
         _proposals = new Proposals();
         _memberFile = new MemberFile(MembersPath(options));
-        _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger<RaftMachine>());
+        _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger(LogCategory + nameof(RaftMachine)));
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
         _cluster = new RaftCluster(Configuration(options, _memberFile, logs)) { AuditTrail = PersistentState.Of(_log) };
@@ -97,7 +100,7 @@ public sealed partial class RaftStateLog : IStateLog
     internal static async Task<RaftStateLog> OpenAsync(
         StoreOptions options, IReplicatedState state, ILoggerFactory logs, Action<Exception> broken, CancellationToken token)
     {
-        LibraryProbe.Run(logs.CreateLogger<RaftStateLog>());
+        LibraryProbe.Run(logs.CreateLogger(LogCategory + nameof(RaftStateLog)));
         var held = DataDirectoryLock.Take(options.DataDirectory);
         RaftStateLog log;
         try

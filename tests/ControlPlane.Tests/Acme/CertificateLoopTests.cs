@@ -10,14 +10,13 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.Store;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Acme;

@@ -2,8 +2,8 @@ using Google.Protobuf;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.State;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Api;
 

@@ -3,14 +3,14 @@ using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.Store;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
+using Orchestrator.Store;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Api;
 

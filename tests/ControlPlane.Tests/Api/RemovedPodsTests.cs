@@ -1,10 +1,10 @@
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.Store;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Api;
 

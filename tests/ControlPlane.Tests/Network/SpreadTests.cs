@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.Store;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Network;
 

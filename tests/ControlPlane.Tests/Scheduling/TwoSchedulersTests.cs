@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.Store;
-using Orchestrator.Store.Raft;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -9,6 +7,8 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Scheduler;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 
 namespace Orchestrator.ControlPlane.Tests.Scheduling;
 

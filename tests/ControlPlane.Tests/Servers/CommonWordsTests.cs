@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.ControlPlane.Tests.Servers;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 using Record = Orchestrator.Model.Meta.Record;
 

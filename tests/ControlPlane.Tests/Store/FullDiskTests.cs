@@ -1,6 +1,6 @@
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 using Record = Orchestrator.Model.Meta.Record;
 

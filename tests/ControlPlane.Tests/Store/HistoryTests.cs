@@ -1,6 +1,6 @@
-using Orchestrator.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -2,10 +2,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.ControlPlane.Tests.Security;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
-using Orchestrator.ControlPlane.Tests.Security;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

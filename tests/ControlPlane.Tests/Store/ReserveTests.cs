@@ -1,11 +1,12 @@
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Api;
-using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Api;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

@@ -9,11 +9,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
-using Orchestrator.Store;
-using Orchestrator.Store.Raft;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Store.Raft;
 using Record = Orchestrator.Model.Meta.Record;
 using Orchestrator.Testing;
 

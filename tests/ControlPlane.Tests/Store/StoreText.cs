@@ -1,8 +1,8 @@
 using System.Text;
-using Orchestrator.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

@@ -1,5 +1,5 @@
-using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 using Xunit.Abstractions;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Processes;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Orchestrator.Store;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Faults.Traffic;
+using Orchestrator.Store;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Processes;

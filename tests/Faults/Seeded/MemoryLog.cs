@@ -1,6 +1,6 @@
 using System.Net;
-using Orchestrator.Store;
 using Orchestrator.Model.State;
+using Orchestrator.Store;
 
 namespace Orchestrator.Faults.Seeded;
 

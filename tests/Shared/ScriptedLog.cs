@@ -1,7 +1,7 @@
 using System.Net;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Tests.Store;
+namespace Orchestrator.Testing;
 
 /// <summary>
 /// A log without Raft that a test makes fail at will: always led by this member, applied at once.
