@@ -14,9 +14,13 @@ sealed record ManagedEntry(
     FieldSet Fields
 )
 {
-    /// <summary>An applier has one entry whichever version it uses; an updater has one for each version.</summary>
+    /// <summary>
+    /// An applier has one entry whichever version it uses; an updater has one for each version. The punctuation makes
+    /// it sort as Kubernetes sorts the owners in a conflict: a subresource before the main resource.
+    /// </summary>
     public string Id =>
-        $"{JsonValues.Quote(Manager)} {Operation} {JsonValues.Quote(IsApply ? "" : ApiVersion)} {Subresource}";
+        $"{JsonValues.Quote(Manager)},{Operation},{JsonValues.Quote(IsApply ? "" : ApiVersion)}"
+        + (Subresource is "" ? ";" : $",{Subresource}");
 
     /// <summary>What entries are sorted by: times are stored in whole seconds.</summary>
     public long Seconds => Time?.ToUnixTimeSeconds() ?? 0;

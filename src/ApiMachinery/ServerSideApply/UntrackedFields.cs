@@ -23,6 +23,8 @@ static class UntrackedFields
         [("customresourcedefinitions.apiextensions.k8s.io", "status")] = SpecAndMetadata,
         [("flowschemas.flowcontrol.apiserver.k8s.io", "status")] = SpecAndMetadata,
         [("prioritylevelconfigurations.flowcontrol.apiserver.k8s.io", "status")] = SpecAndMetadata,
+        [("servicecidrs.networking.k8s.io", "")] = FieldSet.Empty,
+        [("servicecidrs.networking.k8s.io", "status")] = FieldSet.Empty,
         [("validatingadmissionpolicies.admissionregistration.k8s.io", "status")] = SpecAndMetadata,
         [("volumeattachments.storage.k8s.io", "status")] = SpecAndMetadata,
     };
@@ -49,7 +51,7 @@ static class UntrackedFields
         if (Exceptions.TryGetValue((resource.GroupResource, subresource), out var fields))
             return fields;
         if (subresource == "status")
-            return resource.IsBuiltIn ? Spec : SpecAndMetadata;
+            return Spec;
         return resource.FindSubresource("status") is null ? FieldSet.Empty : Status;
     }
 }
