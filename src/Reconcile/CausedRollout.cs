@@ -68,13 +68,10 @@ public sealed record CausedRollout(ResourceKey Workload, bool TemplateChanged, I
     static Replacement? Pending(ClusterState state, Resource workload)
     {
         var kind = workload is Deployment ? ReplicaSet.KindName : ControllerRevision.KindName;
-        var revisions = state
-            .In<Resource>(kind, workload.Namespace)
-            .Where(each => each.IsControlledBy(workload))
-            .ToList();
+        var revisions = state.ControlledBy<Resource>(kind, workload).ToList();
         var hash = new ContentRevision(state, workload, TemplateOf(workload), revisions).Hash;
-        var pods = state
-            .In<Pod>(Pod.KindName, workload.Namespace)
+        var pods = (workload is Deployment ? revisions : [workload])
+            .SelectMany(owner => state.ControlledBy<Pod>(Pod.KindName, owner))
             .Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted() && IsReplaced(pod))
             .Select(pod => pod.Name)
             .ToHashSet();

@@ -1,4 +1,5 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile;
 
@@ -17,4 +18,8 @@ static class Owners
 
     public static bool IsControlledBy(this Resource resource, Resource owner) =>
         resource.Metadata.Controller()?.Uid is { } uid && uid == owner.Metadata.Uid;
+
+    /// <summary>The objects of a kind that an owner controls in its namespace, sorted by name.</summary>
+    public static IEnumerable<T> ControlledBy<T>(this ClusterState state, string kind, Resource owner)
+        where T : Resource => state.OwnedBy<T>(kind, owner.Metadata.Uid ?? "").Where(each => each.Namespace == owner.Namespace && each.IsControlledBy(owner));
 }

@@ -17,7 +17,7 @@ sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<Control
     /// <param name="inUse">Names of revisions that pods are made of: they are kept.</param>
     public static TemplateRevisions Of(ClusterState state, Resource owner, PodTemplate template, int? historyLimit, IReadOnlySet<string> inUse, Ids ids)
     {
-        var all = state.In<ControllerRevision>(ControllerRevision.KindName, owner.Namespace).Where(each => each.IsControlledBy(owner)).OrderBy(each => each.Revision).ToList();
+        var all = state.ControlledBy<ControllerRevision>(ControllerRevision.KindName, owner).OrderBy(each => each.Revision).ToList();
         var content = new ContentRevision(state, owner, template, all);
         var name = $"{owner.Name}-{content.Hash}";
         var highest = all.Count == 0 ? 0 : all[^1].Revision;

@@ -41,7 +41,7 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         try
         {
             var state = store.Current;
-            var placed = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node).ToList();
+            var placed = state.PodsOn(node).ToList();
             var references = placed.SelectMany(pod => pod.Contents(state)).ToHashSet();
 
             // First, so that no pod begins without what it refers to.

@@ -1,6 +1,5 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
-using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Evictions;
@@ -103,8 +102,8 @@ public sealed partial class Foresight
         from node in State.All<Node>(Node.KindName).Where(IsLost)
         let since = node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime
         where since is not null
-        from pod in State.All<Pod>(Pod.KindName)
-        where pod.Spec.NodeName == node.Name && !pod.IsTerminal() && !pod.IsBeingDeleted()
+        from pod in State.PodsOn(node.Name)
+        where !pod.IsTerminal() && !pod.IsBeingDeleted()
         where !Fencing.WaitsForOperator(node, pod)
         let end = Tolerance.EndOf(pod, NodeConditions.Unreachable, since.Value)
         where end is not null

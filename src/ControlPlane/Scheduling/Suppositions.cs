@@ -56,7 +56,7 @@ public static partial class Suppositions
     }
 
     static IEnumerable<Pod> PodsOn(ClusterState state, string node) =>
-        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node && !pod.IsTerminal());
+        state.PodsOn(node).Where(pod => !pod.IsTerminal());
 
     [GeneratedRegex("^(?<count>[0-9]{1,4})x(?<cores>[0-9]{1,4})c(?<gibibytes>[0-9]{1,5})g$", RegexOptions.CultureInvariant)]
     private static partial Regex NodesText();

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -41,7 +40,7 @@ public sealed class CommonWords
             state.Find(WordsRecord.KeyOf(server.Words!)) is Record record ? [(server, WordsRecord.Read(record))] : []; // only those with words come here
     }
 
-    sealed record Known(ImmutableSortedDictionary<ResourceKey, Resource>? Records, List<(ServerInfo Server, Vocabulary Words)> Others);
+    sealed record Known(ObjectMap? Records, List<(ServerInfo Server, Vocabulary Words)> Others);
 }
 
 /// <summary>For those who open a store that servers of other releases may share.</summary>

@@ -7,5 +7,7 @@ public static class TransientKinds
 
     public const string Lease = "Lease.coordination.k8s.io";
 
+    public static IReadOnlyList<string> All { get; } = [Event, Lease];
+
     public static bool Has(ResourceKey key) => key.Kind is Event or Lease;
 }

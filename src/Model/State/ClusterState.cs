@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 
 namespace Orchestrator.Model.State;
@@ -19,8 +20,10 @@ public sealed record ClusterState
     public string? Leader { get; init; }
 
     /// <summary>The objects of each kind, sorted by namespace and name.</summary>
-    public ImmutableSortedDictionary<string, ImmutableSortedDictionary<ResourceKey, Resource>> Objects { get; init; } =
-        ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<ResourceKey, Resource>>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ObjectMap> Objects { get; private init; } =
+        ImmutableSortedDictionary.Create<string, ObjectMap>(StringComparer.Ordinal);
+
+    ObjectIndexes Indexes { get; init; } = ObjectIndexes.Empty;
 
     /// <summary>What the services have that only one of them may have.</summary>
     public ServiceClaims Claims { get; private init; } = ServiceClaims.None;
@@ -40,26 +43,47 @@ public sealed record ClusterState
 
     /// <summary>The objects of a kind in one namespace, sorted by name.</summary>
     public IEnumerable<T> In<T>(string kind, string @namespace)
-        where T : Resource => All<T>(kind).Where(resource => resource.Namespace == @namespace);
+        where T : Resource => Objects.GetValueOrDefault(kind)?.Range(@namespace, after: null).Cast<T>() ?? [];
+
+    /// <summary>The objects of a kind that follow a key, sorted by namespace and name. Seeks, for paging.</summary>
+    /// <param name="namespace">Empty for all namespaces.</param>
+    /// <param name="after">Null to start at the first. The object need not exist.</param>
+    public IEnumerable<Resource> After(string kind, string @namespace, ResourceKey? after) =>
+        Objects.GetValueOrDefault(kind)?.Range(@namespace.Length == 0 ? null : @namespace, after) ?? [];
 
     /// <summary>Whether anything is in the namespace.</summary>
-    public bool IsInUse(string @namespace) => Objects.Values.Any(kind => kind.Keys.Any(key => key.Namespace == @namespace));
+    public bool IsInUse(string @namespace) => Objects.Values.Any(kind => kind.HasAnyIn(@namespace));
+
+    /// <summary>The objects of any kind that have an owner reference with this uid, sorted by key.</summary>
+    public IEnumerable<Resource> OwnedBy(string uid) =>
+        Indexes.Dependents[uid].Union(Indexes.TransientDependents[uid]).Select(key => Objects[key.Kind][key]);
+
+    /// <summary>The same for one kind.</summary>
+    public IEnumerable<T> OwnedBy<T>(string kind, string uid)
+        where T : Resource => Objects.TryGetValue(kind, out var ofKind)
+            ? (TransientKinds.All.Contains(kind) ? Indexes.TransientDependents : Indexes.Dependents)[uid].Where(key => key.Kind == kind).Select(key => (T)ofKind[key])
+            : [];
+
+    /// <summary>Every uid that an owner reference names, sorted. The owner need not exist.</summary>
+    public IEnumerable<string> OwnerUids() => Indexes.Dependents.Values.Union(Indexes.TransientDependents.Values).Order(StringComparer.Ordinal);
+
+    /// <summary>The pods that are bound to a node, sorted by key.</summary>
+    public IEnumerable<Pod> PodsOn(string node) =>
+        Objects.TryGetValue(Pod.KindName, out var pods) ? Indexes.Pods[node].Select(key => (Pod)pods[key]) : [];
+
+    /// <summary>Every node name that a pod is bound to, sorted. The node need not exist.</summary>
+    public IEnumerable<string> NodesWithPods() => Indexes.Pods.Values.Order(StringComparer.Ordinal);
 
     public int Count => Objects.Values.Sum(kind => kind.Count);
 
     /// <summary>A state of these objects and nothing else. Much faster than to add one after the other.</summary>
     public static ClusterState Of(IEnumerable<Resource> resources)
     {
-        var kinds = new Dictionary<string, ImmutableSortedDictionary<ResourceKey, Resource>.Builder>(StringComparer.Ordinal);
-        foreach (var resource in resources)
-        {
-            if (!kinds.TryGetValue(resource.Key.Kind, out var kind)) kinds[resource.Key.Kind] = kind = ImmutableSortedDictionary.CreateBuilder<ResourceKey, Resource>();
-            kind[resource.Key] = resource;
-        }
-
+        var kinds = resources.GroupBy(static resource => resource.Key.Kind).ToImmutableSortedDictionary(static kind => kind.Key, ObjectMap.From, StringComparer.Ordinal);
         return Empty with
         {
-            Objects = kinds.ToImmutableSortedDictionary(each => each.Key, each => each.Value.ToImmutable(), StringComparer.Ordinal),
+            Objects = kinds,
+            Indexes = ObjectIndexes.From(kinds.Values.SelectMany(static kind => kind)),
             Claims = kinds.GetValueOrDefault(Service.KindName)?.Values.Aggregate(ServiceClaims.None, static (claims, service) => claims.After(null, service)) ?? ServiceClaims.None,
         };
     }
@@ -72,17 +96,24 @@ public sealed record ClusterState
     /// <summary>The state with this object in it, as a supposition: nothing is counted up.</summary>
     public ClusterState With(Resource resource)
     {
-        var ofKind = Objects.GetValueOrDefault(resource.Key.Kind) ?? ImmutableSortedDictionary<ResourceKey, Resource>.Empty;
-        return this with
-        {
-            Objects = Objects.SetItem(resource.Key.Kind, ofKind.SetItem(resource.Key, resource)),
-            Claims = resource is Service ? Claims.After(ofKind.GetValueOrDefault(resource.Key), resource) : Claims,
-        };
+        var key = resource.Key;
+        var ofKind = (Objects.GetValueOrDefault(key.Kind) ?? ObjectMap.Empty).With(resource, out var replaced);
+        return Replaced(ofKind, key, replaced, resource);
     }
 
     /// <summary>The state without this object.</summary>
     public ClusterState Without(ResourceKey key) =>
-        Objects.TryGetValue(key.Kind, out var ofKind)
-            ? this with { Objects = Objects.SetItem(key.Kind, ofKind.Remove(key)), Claims = Claims.After(ofKind.GetValueOrDefault(key), null) }
-            : this;
+        Objects.TryGetValue(key.Kind, out var ofKind) ? Replaced(ofKind.Without(key, out var removed), key, removed, null) : this;
+
+    /// <summary>The state without the objects of <see cref="TransientKinds"/>. It takes constant time.</summary>
+    public ClusterState WithoutTransient() => TransientKinds.All.Any(Objects.ContainsKey)
+        ? this with { Objects = Objects.RemoveRange(TransientKinds.All), Indexes = Indexes with { TransientDependents = KeyIndex.Empty } }
+        : this;
+
+    ClusterState Replaced(ObjectMap ofKind, ResourceKey key, Resource? before, Resource? after) => this with
+    {
+        Objects = Objects.SetItem(key.Kind, ofKind),
+        Indexes = Indexes.After(key, before, after),
+        Claims = Claims.After(before, after),
+    };
 }

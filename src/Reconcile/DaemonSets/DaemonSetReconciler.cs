@@ -15,7 +15,7 @@ public static class DaemonSetReconciler
 
     public static Plan Reconcile(ClusterState state, DaemonSet set, DateTimeOffset now, Ids ids)
     {
-        var pods = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToList();
+        var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToList();
         var inUse = pods.Select(TemplateRevisions.NameOn).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
         if (RevisionRename.Of(set, revisions, pods, ids) is { } rename) return rename;

@@ -16,7 +16,7 @@ public static class DeploymentReconciler
 
     public static Plan Reconcile(ClusterState state, Deployment deployment, DateTimeOffset now, Ids ids)
     {
-        var sets = state.In<ReplicaSet>(ReplicaSet.KindName, deployment.Namespace).Where(set => set.IsControlledBy(deployment)).ToList();
+        var sets = state.ControlledBy<ReplicaSet>(ReplicaSet.KindName, deployment).ToList();
         var content = new ContentRevision(state, deployment, deployment.Spec.Template, sets);
         var hash = content.Hash;
         var revisions = Revisions.Of(state, deployment, sets, hash, now);
@@ -79,8 +79,8 @@ public static class DeploymentReconciler
     }
 
     /// <summary>Whether a pod of the set may still run, also one that was asked to go. Those of a lost node are not waited for.</summary>
-    static bool Runs(ClusterState state, ReplicaSet set) => state.In<Pod>(Pod.KindName, set.Namespace)
-        .Any(pod => pod.IsControlledBy(set) && !pod.IsTerminal() && pod.Spec.NodeName is { } node && state.Find<Node>(Node.KindName, "", node)?.IsReady() == true);
+    static bool Runs(ClusterState state, ReplicaSet set) => state.ControlledBy<Pod>(Pod.KindName, set)
+        .Any(pod => !pod.IsTerminal() && pod.Spec.NodeName is { } node && state.Find<Node>(Node.KindName, "", node)?.IsReady() == true);
 
     // Older servers find the wanted ReplicaSet by this label; its selector and its pods keep the original hash.
     static IReadOnlyDictionary<string, string> Labels(ReplicaSet set, string? hashForOlderServers) =>

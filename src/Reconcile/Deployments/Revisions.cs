@@ -49,7 +49,7 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
     {
         if (deployment.Spec.Paused || deployment.Status.Conditions.Find(DeploymentConditions.Progressing)?.Reason is null) return null;
         if (DeploymentObservation.DeadlineOf(deployment) is { } deadline && deadline <= now) return DeploymentConditions.DeadlineExceeded;
-        return state.In<Pod>(Pod.KindName, newest.Namespace).Any(pod => pod.IsControlledBy(newest) && Crashes(pod)) ? DeploymentConditions.PodsCrash : null;
+        return state.ControlledBy<Pod>(Pod.KindName, newest).Any(Crashes) ? DeploymentConditions.PodsCrash : null;
     }
 
     static bool Crashes(Pod pod) => !pod.IsBeingDeleted() && pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)

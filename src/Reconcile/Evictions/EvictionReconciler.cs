@@ -44,7 +44,7 @@ public static class EvictionReconciler
         var serves = pod.IsAvailable(set.Spec.MinReadySeconds, now);
         if (!spare.TryGetValue(owner.Uid, out var left))
         {
-            left = spare[owner.Uid] = state.In<Pod>(Pod.KindName, pod.Namespace).Count(each => each.IsControlledBy(set) && !each.IsTerminal() && each.IsAvailable(set.Spec.MinReadySeconds, now)) - (set.Spec.Replicas ?? 1);
+            left = spare[owner.Uid] = state.ControlledBy<Pod>(Pod.KindName, set).Count(each => !each.IsTerminal() && each.IsAvailable(set.Spec.MinReadySeconds, now)) - (set.Spec.Replicas ?? 1);
         }
 
         if (serves) left--;

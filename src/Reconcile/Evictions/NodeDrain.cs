@@ -20,7 +20,7 @@ public static class NodeDrain
     {
         List<Operation> operations = [];
         if (state.Find<Node>(Node.KindName, "", name) is { Spec.Unschedulable: false } node) operations.Add(new Update(Cordoned(node)));
-        var left = state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && NeedsItsNode(pod) && pod.Metadata.Controller() is { Kind: not DaemonSet.KindName }).OrderBy(pod => pod.Key).ToList();
+        var left = state.PodsOn(name).Where(pod => NeedsItsNode(pod) && pod.Metadata.Controller() is { Kind: not DaemonSet.KindName }).ToList();
         operations.AddRange(left.Where(pod => !pod.IsBeingDeleted() && !Eviction.IsAsked(pod)).Select(pod => new Update(Eviction.Ask(pod, now))));
         return (operations, left);
     }

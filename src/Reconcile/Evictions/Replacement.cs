@@ -14,8 +14,8 @@ static class Replacement
         && !pod.Spec.Claims(pod.Namespace).Any(key => state.Find(key) is PersistentVolumeClaim claim && claim.NodeName() is not null);
 
     /// <summary>Whether the scheduler has looked for a place for a new pod of the set, and sees none coming.</summary>
-    public static bool FindsNoNode(ClusterState state, ReplicaSet set) => state.In<Pod>(Pod.KindName, set.Namespace)
-        .Any(pod => pod.IsControlledBy(set) && pod.Status.NominatedNodeName is null && pod.Status.Conditions.Find(PodConditions.PodScheduled) is { Status: ConditionStatus.False, Reason: "Unschedulable" });
+    public static bool FindsNoNode(ClusterState state, ReplicaSet set) => state.ControlledBy<Pod>(Pod.KindName, set)
+        .Any(pod => pod.Status.NominatedNodeName is null && pod.Status.Conditions.Find(PodConditions.PodScheduled) is { Status: ConditionStatus.False, Reason: "Unschedulable" });
 
     static bool IsRecreated(ClusterState state, ReplicaSet set) => set.Metadata.Controller() is { Kind: Deployment.KindName } owner
         && state.Find<Deployment>(Deployment.KindName, set.Namespace, owner.Name)?.Spec.Strategy.Type == DeploymentStrategyType.Recreate;

@@ -21,7 +21,7 @@ public static class TaintReconciler
         List<Operation> operations = [.. expelling.Values.Where(node => node.Spec.Taints.Any(IsUndated)).Select(node => new Update(Dated(node, now)))];
         List<string> because = [];
         DateTimeOffset? next = null;
-        foreach (var pod in state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName is { } node && expelling.ContainsKey(node) && MayBeAsked(pod)))
+        foreach (var pod in expelling.Keys.SelectMany(state.PodsOn).Where(MayBeAsked).OrderBy(pod => pod.Key))
         {
             var end = expelling[pod.Spec.NodeName!].Spec.Taints.Where(Expels).Select(taint => Tolerance.EndOf(pod, taint, taint.TimeAdded ?? now)).Min(); // it is on one of them
             if (end > now && !(next < end)) next = end;

@@ -13,7 +13,7 @@ public static class CronJobReconciler
 
     public static Plan Reconcile(ClusterState state, CronJob cron, DateTimeOffset now, Ids ids)
     {
-        var jobs = state.In<Job>(Job.KindName, cron.Namespace).Where(job => job.IsControlledBy(cron)).ToList();
+        var jobs = state.ControlledBy<Job>(Job.KindName, cron).ToList();
         var running = jobs.Where(job => !job.IsFinished()).ToList();
         var operations = new List<Operation>();
         var because = new List<string>();

@@ -29,7 +29,7 @@ public static class JobReconciler
 
     public static Plan Reconcile(ClusterState state, Job job, DateTimeOffset now, Ids ids)
     {
-        var pods = state.In<Pod>(Pod.KindName, job.Namespace).Where(pod => pod.IsControlledBy(job)).ToList();
+        var pods = state.ControlledBy<Pod>(Pod.KindName, job).ToList();
         var active = pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
         if (job.IsFinished()) return Finished(job, active, now);
 

@@ -50,7 +50,7 @@ public static class NodeHealth
         if (lease.Expired)
         {
             var fenced = IsFenced(node, lease.Lost);
-            var leaving = PodsOf(state, node).Where(pod => !awaited || (IsStoppedByFence(node, pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
+            var leaving = state.PodsOn(node.Name).Where(pod => !awaited || (IsStoppedByFence(node, pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
             operations.AddRange(Left(node, leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
             // An earlier word that the node is back may still be on its way into the log.
             if (fenced && Freed(state, node).ToList() is [_, ..] freed) operations = [new Expect(node.Key, node.Metadata.Revision()), .. operations, .. freed];
@@ -63,7 +63,7 @@ public static class NodeHealth
     static bool IsFenced(Node node, TimeSpan lost) => Fencing.SecondsOf(node) is { } fence && IsSilent(node) && lost.TotalSeconds >= fence;
 
     /// <summary>Only a StatefulSet waits for a name to be free: other pods are replaced under new ones already.</summary>
-    static IEnumerable<Operation> Freed(ClusterState state, Node node) => PodsOf(state, node)
+    static IEnumerable<Operation> Freed(ClusterState state, Node node) => state.PodsOn(node.Name)
         .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && IsStoppedByFence(node, pod))
         .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
 
@@ -83,7 +83,7 @@ public static class NodeHealth
     }
 
     /// <summary>What was not ready for the node's sake alone is as its agent last said. What has changed meanwhile the agent tells itself.</summary>
-    static IEnumerable<Operation> Back(ClusterState state, Node node, DateTimeOffset now) => PodsOf(state, node)
+    static IEnumerable<Operation> Back(ClusterState state, Node node, DateTimeOffset now) => state.PodsOn(node.Name)
         .Where(pod => !pod.IsBeingDeleted() && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost })
         .Select(pod => Readiness(pod, ConditionStatus.True, null, now));
 
@@ -93,6 +93,4 @@ public static class NodeHealth
         Metadata = new ObjectMeta { Name = pod.Name, Namespace = pod.Namespace, Uid = pod.Metadata.Uid, ResourceVersion = pod.Metadata.ResourceVersion },
         Status = pod.Status with { Conditions = pod.Status.Conditions.With(new Condition { Type = PodConditions.Ready, Status = status, Reason = reason, LastTransitionTime = now }) },
     });
-
-    static IEnumerable<Pod> PodsOf(ClusterState state, Node node) => state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == node.Name);
 }

@@ -33,5 +33,5 @@ public static class Succession
     static ResourceKey KeyOf(string name) => new(Node.KindName, "", name);
 
     static IEnumerable<Pod> AtMostOnce(ClusterState state, string name) =>
-        state.All<Pod>(Pod.KindName).Where(pod => pod.Spec.NodeName == name && Fencing.RunsAtMostOnce(pod));
+        state.PodsOn(name).Where(Fencing.RunsAtMostOnce);
 }

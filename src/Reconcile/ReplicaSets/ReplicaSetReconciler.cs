@@ -16,7 +16,7 @@ public static class ReplicaSetReconciler
 
     public static Plan Reconcile(ClusterState state, ReplicaSet set, DateTimeOffset now, Ids ids)
     {
-        var controlled = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToLookup(pod => IsTakenOut(set, pod));
+        var controlled = state.ControlledBy<Pod>(Pod.KindName, set).ToLookup(pod => IsTakenOut(set, pod));
         var pods = controlled[false].ToList();
         var living = pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
         var wanted = set.Spec.Replicas ?? 1;

@@ -57,8 +57,9 @@ public static class EndpointSliceReconciler
     }
 
     /// <summary>The slices of services, whoever keeps them.</summary>
-    public static ILookup<(string Namespace, string Service), EndpointSlice> ByService(ClusterState state, HashSet<(string Namespace, string Name)> services) => state
-        .All<EndpointSlice>(EndpointSlice.KindName).Where(slice => services.Contains((slice.Namespace, slice.Service ?? ""))).ToLookup(slice => (slice.Namespace, slice.Service ?? ""));
+    public static ILookup<(string Namespace, string Service), EndpointSlice> ByService(ClusterState state, HashSet<(string Namespace, string Name)> services) => services
+        .Select(service => service.Namespace).Distinct().Order(StringComparer.Ordinal).SelectMany(name => state.In<EndpointSlice>(EndpointSlice.KindName, name))
+        .Where(slice => services.Contains((slice.Namespace, slice.Service ?? ""))).ToLookup(slice => (slice.Namespace, slice.Service ?? ""));
 
     /// <summary>True when the address takes new connections.</summary>
     public static bool IsReady(Endpoint endpoint) => endpoint.Conditions.Ready != false && endpoint.Addresses.Count > 0;

@@ -33,8 +33,8 @@ sealed class SetClaims(ClusterState state, StatefulSet set)
         ? from claim in pods.SelectMany(Of)
           where claim.Metadata.OwnerReferences.Count == 0 && !claim.IsBeingDeleted()
           select OwnedBy(claim, Owner)
-        : from claim in state.In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, set.Namespace)
-          where claim.Metadata.OwnerReferences.Any(IsOwn)
+        : from claim in state.OwnedBy<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, set.Metadata.Uid ?? "")
+          where claim.Namespace == set.Namespace
           select OwnedBy(claim, [.. claim.Metadata.OwnerReferences.Where(owner => !IsOwn(owner))]);
 
     // Not as their controller: a claim stays the user's, to be brought back by a rollback.

@@ -16,7 +16,7 @@ public static class StatefulSetReconciler
 {
     public static Plan Reconcile(ClusterState state, StatefulSet set, DateTimeOffset now, Ids ids)
     {
-        var pods = state.In<Pod>(Pod.KindName, set.Namespace).Where(pod => pod.IsControlledBy(set)).ToDictionary(pod => pod.Name, StringComparer.Ordinal);
+        var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToDictionary(pod => pod.Name, StringComparer.Ordinal);
         var inUse = pods.Values.Select(TemplateRevisions.NameOn).Append(set.Status.CurrentRevision).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
         if (RevisionRename.Of(set, revisions, pods.Values, ids) is { } rename) return rename;

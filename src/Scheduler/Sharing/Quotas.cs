@@ -26,7 +26,7 @@ sealed class Quotas
         }
 
         if (quotas._quotas.Count == 0) return quotas;
-        foreach (var pod in state.All<Pod>(Pod.KindName))
+        foreach (var pod in quotas._quotas.Keys.SelectMany(name => state.In<Pod>(Pod.KindName, name)))
             if (pod.Spec.NodeName is { } node && !pod.IsTerminal() && !IsReplaced(state, pod, node)) quotas.Take(pod);
         return quotas;
     }
