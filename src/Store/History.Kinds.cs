@@ -18,10 +18,10 @@ sealed partial class History
     /// <summary>For the revisions that are about to be announced.</summary>
     void WakeKinds()
     {
-        if (_announced < _compacted || _announced / BookmarkEvery != _newest / BookmarkEvery) WakeAllKinds();
+        if (_announced < _buffer.Compacted || _announced / BookmarkEvery != _newest / BookmarkEvery) WakeAllKinds();
         for (var revision = _announced + 1; revision <= _newest && _kinds.Count > 0; revision++)
         {
-            foreach (var change in At(revision).Changes)
+            foreach (var change in _buffer.At(revision).Changes)
                 if (_kinds.Remove(change.Key.Kind, out var next)) next.SetResult(_announced);
         }
     }

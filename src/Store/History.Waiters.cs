@@ -36,8 +36,8 @@ sealed partial class History
     {
         try
         {
-            var concerned = waiter.Seen < _compacted;
-            while (!concerned && waiter.Seen < _announced) concerned = At(++waiter.Seen).Changes.Any(waiter.Concerns);
+            var concerned = waiter.Seen < _buffer.Compacted;
+            while (!concerned && waiter.Seen < _announced) concerned = _buffer.At(++waiter.Seen).Changes.Any(waiter.Concerns);
             return concerned && waiter.Woken.TrySetResult();
         }
         catch (Exception bug)

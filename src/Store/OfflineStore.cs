@@ -35,7 +35,7 @@ public static class OfflineStore
 
         using var held = DataDirectoryLock.Take(options.DataDirectory);
         var restored = content.State with { Revision = content.State.Revision + RevisionBump };
-        var kept = new KeptHistory(restored with { Answers = Answers.None }, null, []); // the history before is compacted
+        var kept = KeptHistory.Only(restored); // the history before is compacted
         var snapshots = new SnapshotDirectory(RaftStateLog.SnapshotsPath(options));
         var file = snapshots.NewFile();
 

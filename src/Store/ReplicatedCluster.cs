@@ -64,7 +64,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
         while (true)
         {
             var (state, kept) = (Current, History.Kept());
-            if ((kept.Revisions.Count > 0 ? kept.Revisions[^1].Revision : kept.Base.Revision) == state.Revision) return (state, kept);
+            if (kept.Revision == state.Revision) return (state, kept);
             Thread.Yield(); // an entry was half way between the two
         }
     }

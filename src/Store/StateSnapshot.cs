@@ -9,14 +9,18 @@ namespace Orchestrator.Store;
 
 /// <summary>
 /// The state inside a snapshot: the number of the format, then frames (length, kind, JSON), so that neither writer nor
-/// reader ever holds all of it. The head comes first, then the objects at the base, the revisions after it, the answers,
-/// and the end.
+/// reader ever holds all of it. The head comes first, then the objects at the base, the revisions after it, in format 3
+/// the transient objects, the answers, and the end.
 /// </summary>
 static class StateSnapshot
 {
-    /// <summary>The format that is written. Format 1 was one piece of JSON and began with a brace.</summary>
-    const byte Format = 2;
+    /// <summary>Has transient objects, and gaps between revisions. Both exist only once all servers have <see cref="ServerFeatures.KubernetesApi"/>.</summary>
+    const byte Format = 3;
 
+    /// <summary>Written whenever it is enough, so that earlier releases can read it.</summary>
+    const byte FormatTwo = 2;
+
+    /// <summary>One piece of JSON, which begins with a brace.</summary>
     const byte FormatOne = (byte)'{';
 
     const int HeadBytes = 5;
@@ -26,6 +30,7 @@ static class StateSnapshot
         Head = (byte)'H',
         Object = (byte)'O',
         Revision = (byte)'R',
+        Transient = (byte)'T',
         Answer = (byte)'A',
         End = (byte)'E',
     }
@@ -33,7 +38,8 @@ static class StateSnapshot
     public static void Write(Stream stream, ClusterState state, KeptHistory kept)
     {
         using var frames = new FrameWriter(stream);
-        stream.WriteByte(Format);
+        var format = kept.ExactFrom > kept.Base.Revision || kept.Transient.Any() ? Format : FormatTwo;
+        stream.WriteByte(format);
         frames.Write(Frame.Head, new SnapshotHead(kept.Base.Revision, kept.BaseTime, state.LeaderEpoch, state.Leader));
         foreach (var kind in kept.Base.Objects.Values)
         {
@@ -46,6 +52,12 @@ static class StateSnapshot
             frames.Write(Frame.Revision, new SnapshotRevision(revision.Revision, revision.Time, revision.Author, [.. changes]) { Bytes = revision.Bytes });
         }
 
+        if (format == Format)
+        {
+            frames.Write(Frame.Transient, new SnapshotHead(kept.ExactFrom, null, state.LeaderEpoch, state.Leader));
+            foreach (var resource in kept.Transient) frames.Write(Frame.Object, resource);
+        }
+
         foreach (var answer in state.Answers.InOrder()) frames.Write(Frame.Answer, answer);
         frames.Write(Frame.End, new SnapshotHead(state.Revision, null, state.LeaderEpoch, state.Leader));
     }
@@ -56,13 +68,19 @@ static class StateSnapshot
     {
         var format = stream.ReadByte();
         if (format == FormatOne) return ReadFormatOne(stream);
-        if (format != Format) throw new NotSupportedException($"the snapshot has format {format}, and this version reads formats 1 to {Format}");
+        if (format is not (FormatTwo or Format)) throw new NotSupportedException($"the snapshot has format {format}, and this version reads formats 1 to {Format}");
 
         var frames = new FrameReader(stream);
         if (frames.Next() != Frame.Head) throw new InvalidDataException("the snapshot does not begin with its head");
         var head = frames.Read<SnapshotHead>();
         var state = ClusterState.Of(Objects(frames)) with { Revision = head.Base };
         var kept = new KeptHistory(state, head.BaseTime, Revisions(frames, ref state));
+        if (frames.Present == Frame.Transient)
+        {
+            kept = kept with { ExactFrom = frames.Read<SnapshotHead>().Base, Transient = [.. Objects(frames)] };
+            state = kept.WithTransient(state);
+        }
+
         var answers = new List<Answer>();
         for (; frames.Present == Frame.Answer; frames.Next()) answers.Add(frames.Read<Answer>());
         if (frames.Present != Frame.End || frames.Read<SnapshotHead>().Base != state.Revision) throw new InvalidDataException("the snapshot does not end where it should");
@@ -95,7 +113,7 @@ static class StateSnapshot
         text.WriteByte(FormatOne);
         stream.CopyTo(text);
         var state = ModelJson.Decode<Snapshot>(text.GetBuffer().AsSpan(0, (int)text.Length)).ToState();
-        return (state, new KeptHistory(state with { Answers = Answers.None }, null, []));
+        return (state, KeptHistory.Only(state));
     }
 
     sealed class FrameWriter(Stream stream) : IDisposable

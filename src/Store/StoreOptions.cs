@@ -68,7 +68,8 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 
     /// <summary>
     /// How many revisions are kept, to be watched from and to look back at. Each costs the objects it replaced in
-    /// memory and in snapshots, a few KiB.
+    /// memory and in snapshots, a few KiB. The history limits apply separately to the watch buffer, which has every
+    /// revision, and to the users' history, which leaves out Leases and Events.
     /// </summary>
     public int HistoryRevisions { get; init; } = 16_384;
 

@@ -89,7 +89,7 @@ sealed class NetworkFeed(ClusterStore store, Followers followers, TimeProvider c
     /// <summary>What may differ between two states: what the revisions between them changed; everything, where those are no longer kept.</summary>
     IEnumerable<ResourceKey> Changed(ClusterState? known, ClusterState state)
     {
-        if (known is not null && store.RevisionsBetween(known.Revision, state.Revision) is var revisions && revisions.Count == state.Revision - known.Revision)
+        if (known is not null && store.RevisionsBetween(known.Revision, state.Revision) is var revisions && store.OldestRevision <= known.Revision)
             return revisions.SelectMany(revision => revision.Changes).Select(change => change.Key).Where(key => Kinds.Contains(key.Kind)).Distinct();
         return Kinds.SelectMany(kind => KeysOf(state, kind).Union(KeysOf(known, kind)));
     }

@@ -8,10 +8,10 @@ namespace Orchestrator.Model.History;
 /// <param name="After">Null when it was not there at the second.</param>
 public sealed record Difference(ResourceKey Key, Resource? Before, Resource? After)
 {
-    /// <summary>The objects among the wanted ones that differ, sorted by kind, namespace and name.</summary>
+    /// <summary>The objects among the wanted ones that differ, sorted by kind, namespace and name. Those of <see cref="TransientKinds"/> have no history, and never do.</summary>
     public static IEnumerable<Difference> Between(ClusterState before, ClusterState after, Func<Resource, bool> wanted)
     {
-        foreach (var kind in before.Objects.Keys.Union(after.Objects.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        foreach (var kind in before.Objects.Keys.Union(after.Objects.Keys, StringComparer.Ordinal).Except(TransientKinds.All).Order(StringComparer.Ordinal))
         {
             var (then, now) = (before.Objects.GetValueOrDefault(kind), after.Objects.GetValueOrDefault(kind));
             if (ReferenceEquals(then, now)) continue; // nothing of this kind was written
