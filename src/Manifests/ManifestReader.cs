@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Manifests.Validation;
@@ -15,18 +16,19 @@ namespace Orchestrator.Manifests;
 public sealed class ManifestReader
 {
     readonly string _namespace;
+    readonly ResourceRegistry _registry;
     readonly List<ManifestObject> _objects = [];
     readonly List<Problem> _problems = [];
     readonly List<Problem> _warnings = [];
     readonly List<(ResourceKey Key, Place Place)> _named = [];
 
-    ManifestReader(string @namespace) => _namespace = @namespace;
+    ManifestReader(string @namespace, ResourceRegistry? registry) => (_namespace, _registry) = (@namespace, registry ?? BuiltInResources.Registry);
 
     /// <param name="files">The files in the order in which their objects are applied.</param>
     /// <param name="namespace">The namespace of objects that don't name one.</param>
-    public static ManifestSet Read(IReadOnlyList<ManifestFile> files, string @namespace = Namespace.Default)
+    public static ManifestSet Read(IReadOnlyList<ManifestFile> files, string @namespace = Namespace.Default, ResourceRegistry? registry = null)
     {
-        var reader = new ManifestReader(@namespace);
+        var reader = new ManifestReader(@namespace, registry);
         foreach (var file in files)
         {
             var before = reader._problems.Count;
@@ -41,9 +43,9 @@ public sealed class ManifestReader
 
     /// <summary>Reads one object as JSON, as a request carries it.</summary>
     /// <param name="name">Stands for the file in problems.</param>
-    public static ManifestSet ReadJson(string name, ReadOnlyMemory<byte> json, string @namespace = Namespace.Default)
+    public static ManifestSet ReadJson(string name, ReadOnlyMemory<byte> json, string @namespace = Namespace.Default, ResourceRegistry? registry = null)
     {
-        var reader = new ManifestReader(@namespace);
+        var reader = new ManifestReader(@namespace, registry);
         try
         {
             reader.Document(JsonText.Read(name, json), "");
@@ -85,21 +87,21 @@ public sealed class ManifestReader
             return;
         }
 
-        var check = new SchemaCheck(_problems, _warnings);
-        var json = (JsonObject?)check.Check(mapping, kind.Kind!.Schema.Type, path); // a document is a list or of a kind
-        if (json is not null) Name(mapping, json, kind.Kind);
-        if (json is null || _problems.Count > before) Findings(mapping, path, json, kind.Kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
-        else Accept(mapping, path, json, kind.Kind);
+        var check = new SchemaCheck(_problems, _warnings, kind.Kind!); // a document is a list or of a kind
+        var json = check.CheckDocument(mapping, path);
+        if (json is not null) Name(mapping, json, kind.Kind!);
+        if (json is null || _problems.Count > before) Findings(mapping, path, json, kind.Kind!, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
+        else Accept(mapping, path, json, kind.Kind!);
     }
 
     /// <summary>Remembers what the object is called, also when it has problems, so that names that stand twice are told at once.</summary>
-    void Name(MappingNode mapping, JsonObject json, Kind kind)
+    void Name(MappingNode mapping, JsonObject json, ResourceDefinition kind)
     {
         if (json["metadata"] is not JsonObject metadata || (string?)metadata["name"] is not { Length: > 0 } name) return;
-        _named.Add((new ResourceKey(kind.Name, kind.Namespaced ? (string?)metadata["namespace"] ?? _namespace : "", name), mapping.Place));
+        _named.Add((new ResourceKey(kind.StorageName, kind.Namespaced ? (string?)metadata["namespace"] ?? _namespace : "", name), mapping.Place));
     }
 
-    void Accept(MappingNode mapping, string path, JsonObject json, Kind kind)
+    void Accept(MappingNode mapping, string path, JsonObject json, ResourceDefinition kind)
     {
         if (kind.Namespaced && json["metadata"] is JsonObject metadata && !metadata.ContainsKey("namespace")) metadata["namespace"] = _namespace;
         if (Decoded(json, kind) is not { } written || !Report(mapping, path, written, kind)) return;
@@ -110,10 +112,10 @@ public sealed class ManifestReader
 
     /// <summary>Looks for more to say about an object that has problems already, as far as what is right of it can be read.</summary>
     /// <param name="said">The fields of which something has been said: what is wrong above or below them may come of that.</param>
-    void Findings(MappingNode mapping, string path, JsonObject? json, Kind kind, IReadOnlyList<string> said)
+    void Findings(MappingNode mapping, string path, JsonObject? json, ResourceDefinition kind, IReadOnlyList<string> said)
     {
         if (json is null || Decoded(json, kind) is not { } resource) return;
-        foreach (var (below, message) in ObjectValidation.Check(resource, kind))
+        foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced))
         {
             var full = Field.Below(path, below);
             if (!said.Any(each => FieldPath.Covers(each, full) || FieldPath.Covers(full, each)))
@@ -121,42 +123,51 @@ public sealed class ManifestReader
         }
     }
 
-    bool Report(MappingNode mapping, string path, Resource resource, Kind kind)
+    bool Report(MappingNode mapping, string path, Resource resource, ResourceDefinition kind)
     {
-        var findings = ObjectValidation.Check(resource, kind);
+        var findings = ObjectValidation.Check(resource, kind.Namespaced);
         foreach (var (below, message) in findings) _problems.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
         return findings.Count == 0;
     }
 
-    static Resource? Decoded(JsonObject json, Kind kind)
+    static Resource? Decoded(JsonObject json, ResourceDefinition kind)
     {
         var filled = json.DeepClone();
-        Defaults.Fill(filled, kind.Schema.Type);
-        return (Resource?)filled.Deserialize(kind.Schema);
+        Defaults.Fill(filled, kind.RecordOf().Type);
+        return (Resource?)filled.Deserialize(kind.RecordOf());
     }
 
     /// <summary>The kind of an object, or the items of a list; null when it is neither, with a problem noted, or a warning where it is left out.</summary>
-    (Kind? Kind, SequenceNode? Items)? KindOf(MappingNode mapping, string path)
+    (ResourceDefinition? Kind, SequenceNode? Items)? KindOf(MappingNode mapping, string path)
     {
         var version = Said("apiVersion");
         var name = Said("kind");
         if (version is null || name is null) return null;
         if (name.Text == "List" && mapping.Find("items") is SequenceNode items) return (null, items);
-        var kind = Kinds.Find(name.Text);
+        var stored = _registry.All.Where(each => each.Kind == name.Text && _registry.FindByStorageName(each.StorageName) == each).ToList();
+        var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();
         if (kind is null && KindNames.IsLeftOut(name.Text))
         {
             _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), $"{name.Text} has no effect here; it is left out"));
             return null;
         }
 
-        if (kind is null || !kind.UserWritten)
+        if (kind is null || !KindNames.IsUserWritten(kind))
         {
-            _problems.Add(new Problem(name.Place, Field.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text) : $"{name.Text} is written by the cluster itself"));
+            _problems.Add(new Problem(name.Place, Field.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text, _registry) : $"{name.Text} is written by the cluster itself"));
+            return null;
+        }
+
+        if (kind.ApiVersion != version.Text && Kinds.Find(kind.ApiVersion, kind.Kind) is null && KindNames.WasLeftOut(name.Text))
+        {
+            _warnings.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}; it is left out"));
             return null;
         }
 
         if (kind.ApiVersion != version.Text)
-            _problems.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Name} has apiVersion {kind.ApiVersion}, not {version.Text}"));
+            _problems.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}"));
+        else if (kind.NoEffectWarning is { } warning)
+            _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), warning));
         return (kind, null);
 
         ScalarNode? Said(string field)

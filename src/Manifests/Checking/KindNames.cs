@@ -1,3 +1,4 @@
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Model;
 
 namespace Orchestrator.Manifests.Checking;
@@ -6,20 +7,23 @@ namespace Orchestrator.Manifests.Checking;
 static class KindNames
 {
     /// <summary>
-    /// Kinds that charts bring along and that nothing here asks for: rights in the Kubernetes API, which pods don't have here, more kinds for it, classes of controllers, and whom Prometheus is
-    /// to ask. What keeps something out or raises an alarm is not among them, such as a ValidatingWebhookConfiguration or a PrometheusRule: nobody should believe that it is in force.
+    /// Custom kinds that charts bring along and that nothing here asks for. What raises an alarm is not among them, such as a PrometheusRule: nobody should believe that it is in force.
     /// </summary>
-    static readonly string[] WithoutEffect =
-    [
-        "ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition", "GatewayClass", "IngressClass", "PodMonitor", "Role", "RoleBinding", "ServiceAccount", "ServiceMonitor",
-    ];
+    static readonly string[] WithoutEffect = ["GatewayClass", "PodMonitor", "ServiceMonitor"];
 
     /// <summary>Whether objects of a kind that is not there are left out with a warning, and not refused.</summary>
     public static bool IsLeftOut(string name) => WithoutEffect.Contains(name, StringComparer.Ordinal);
 
-    public static string Unknown(string name)
+    /// <summary>Kinds that released programs accepted in any version, without storing them.</summary>
+    public static bool WasLeftOut(string name) =>
+        name is "ClusterRole" or "ClusterRoleBinding" or "CustomResourceDefinition" or "IngressClass" or "Role" or "RoleBinding" or "ServiceAccount";
+
+    /// <summary>Whether a manifest may hold one.</summary>
+    public static bool IsUserWritten(ResourceDefinition kind) => Kinds.Find(kind.ApiVersion, kind.Kind)?.UserWritten ?? kind.Verbs.Contains("update");
+
+    public static string Unknown(string name, ResourceRegistry registry)
     {
-        var near = Spelling.Nearest(name, Kinds.All.Where(each => each.UserWritten).Select(each => each.Name).Concat(WithoutEffect));
+        var near = Spelling.Nearest(name, registry.All.Where(IsUserWritten).Select(each => each.Kind).Distinct().Concat(WithoutEffect));
         return $"there is no kind {name}{(near is null ? "" : $"; did you mean {near}?")}";
     }
 }

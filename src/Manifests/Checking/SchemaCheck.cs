@@ -1,6 +1,9 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Manifests.Text;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Manifests.Checking;
@@ -8,16 +11,34 @@ namespace Orchestrator.Manifests.Checking;
 /// <summary>
 /// Holds a piece of a manifest against the schema: names every problem it finds with its place, and returns what is right about it as JSON.
 /// </summary>
-sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings)
+sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, ResourceDefinition kind)
 {
+    /// <summary>Commands and snapshots wrap an object in a few more levels, and JSON readers stop at 64.</summary>
+    const int MaxDepth = 56;
+
+    public static readonly string TooDeep = $"is nested more than {MaxDepth} levels deep";
+
+    readonly List<string> _fields = []; // from the document to what is being checked
     readonly HashSet<string> _meant = new(StringComparer.Ordinal);
 
     /// <summary>The paths of fields that misspelt ones were likely meant to be.</summary>
     public IReadOnlyCollection<string> Meant => _meant;
 
-    /// <summary>The JSON of a node that should be of this type, or null when nothing of it can be kept.</summary>
-    public JsonNode? Check(Node node, Type type, string path)
+    /// <summary>Whether status, uid and the like are kept. A manifest's are left out.</summary>
+    public bool TakesSystemFields { get; init; }
+
+    /// <summary>The JSON of a whole object, or null when nothing of it can be kept.</summary>
+    public JsonObject? CheckDocument(Node document, string path)
     {
+        if (NodeJson.DepthOf(document) <= MaxDepth) return (JsonObject?)Check(document, kind.RecordOf().Type, path);
+        problems.Add(new Problem(document.Place, path, TooDeep));
+        return null;
+    }
+
+    /// <summary>The JSON of a node that should be of this type, or null when nothing of it can be kept.</summary>
+    JsonNode? Check(Node node, Type type, string path)
+    {
+        if (type == typeof(JsonElement)) return NodeJson.From(node);
         var schema = Field.SchemaOf(type);
         return schema.Kind switch
         {
@@ -48,20 +69,23 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings)
                 continue;
             }
 
-            if (Field.Find(schema, entry.Key) is not { } property)
-            {
-                Unknown(entry, schema, path);
-                continue;
-            }
-
-            if (property.Said<SystemWrittenAttribute>() is not null)
+            var property = Field.Find(schema, entry.Key);
+            if (!TakesSystemFields && (property?.Said<SystemWrittenAttribute>() is not null || (schema.Type == typeof(Unstructured) && entry.Key == "status")))
             {
                 warnings.Add(new Problem(entry.Place, below, "is written by the cluster; what the manifest says of it is left out"));
                 continue;
             }
 
+            if (property is null)
+            {
+                if (IsKept(entry, schema, path) && NodeJson.From(entry.Value) is { } kept) json[entry.Key] = kept;
+                continue;
+            }
+
             if (entry.Value is ScalarNode { Kind: ScalarKind.Null }) continue; // says nothing, as if it were not there
+            _fields.Add(entry.Key);
             if (Check(entry.Value, Field.TypeOf(property), below) is { } value) json[entry.Key] = value;
+            _fields.RemoveAt(_fields.Count - 1);
         }
 
         foreach (var missing in schema.Properties.Where(property => property.IsRequired && !json.ContainsKey(property.Name)))
@@ -74,26 +98,39 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings)
         return json;
     }
 
-    void Unknown(MappingEntry entry, JsonTypeInfo schema, string path)
+    /// <summary>Whether a field that the record does not declare is stored all the same.</summary>
+    bool IsKept(MappingEntry entry, JsonTypeInfo schema, string path)
     {
-        var upstream = Field.KnownUpstream(schema);
         var below = Field.Below(path, entry.Key);
         if (Field.Restricts(schema, entry))
         {
             problems.Add(new Problem(entry.Place, below, "restricts access, which is not enforced here; enforce it in the application or in a proxy in front of it, then remove the field"));
-            return;
+            return false;
         }
 
-        if (upstream.Contains(entry.Key))
+        var parent = UndeclaredField.SchemaAt(kind.Schema, _fields);
+        var upstream = Field.KnownUpstream(schema).Concat(parent?.Fields.Keys ?? []);
+        if (!upstream.Contains(entry.Key))
         {
-            warnings.Add(new Problem(entry.Place, below, "is a Kubernetes field that has no effect here yet"));
-            return;
+            var declared = schema.Properties.Where(property => !property.IsExtensionData).ToLookup(property => property.Said<SystemWrittenAttribute>() is null, property => property.Name);
+            var near = Spelling.Nearest(entry.Key, declared[true].Union(upstream.Except(declared[false])));
+            if (near is not null) _meant.Add(Field.Below(path, near));
+            problems.Add(new Problem(entry.Place, below, near is null ? "there is no such field" : $"there is no such field; did you mean {near}?"));
+            return false;
         }
 
-        var names = schema.Properties.Where(property => !property.IsExtensionData && property.Said<SystemWrittenAttribute>() is null).Select(property => property.Name);
-        var near = Spelling.Nearest(entry.Key, names.Concat(upstream));
-        if (near is not null) _meant.Add(Field.Below(path, near));
-        problems.Add(new Problem(entry.Place, below, near is null ? "there is no such field" : $"there is no such field; did you mean {near}?"));
+        var wrong = parent is null || TakesSystemFields ? [] : UndeclaredField.Check(entry, parent).ToList(); // a whole object was decoded before
+        if (schema.Type == typeof(Unstructured))
+        {
+            var document = new MappingNode(entry.Place, [entry]);
+            problems.AddRange(wrong.Select(each => new Problem(Places.Nearest(document, each.Path), Field.Below(path, each.Path), each.Message)));
+            return wrong.Count == 0;
+        }
+
+        // Released manifests may have any value in such a field.
+        var dropped = wrong.Count == 0 ? "" : $", and is left out: {wrong[0].Path}: {wrong[0].Message}";
+        warnings.Add(new Problem(entry.Place, below, $"is a Kubernetes field that has no effect here yet{dropped}"));
+        return wrong.Count == 0;
     }
 
     JsonArray? CheckList(Node node, JsonTypeInfo schema, string path)

@@ -40,18 +40,18 @@ public static class Apply
         var written = Remembered(wanted.Written).ToJsonString();
         if (live is null) return new ToCreate(Annotated(wanted.Resource, written));
 
-        var kind = Kinds.Find(live.Kind)!; // whatever is stored is of a known kind
+        var schema = ModelJson.SchemaOf(live.GetType());
         var liveJson = JsonNode.Parse(ModelJson.Encode(live));
         var before = live.Metadata.Annotations.TryGetValue(LastApplied, out var text) ? JsonNode.Parse(text) : null;
-        var merged = ThreeWayMerge.Merge(before, wanted.Written, liveJson, kind.Schema.Type);
-        Defaults.Fill(merged, kind.Schema.Type);
-        var resource = (Resource)merged.Deserialize(kind.Schema)!; // both sides were objects
+        var merged = ThreeWayMerge.Merge(before, wanted.Written, liveJson, schema.Type);
+        Defaults.Fill(merged, schema.Type);
+        var resource = (Resource)merged.Deserialize(schema)!; // both sides were objects
         if (resource is Service { Spec.IsOnNodes: false } inside && wanted.Resource is Service { Spec.Ports: var said } && said.All(port => port.NodePort is null))
             resource = inside with { Spec = inside.Spec with { Ports = [.. inside.Spec.Ports.Select(port => port with { NodePort = null })] } }; // the cluster gave them, and takes them back
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => Dated(taint, (Node)live))] } };
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
-        var problems = Fixed(resource, live).Concat(OfPod(resource, live)).Concat(OfClaim(resource, live)).Concat(ObjectValidation.Check(resource, kind)).ToList();
+        var problems = ObjectRules.CheckUpdate(resource, live, namespaced: live.Namespace.Length > 0);
         if (problems.Count > 0) return new Impossible(problems);
         resource = WithOwn(resource, live);
         return ModelJson.Same(resource, live) ? new Unchanged(live) : new ToUpdate(resource);
@@ -79,12 +79,12 @@ public static class Apply
 
     /// <summary>The fields that differ though they can't be changed once the object exists.</summary>
     public static IEnumerable<(string Path, string Message)> Fixed(Resource after, Resource live) =>
-        Fixed(JsonNode.Parse(ModelJson.Encode(after)), JsonNode.Parse(ModelJson.Encode(live)), Kinds.Find(live.Kind)!.Schema, "").Concat(Sealed(after, live)); // whatever is stored is of a known kind
+        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "").Concat(Sealed(after, live));
 
     /// <summary>A pod runs as it was started. Only its gates are there to be opened.</summary>
     public static IEnumerable<(string Path, string Message)> OfPod(Resource after, Resource live)
     {
-        if (live is Pod running && after is Pod { Spec: var spec } && !ModelJson.Same(spec with { SchedulingGates = running.Spec.SchedulingGates }, running.Spec))
+        if (live is Pod running && after is Pod { Spec: var spec } && !ModelJson.EncodeDeclared(spec with { SchedulingGates = running.Spec.SchedulingGates }).AsSpan().SequenceEqual(ModelJson.EncodeDeclared(running.Spec)))
             yield return ("spec", "of a pod can't be changed; delete the pod and apply it again, or have a Deployment make new ones");
     }
 

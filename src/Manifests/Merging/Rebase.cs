@@ -26,7 +26,7 @@ public sealed class Rebase
     /// <returns>The live object with the changes; and the fields that both sides have changed, with what others have made of them (null for gone): there, too, it is as is wanted.</returns>
     public static (Resource Merged, IReadOnlyList<(string Path, string? Theirs)> Contested) Onto(Resource live, Resource before, Resource after)
     {
-        var (rebase, schema) = (new Rebase(), Kinds.Find(live.Kind)!.Schema); // whatever is stored is of a known kind
+        var (rebase, schema) = (new Rebase(), ModelJson.SchemaOf(live.GetType()));
         var merged = rebase.Merge(Json(before), Json(after), Json(live), schema, key: null, "");
         return ((Resource)merged.Deserialize(schema)!, rebase._contested); // all three are objects
     }

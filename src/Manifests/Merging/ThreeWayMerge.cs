@@ -16,14 +16,14 @@ static class ThreeWayMerge
     public static JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, Type type) =>
         Merge(before, after, live, Field.SchemaOf(type), mergeKey: null);
 
-    static JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo schema, MergeKeyAttribute? mergeKey) => (after, live) switch
+    static JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo? schema, MergeKeyAttribute? mergeKey) => (after, live) switch
     {
         (JsonObject wanted, JsonObject present) => MergeObject(before as JsonObject, wanted, present, schema),
-        (JsonArray wanted, JsonArray present) when mergeKey is not null => MergeList(before as JsonArray, wanted, present, schema, mergeKey),
+        (JsonArray wanted, JsonArray present) when schema is not null && mergeKey is not null => MergeList(before as JsonArray, wanted, present, schema, mergeKey),
         _ => after?.DeepClone(),
     };
 
-    static JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, JsonTypeInfo schema)
+    static JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, JsonTypeInfo? schema)
     {
         var merged = new JsonObject();
         // In the live object's order, so that a merge that changes nothing reads the same.
@@ -39,11 +39,9 @@ static class ThreeWayMerge
 
         void Take(string name)
         {
-            var property = schema.Kind == JsonTypeInfoKind.Object ? Field.Find(schema, name) : null;
-            var type = property is not null ? Field.TypeOf(property) : schema.ElementType;
-            merged[name] = type is null
-                ? after[name]?.DeepClone()
-                : Merge(before?[name], after[name], live[name], Field.SchemaOf(type), property?.Said<MergeKeyAttribute>());
+            var property = schema?.Kind == JsonTypeInfoKind.Object ? Field.Find(schema, name) : null;
+            var type = property is not null ? Field.TypeOf(property) : schema?.ElementType; // null below a field that no record declares
+            merged[name] = Merge(before?[name], after[name], live[name], type is null ? null : Field.SchemaOf(type), property?.Said<MergeKeyAttribute>());
         }
     }
 

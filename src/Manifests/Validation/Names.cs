@@ -16,6 +16,10 @@ static partial class Names
         findings.Require(name.Length is > 0 and <= MaxSubdomain && SubdomainText().IsMatch(name), path,
             $"\"{name}\" must be 1 to {MaxSubdomain} lower-case letters, digits, - or ., and start and end with a letter or digit");
 
+    public static void PathSegment(Findings findings, string path, string name) =>
+        findings.Require(name.Length <= MaxSubdomain && name is not ("." or "..") && !name.Any(each => each is '/' or '%' || char.IsControl(each)), path,
+            $"\"{name}\" must have at most {MaxSubdomain} characters, none of them / or %, and must not be . or ..");
+
     public static void Port(Findings findings, string path, int port) =>
         findings.Require(port is >= 1 and <= 65535, path, $"{port} is no port; ports go from 1 to 65535");
 

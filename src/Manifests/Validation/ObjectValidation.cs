@@ -1,4 +1,3 @@
-using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
@@ -17,10 +16,10 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>The rules that a schema can't say: what must hold between the fields of an object.</summary>
 static class ObjectValidation
 {
-    public static IReadOnlyList<(string Path, string Message)> Check(Resource resource, Kind kind)
+    public static IReadOnlyList<(string Path, string Message)> Check(Resource resource, bool namespaced)
     {
         var findings = new Findings();
-        Metadata(findings, resource, kind);
+        Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);
         switch (resource)
         {
@@ -92,7 +91,7 @@ static class ObjectValidation
             case StorageClass storageClass:
                 VolumeValidation.Class(findings, storageClass);
                 break;
-            case PriorityClass or Node or Namespace:
+            case PriorityClass or Node or Namespace or ControllerRevision or Challenge or Unstructured:
                 break; // their metadata is all there is to check
             default:
                 throw new System.Diagnostics.UnreachableException($"no rules for {resource.Kind}");
@@ -101,14 +100,20 @@ static class ObjectValidation
         return findings.All;
     }
 
-    static void Metadata(Findings findings, Resource resource, Kind kind)
+    static void Metadata(Findings findings, Resource resource, bool namespaced)
     {
         var metadata = resource.Metadata;
         if (metadata.Name.Length == 0) findings.Add("metadata.name", "is required");
         else if (resource is Service or Namespace) Names.Label(findings, "metadata.name", metadata.Name);
+        else if (HasFreeName(resource)) Names.PathSegment(findings, "metadata.name", metadata.Name);
         else Names.Subdomain(findings, "metadata.name", metadata.Name);
-        if (!kind.Namespaced) findings.Require(metadata.Namespace is null, "metadata.namespace", $"a {kind.Name} is in no namespace; leave it out");
+        if (!namespaced) findings.Require(metadata.Namespace is null, "metadata.namespace", $"a {resource.Kind} is in no namespace; leave it out");
         else if (metadata.Namespace is { } name) Names.Label(findings, "metadata.namespace", name);
         Names.Labels(findings, "metadata.labels", metadata.Labels);
+        findings.Require(metadata.OwnerReferences.Count(owner => owner.Controller == true) <= 1, "metadata.ownerReferences", "only one reference can have controller set to true");
+        for (var i = 0; i < metadata.Finalizers.Count; i++) Names.LabelName(findings, $"metadata.finalizers[{i}]", metadata.Finalizers[i]);
     }
+
+    static bool HasFreeName(Resource resource) =>
+        resource is Unstructured && (resource.Kind is "Event" or "IPAddress" or "APIService" or "CSIDriver" or "CertificateSigningRequest" || resource.ApiVersion.StartsWith("rbac.", StringComparison.Ordinal));
 }

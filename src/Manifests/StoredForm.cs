@@ -1,0 +1,49 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.Manifests.Checking;
+using Orchestrator.Manifests.Text;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Manifests;
+
+/// <summary>Turns a whole object in JSON, with its status and system fields, into the record that is stored.</summary>
+public static class StoredForm
+{
+    /// <summary>The record of a kind, or <see cref="Unstructured"/>.</summary>
+    public static JsonTypeInfo RecordOf(this ResourceDefinition kind) =>
+        Kinds.Find(kind.ApiVersion, kind.Kind)?.Schema ?? ModelJson.SchemaOf<Unstructured>();
+
+    /// <summary>The JSON that the record can be deserialized from; null if there are problems.</summary>
+    /// <param name="fillDefaults">False keeps a spec exactly as it is stored already.</param>
+    public static JsonObject? Check(
+        JsonObject json,
+        ResourceDefinition kind,
+        bool fillDefaults,
+        out IReadOnlyList<Problem> problems
+    )
+    {
+        List<Problem> found = [];
+        problems = found;
+        Node document;
+        try
+        {
+            document = JsonText.Read("request", System.Text.Encoding.UTF8.GetBytes(json.ToJsonString()));
+        }
+        catch (Exception deep) when (deep is JsonException or InvalidOperationException)
+        {
+            found.Add(new Problem(default, "", SchemaCheck.TooDeep));
+            return null;
+        }
+
+        var type = kind.RecordOf().Type;
+        var read = new SchemaCheck(found, [], kind) { TakesSystemFields = true }.CheckDocument(document, "");
+        if (found.Count > 0)
+            return null;
+        if (fillDefaults)
+            Defaults.Fill(read, type);
+        return read;
+    }
+}

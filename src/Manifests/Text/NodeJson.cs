@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Orchestrator.Manifests.Text;
+
+/// <summary>A piece of a manifest as JSON, where no record says what it should be.</summary>
+static class NodeJson
+{
+    /// <summary>Of a repeated key the last one wins, as in Kubernetes.</summary>
+    public static JsonNode? From(Node node) =>
+        node switch
+        {
+            MappingNode mapping => From(mapping),
+            SequenceNode sequence => new JsonArray([.. sequence.Items.Select(From)]),
+            ScalarNode { Kind: ScalarKind.Null } => null,
+            ScalarNode { Kind: ScalarKind.Boolean } scalar => Scalars.BooleanOf(scalar.Text),
+            ScalarNode { Kind: ScalarKind.Integer } scalar => Scalars.IntegerOf(scalar.Text),
+            ScalarNode { Kind: ScalarKind.Float } scalar
+                when double.Parse(scalar.Text, CultureInfo.InvariantCulture) is var number && double.IsFinite(number) =>
+                number,
+            _ => ((ScalarNode)node).Text,
+        };
+
+    /// <summary>How many mappings and lists are nested in it.</summary>
+    public static int DepthOf(Node node) =>
+        node switch
+        {
+            MappingNode mapping => 1 + mapping.Entries.Select(entry => DepthOf(entry.Value)).DefaultIfEmpty().Max(),
+            SequenceNode sequence => 1 + sequence.Items.Select(DepthOf).DefaultIfEmpty().Max(),
+            _ => 0,
+        };
+
+    static JsonObject From(MappingNode mapping)
+    {
+        var json = new JsonObject();
+        foreach (var entry in mapping.Entries)
+            json[entry.Key] = From(entry.Value);
+        return json;
+    }
+}
