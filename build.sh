@@ -37,6 +37,6 @@ case ${1:-} in
 esac
 build orun Runtime
 build orch Cli Model ApiMachinery Manifests Scheduler Contracts
-build orchd Daemon Model ApiMachinery Store Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress
+build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress
 if [ "${1:-}" = package ]; then exec eng/package.sh; fi
 [ -n "$only" ] || echo "orch, orchd and orun are in $out"

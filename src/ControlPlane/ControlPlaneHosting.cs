@@ -1,10 +1,13 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Orchestrator.ApiServer;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Acme;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
@@ -46,8 +49,12 @@ public static class ControlPlaneHosting
             .AddSingleton<MajorityContact>()
             .AddSingleton<NodeCalls>()
             .AddSingleton<SharedPeers>()
-            .AddSingleton<ServerPeerService>() // or these two, which are called most, would be made anew for each call
-            .AddSingleton<ClusterService>()
+            .AddSingleton<ServerPeerService>() // or it would be created again for each call
+            .AddApiServer(new ApiServerOptions(options.ServerName, options.Version, options.Ipv6))
+            .AddSingleton<IAuthenticator, CertificateAuthenticator>()
+            .AddSingleton<INodeMembership, NodeMembership>()
+            .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())
+            .AddSingleton<IClusterMetrics>(static provider => provider.GetRequiredService<ClusterMetrics>())
             .AddSingleton<HeardMetrics>()
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<Followers>()
@@ -65,9 +72,10 @@ public static class ControlPlaneHosting
             .AddHostedService<ServerRegistration>();
     }
 
-    public static void MapControlPlane(this IEndpointRouteBuilder endpoints)
+    public static void MapControlPlane(this WebApplication endpoints)
     {
-        var gate = endpoints.ServiceProvider.GetRequiredService<Gate>();
+        endpoints.UseKubernetesApi();
+        var gate = endpoints.Services.GetRequiredService<Gate>();
         (IEndpointConventionBuilder Calls, Purpose[] Callers)[] services =
         [
             (endpoints.MapGrpcService<ClusterService>(), [Purpose.User]),
@@ -82,7 +90,7 @@ public static class ControlPlaneHosting
         ];
         foreach (var (calls, callers) in services)
         {
-            calls.BreakOffWhenStopping(endpoints.ServiceProvider);
+            calls.BreakOffWhenStopping(endpoints.Services);
             calls.OnlyFor(gate, callers);
         }
     }

@@ -8,7 +8,7 @@ namespace Orchestrator.Reconcile;
 /// <summary>Makes the pods of an owner from its template, with the priority of their class and what the namespace's LimitRanges add and refuse.</summary>
 static class NewPods
 {
-    public static Pod Of(ClusterState state, PodTemplate template, Resource owner, string name, Ids ids) => Limits.Filled(Model.Pods.Dependencies.Gated(new Priorities(state.All<PriorityClass>(PriorityClass.KindName)).Given(new Pod
+    public static Pod Of(ClusterState state, PodTemplate template, Resource owner, string name, Ids ids) => PodAdmission.Mutate(state, new Pod
     {
         Metadata = template.Metadata with
         {
@@ -18,7 +18,7 @@ static class NewPods
             OwnerReferences = [Owners.ReferenceTo(owner)],
         },
         Spec = template.Spec,
-    })), Limits.Of(state, owner.Namespace));
+    });
 
     /// <summary>Why pods of the template may not be created; null when they may.</summary>
     public static string? Refusal(PodTemplate template, IReadOnlyList<LimitRange> limits)

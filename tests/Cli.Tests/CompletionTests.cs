@@ -19,6 +19,7 @@ public sealed class CompletionTests
         await using var cluster = await FakeCluster.StartAsync(Objects.Timeless);
         var script = $$"""
             orch() { {{Orch.CommandLine}} "$@"; }
+            orch get nodes >/dev/null # completion gives up on a server that is still compiling its first call
             source <(orch completion bash)
             COMP_LINE='{{line}}' COMP_POINT={{line.Length}}
             IFS=' ' read -r -a COMP_WORDS <<<"$COMP_LINE"

@@ -1,13 +1,13 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ControlPlane;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.Testing;
 
 namespace Orchestrator.Compatibility;
 
@@ -46,12 +46,7 @@ sealed class OfflineCluster(ClusterState state, DateTimeOffset now)
     /// <summary>Applies one object. Returns the reasons if it is refused.</summary>
     public IReadOnlyList<string> Apply(JsonNode resource)
     {
-        var decision = Admission.Decide(
-            _state,
-            [Encoding.UTF8.GetBytes(resource.ToJsonString())],
-            _ids.Uid,
-            ipv6: null
-        );
+        var decision = Admitting.Apply(_state, [resource.ToJsonString()], _ids.Uid);
         if (decision.Problems.Count == 0)
             Commit(decision.Operations);
         return

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
+using Orchestrator.ControlPlane.Network;
 using Orchestrator.Manifests;
 using Orchestrator.Model.State;
 using RouteReconciler = Orchestrator.Reconcile.Routes.RouteReconciler;

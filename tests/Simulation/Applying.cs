@@ -1,7 +1,6 @@
-using System.Text;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.Manifests;
 using Orchestrator.Model.State;
+using Orchestrator.Testing;
 
 namespace Orchestrator.Simulation;
 
@@ -14,11 +13,10 @@ static class Applying
         var read = ManifestReader.Read([new ManifestFile("test.yaml", string.Join("\n---\n", documents))]);
         Assert.Empty(read.Problems);
         var count = 0;
-        var decision = Admission.Decide(
+        var decision = Admitting.Apply(
             cluster.State,
-            [.. read.Objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each.Written.ToJsonString()))],
-            () => $"uid-{cluster.State.Revision}-{count++}",
-            ipv6: null
+            read.Objects.Select(each => each.Written.ToJsonString()),
+            () => $"uid-{cluster.State.Revision}-{count++}"
         );
         Assert.Empty(decision.Problems);
         return decision.Operations;

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Api;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
@@ -13,7 +14,7 @@ namespace Orchestrator.ControlPlane.Controllers;
 
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(
-    ClusterStore store, ControllerLoop controllers, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor, TimeProvider clock, ILogger<LeaderLoops> log)
+    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor, TimeProvider clock, ILogger<LeaderLoops> log)
     : BackgroundService
 {
     /// <summary>The pause after a loop has failed: what failed may fail again.</summary>
@@ -40,7 +41,7 @@ sealed partial class LeaderLoops(
     async Task LeadAsync(LeaderClaim claim, CancellationToken stopping)
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, stopping);
-        var writer = new LeaderWriter(store, claim, clock);
+        var writer = new LeaderWriter(pipeline, claim);
         Func<LeaderWriter, CancellationToken, Task>[] loops =
             [PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, certificates.RunAsync, monitor.RunAsync];
         await Task.WhenAll(loops.Select(loop => KeepAsync(loop, writer, leading.Token)));

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
@@ -7,7 +8,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Metrics;
 
 /// <summary>What all servers together have heard. One that does not answer holds no stream for long: its nodes are left out until they have found another.</summary>
-sealed class ClusterMetrics(ClusterStore store, HeardMetrics heard, PeerClients peers, ControlPlaneOptions options, TimeProvider clock)
+sealed class ClusterMetrics(ClusterStore store, HeardMetrics heard, PeerClients peers, ControlPlaneOptions options, TimeProvider clock) : IClusterMetrics
 {
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
 

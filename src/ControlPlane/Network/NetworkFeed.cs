@@ -1,6 +1,6 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;

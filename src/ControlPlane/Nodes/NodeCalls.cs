@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Grpc.Core;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.ControlPlane.Nodes;
@@ -9,7 +10,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// Calls to node agents. An agent only ever connects outwards, so a call is announced in its session, and the agent opens a stream for it. When
 /// another server holds the session, the bytes go through that server.
 /// </summary>
-sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOptions options, TimeProvider clock)
+sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOptions options, TimeProvider clock) : INodeGateway
 {
     /// <summary>In a server's refusal of a call to a node whose session it does not hold: such a call can safely be made again.</summary>
     const string NoSession = "no-session";

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Grpc.Core;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model.State;
 using Orchestrator.Store;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model.State;
 using Orchestrator.Store;

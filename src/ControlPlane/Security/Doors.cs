@@ -14,7 +14,7 @@ public static class Doors
     const string What = "the API";
 
     /// <summary>Where a connection and a request keep who is there.</summary>
-    internal static readonly object IdentityItem = new();
+    internal static readonly object IdentityItem = typeof(Identity);
 
     /// <summary>How the API accepts connections. One without a certificate comes in too, as far as the service for joining.</summary>
     public static TlsHandshakeCallbackOptions Tls(Gate gate) => new()

@@ -1,8 +1,8 @@
 using System.Net;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.State;

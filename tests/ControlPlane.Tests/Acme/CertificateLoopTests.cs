@@ -10,6 +10,8 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Network;
+using Orchestrator.ControlPlane.Tests.Api;
+using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
@@ -151,7 +153,7 @@ public sealed class CertificateLoopTests : IAsyncLifetime, IDisposable
     int Port => new Uri(_edge.Urls.First()).Port;
 
     void Begin() => _loop = new CertificateLoop(_store, new Spread(_store, new Followers(_store, _time), null!, new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1")), _time), _time, NullLogger<CertificateLoop>.Instance)
-        .RunAsync(new LeaderWriter(_store, new LeaderClaim(0, _over.Token), _time), _over.Token); // there is no other server to ask
+        .RunAsync(new LeaderWriter(DirectCall.PipelineOver(_store, _time), new LeaderClaim(0, _over.Token)), _over.Token); // there is no other server to ask
 
     Task<Secret> SecretAsync() => Eventually.GetAsync(
         () =>

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Testing;
@@ -26,9 +25,8 @@ public sealed class ApplyRolloutTests
     public async Task The_response_names_the_workload_and_the_secret(string how)
     {
         await using var store = await ScriptedLog.OpenStoreAsync(100);
-        var options = new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1"));
-        var api = new ClusterService(store, null!, null!, options, TimeProvider.System); // no node is called or measured
-        var planner = new PlannerService(store, options, TimeProvider.System);
+        var api = DirectCall.ApiOver(store);
+        var planner = new PlannerService(DirectCall.PipelineOver(store), store, TimeProvider.System);
         var created = await api.Apply(
             new() { Objects = { Json(Namespace), Secret("one"), Json(Store) } },
             new DirectCall()

@@ -1,8 +1,12 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Api;
 
@@ -18,6 +22,12 @@ sealed class DirectCall : ServerCallContext
         http.Items[Doors.IdentityItem] = new Identity(Purpose.User, "user", "");
         UserState["__HttpContext"] = http; // where GetHttpContext looks in tests
     }
+
+    public static RequestPipeline PipelineOver(ClusterStore store, TimeProvider? clock = null) =>
+        new(store, new ServedResources(), new ApiServerOptions("s1"), clock ?? TimeProvider.System, NullLogger<RequestPipeline>.Instance);
+
+    public static ClusterService ApiOver(ClusterStore store) =>
+        new(PipelineOver(store), store, null!, null!, new ApiServerOptions("s1"), TimeProvider.System); // no node is called or measured
 
     protected override string MethodCore => "";
     protected override string HostCore => "";

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
+using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -27,7 +28,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     async Task OpenAsync(int historyRevisions)
     {
         _store = await ScriptedLog.OpenStoreAsync(historyRevisions);
-        _api = new ClusterService(_store, null!, null!, new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1")), TimeProvider.System); // no node is called or measured here
+        _api = DirectCall.ApiOver(_store);
     }
 
     public async Task DisposeAsync() => await _store.DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Text;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Meta;
@@ -37,7 +36,7 @@ public sealed class LimitRangeTests
             var read = ManifestReader.Read([new ManifestFile(name, document)]);
             Assert.Empty(read.Problems);
             var each = Assert.Single(read.Objects);
-            var decision = Admission.Decide(state, [Encoding.UTF8.GetBytes(each.Written.ToJsonString())], static () => Guid.NewGuid().ToString(), ipv6: null);
+            var decision = Admitting.Apply(state, [each.Written.ToJsonString()], static () => Guid.NewGuid().ToString());
             if (decision.Problems.Count > 0)
             {
                 text.Append($"{each.Resource.Key} is refused\n");
@@ -67,13 +66,13 @@ public sealed class LimitRangeTests
     public void The_limits_of_a_request_hold_for_the_pods_in_it()
     {
         var state = Foresight.Of(ClusterState.Empty, [Default], Now).State;
-        var decision = Admission.Decide(state,
+        var decision = Admitting.Apply(state,
         [
-            Encoding.UTF8.GetBytes("""{"apiVersion":"v1","kind":"Pod","metadata":{"name":"p","namespace":"default"},"spec":{"containers":[{"name":"main","image":"main:1"}]}}"""),
-            Encoding.UTF8.GetBytes("""{"apiVersion":"v1","kind":"LimitRange","metadata":{"name":"l","namespace":"default"},"spec":{"limits":[{"type":"Container","default":{"cpu":"2"}}]}}"""),
-        ], static () => "uid", ipv6: null);
+            """{"apiVersion":"v1","kind":"Pod","metadata":{"name":"p","namespace":"default"},"spec":{"containers":[{"name":"main","image":"main:1"}]}}""",
+            """{"apiVersion":"v1","kind":"LimitRange","metadata":{"name":"l","namespace":"default"},"spec":{"limits":[{"type":"Container","default":{"cpu":"2"}}]}}""",
+        ], static () => "uid");
         Assert.Empty(decision.Problems);
-        Assert.Equal(Quantity.Parse("2"), ((Pod)decision.Steps[0].Resource).Spec.Containers[0].Resources.Limits[ResourceNames.Cpu]);
+        Assert.Equal(Quantity.Parse("2"), Assert.IsType<Pod>(decision.Steps[0].Resource).Spec.Containers[0].Resources.Limits[ResourceNames.Cpu]);
     }
 
     static void Show(StringBuilder text, Pod pod)

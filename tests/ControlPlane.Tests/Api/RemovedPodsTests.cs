@@ -1,5 +1,5 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
+using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -40,13 +40,7 @@ public sealed class RemovedPodsTests
         string @namespace = ""
     )
     {
-        var api = new ClusterService(
-            store,
-            null!,
-            null!,
-            new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1")),
-            TimeProvider.System
-        ); // there is no node to call
+        var api = DirectCall.ApiOver(store);
         return (
             await api.RemovedPods(
                 new RemovedPodsRequest

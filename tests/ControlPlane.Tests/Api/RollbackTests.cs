@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Api;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;

@@ -1,6 +1,8 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
+using Orchestrator.ControlPlane.Tests.Api;
+using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -45,7 +47,7 @@ public sealed class TwoLeadersTests
             await WriteAsync(new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
         }
 
-        async Task<LeaderWriter> LeadAsync() => new(store, await store.ClaimLeadershipAsync(patience.Token), TimeProvider.System);
+        async Task<LeaderWriter> LeadAsync() => new(DirectCall.PipelineOver(store), await store.ClaimLeadershipAsync(patience.Token));
 
         async Task WriteAsync(Operation operation) => Assert.IsType<Applied>(await successor.WriteAsync([operation], "test", patience.Token));
 

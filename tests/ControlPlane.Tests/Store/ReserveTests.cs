@@ -1,5 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Api;
 using Orchestrator.ControlPlane.Tests.Api;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -90,13 +89,7 @@ public sealed class ReserveTests
 
     static async Task<List<string>> WarningsAsync(ClusterStore store)
     {
-        var api = new ClusterService(
-            store,
-            null!,
-            null!,
-            new ControlPlaneOptions("s1", new Uri("http://127.0.0.1:1")),
-            TimeProvider.System
-        ); // no node is called
+        var api = DirectCall.ApiOver(store);
         var call = new DirectCall();
         await api.List(new ListRequest { Kind = Pod.KindName }, call);
         return [.. call.ResponseTrailers.GetAll(ResponseWarnings.Trailer).Select(entry => entry.Value)];

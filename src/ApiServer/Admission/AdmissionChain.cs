@@ -1,0 +1,151 @@
+using Orchestrator.Manifests.Validation;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Services;
+
+namespace Orchestrator.ApiServer.Admission;
+
+/// <summary>What admission needs besides the state. It has no effects of its own.</summary>
+public sealed record AdmissionContext(Func<string> NewUid, Ipv6Plan? Ipv6 = null, INodeMembership? Members = null);
+
+/// <summary>A draft after admission. With any problem nothing is written.</summary>
+public sealed record Decision(IReadOnlyList<WriteStep> Steps, IReadOnlyList<WriteProblem> Problems)
+{
+    public IReadOnlyList<Operation> Operations { get; } =
+        [.. Steps.SelectMany(step => step.Operation is { } own ? step.Before.Append(own) : step.Before)];
+}
+
+/// <summary>Mutates and validates every write, whichever API or controller it comes from.</summary>
+public sealed class AdmissionChain
+{
+    readonly Draft _draft;
+    readonly AdmissionContext _context;
+    readonly List<WriteProblem> _problems;
+
+    /// <summary>With the namespaces, LimitRanges and PriorityClasses of the request, which hold for all of its objects.</summary>
+    readonly ClusterState _policies;
+
+    /// <summary>With the Services of the steps so far, so that no two get one address.</summary>
+    ClusterState _services;
+
+    AdmissionChain(Draft draft, AdmissionContext context)
+    {
+        (_draft, _context, _problems, _services) = (draft, context, [.. draft.Problems], draft.State);
+        _policies = draft
+            .Steps.Select(step => step.Resource)
+            .Where(resource =>
+                resource is LimitRange or PriorityClass
+                || (resource is Namespace && draft.State.Find(resource.Key) is null)
+            )
+            .Aggregate(draft.State, (state, resource) => state.With(resource!)); // matched above
+    }
+
+    public static Decision Admit(Draft draft, AdmissionContext context)
+    {
+        var chain = new AdmissionChain(draft, context);
+        if (draft.Origin == Origin.Controller)
+            return new Decision([.. draft.Steps.Select(chain.AdmitForController)], []);
+        var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Fit(draft, step))).ToList();
+        return new Decision(AdmissionWarnings.Add(draft.State, chain._policies, steps), chain._problems);
+    }
+
+    WriteStep AdmitForController(WriteStep step) =>
+        step.Operation is Create { Resource: Pod pod }
+            ? step with
+            {
+                Operation = new Create(PodAdmission.Mutate(_policies, pod)),
+            }
+            : step;
+
+    WriteStep Admit(WriteStep step) =>
+        step.Operation switch
+        {
+            Create create => step with { Operation = new Create(AdmitCreate(step, create.Resource)) },
+            Update update => step with { Operation = new Update(AdmitUpdate(step, update.Resource)) },
+            Delete delete => AdmitDelete(step, delete),
+            _ => step,
+        };
+
+    Resource AdmitCreate(WriteStep step, Resource wanted)
+    {
+        var created = SystemFields.ForCreate(wanted, _draft.Origin, _context.NewUid());
+        CheckNamespace(step, created);
+        created = created switch
+        {
+            Pod pod => PodAdmission.Mutate(_policies, pod),
+            PersistentVolumeClaim claim => claim.Unbound(),
+            PersistentVolume volume => volume with
+            {
+                Status = new() { Phase = VolumeChoice.PhaseOf(_draft.State, volume) },
+            },
+            _ => created,
+        };
+        var invalid = ObjectRules.CheckCreate(created, IsNamespaced(created));
+        Report(step, created.Key, invalid);
+        if (created is Pod admitted)
+            Report(step, created.Key, PodAdmission.Check(_policies, admitted), ProblemKind.Forbidden);
+        return invalid.Count == 0 ? Allocate(step, created) : created;
+    }
+
+    Resource AdmitUpdate(WriteStep step, Resource wanted)
+    {
+        if (_draft.State.Find(wanted.Key) is not { } live)
+            return wanted; // the state machine rejects it
+        Report(step, wanted.Key, Manifests.Merging.Apply.OfClaim(wanted, live));
+        var updated = Allocate(step, SystemFields.ForUpdate(_draft, step, wanted, live));
+        Report(step, wanted.Key, ObjectRules.CheckUpdate(updated, live, IsNamespaced(updated)));
+        return updated;
+    }
+
+    WriteStep AdmitDelete(WriteStep step, Delete delete)
+    {
+        var key = delete.Key;
+        if (key.Kind == Namespace.KindName && Deletions.IsProtected(key.Name, _draft.Origin))
+            Report(step, key, [("", $"namespace {key.Name} is always there and can't be deleted")], ProblemKind.Forbidden);
+        if (key.Kind == Service.KindName)
+            _services = _services.Without(key);
+        return Deletions.Admit(_draft, step, delete, _context.Members);
+    }
+
+    void CheckNamespace(WriteStep step, Resource created)
+    {
+        if (created.Namespace is not { Length: > 0 } name)
+            return;
+        var home = _policies.Find<Namespace>(Namespace.KindName, "", name);
+        if (home is null)
+            Reject($"there is no namespace {name}; create it first, or in the same manifest", ProblemKind.MissingNamespace);
+        else if (home.IsBeingDeleted())
+            Reject(
+                $"namespace {name} is being deleted, and nothing new is taken into it; wait until it is gone",
+                ProblemKind.TerminatingNamespace
+            );
+
+        void Reject(string message, ProblemKind kind) => Report(step, created.Key, [("metadata.namespace", message)], kind);
+    }
+
+    Resource Allocate(WriteStep step, Resource resource)
+    {
+        if (resource is not Service service)
+            return resource;
+        var stored = _services.Find(service.Key) as Service;
+        var (allocated, problems) = ServiceNumbers.Given(_services, service, stored, _context.Ipv6);
+        Report(step, service.Key, problems);
+        _services = _services.With(allocated);
+        return allocated;
+    }
+
+    bool IsNamespaced(Resource resource) =>
+        _draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0;
+
+    void Report(
+        WriteStep step,
+        ResourceKey key,
+        IEnumerable<(string Path, string Message)> found,
+        ProblemKind kind = ProblemKind.Invalid
+    ) => _problems.AddRange(found.Select(each => new WriteProblem(step.Index, each.Path, each.Message, kind) { Key = key }));
+}

@@ -1,0 +1,63 @@
+using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Routes;
+
+namespace Orchestrator.ApiServer.Admission;
+
+/// <summary>Warns of objects that are accepted but will not work, for a reason that only the cluster's state shows.</summary>
+static class AdmissionWarnings
+{
+    /// <param name="policies">The state with the LimitRanges of the request.</param>
+    public static List<WriteStep> Add(ClusterState state, ClusterState policies, List<WriteStep> steps)
+    {
+        var written = steps.Where(IsWritten).Select(step => step.Resource!).ToList(); // see IsWritten
+        var blocked = BlockWarnings.Of(state, written);
+        return steps.ConvertAll(step =>
+            IsWritten(step) && step.Resource is { } resource
+                ? step with
+                {
+                    Warnings = [.. step.Warnings, .. OfClass(resource), .. blocked[resource.Key], .. OfLimits(policies, resource)],
+                }
+                : step
+        );
+    }
+
+    static bool IsWritten(WriteStep step) => step is { Resource: not null, Operation: not UpdateStatus };
+
+    // It may be meant for another controller; more often it comes from another cluster.
+    static IEnumerable<string> OfClass(Resource resource) =>
+        resource switch
+        {
+            Ingress { IsOurs: false, Spec.IngressClassName: var name } =>
+            [
+                $"spec.ingressClassName: the ingresses here do not serve class {name}; leave it out, or say {Ingress.OwnClass}",
+            ],
+            Gateway { IsOurs: false, Spec.GatewayClassName: var name } =>
+            [
+                $"spec.gatewayClassName: the ingresses here do not serve class {name}; say {Gateway.OwnClass}",
+            ],
+            _ => [],
+        };
+
+    // As in Kubernetes, the workload is accepted: the limits are for its pods.
+    static IEnumerable<string> OfLimits(ClusterState policies, Resource resource)
+    {
+        var template = resource switch
+        {
+            DaemonSet set => set.Spec.Template,
+            Job job => job.Spec.Template,
+            _ => Scale.Of(resource)?.Template,
+        };
+        if (template is null)
+            return [];
+        var limits = Limits.Of(policies, resource.Namespace);
+        return Limits
+            .Broken(Limits.Filled(new Pod { Spec = template.Spec }, limits).Spec, limits)
+            .Select(broken => $"spec.template.{broken.Path}: its pods will be refused: {broken.Message}");
+    }
+}

@@ -1,0 +1,51 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Admission;
+
+/// <summary>What goes with a user's delete: the finalizer of its propagation policy, and the revocation of a node.</summary>
+public static class Deletions
+{
+    public static IReadOnlyList<string> Policies { get; } = ["Foreground", "Background", "Orphan"];
+
+    /// <summary>The system namespaces may be users' own in a released cluster, so gRPC still deletes them.</summary>
+    internal static bool IsProtected(string @namespace, Origin origin) =>
+        @namespace == Namespace.Default || (origin == Origin.Kubernetes && @namespace is "kube-system" or "kube-public");
+
+    internal static WriteStep Admit(Draft draft, WriteStep step, Delete delete, INodeMembership? members)
+    {
+        var live = draft.State.Find(delete.Key);
+        if (delete.Key.Kind == Node.KindName && members is not null)
+        {
+            step = step with { Before = [.. step.Before, .. members.Revoke(draft.State, delete.Key.Name, draft.Now)] };
+            if (live is null && members.IsMember(draft.State, delete.Key.Name))
+                return step with { Operation = null };
+        }
+
+        if (live is null || step.Propagation is not { } policy)
+            return step;
+        string[] wanted = policy switch
+        {
+            "Foreground" => [Deletion.ForegroundFinalizer],
+            "Orphan" => [Deletion.OrphanFinalizer],
+            _ => [],
+        };
+        var had = live.Metadata.Finalizers;
+        var finalizers = had.Where(each => each is not (Deletion.ForegroundFinalizer or Deletion.OrphanFinalizer))
+            .Concat(wanted)
+            .ToList();
+        if (had.ToHashSet().SetEquals(finalizers))
+            return step;
+        var updated = live with { Metadata = live.Metadata with { Finalizers = finalizers } };
+        return Deletion.IsFinalized(draft.State, live, updated)
+            ? step with
+            {
+                Operation = new Update(updated),
+            }
+            : step with
+            {
+                Before = [.. step.Before, new Update(updated)],
+            };
+    }
+}

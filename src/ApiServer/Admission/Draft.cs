@@ -1,0 +1,86 @@
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Admission;
+
+/// <summary>Whose conventions a write follows.</summary>
+public enum Origin
+{
+    /// <summary>The gRPC API, as released.</summary>
+    Orch,
+
+    Kubernetes,
+
+    /// <summary>The leader's loops. What they decide from valid objects is not validated again.</summary>
+    Controller,
+}
+
+/// <summary>What a request wants written, as it was decoded against one state. A retry decodes a new draft.</summary>
+public sealed class Draft(ClusterState state, ResourceRegistry registry, Origin origin, DateTimeOffset now)
+{
+    public ClusterState State => state;
+
+    public ResourceRegistry Registry => registry;
+
+    public Origin Origin => origin;
+
+    public DateTimeOffset Now => now;
+
+    /// <summary>The request was applied before and its response was lost: the state has its own changes.</summary>
+    public bool IsRepeat { get; init; }
+
+    public List<WriteStep> Steps { get; } = [];
+
+    public List<WriteProblem> Problems { get; } = [];
+
+    public void Add(Operation operation) => Steps.Add(new WriteStep(Steps.Count, operation));
+}
+
+/// <summary>What is done with one object of a request.</summary>
+/// <param name="Index">Of the object in the request.</param>
+/// <param name="Operation">Null if nothing changes.</param>
+public sealed record WriteStep(int Index, Operation? Operation)
+{
+    /// <summary>The object that is written, or the one that stays as it is; null for a delete.</summary>
+    public Resource? Resource
+    {
+        get =>
+            Operation switch
+            {
+                Create create => create.Resource,
+                Update update => update.Resource,
+                UpdateStatus update => update.Resource,
+                _ => field,
+            };
+        init;
+    }
+
+    /// <summary>Preconditions and side effects, committed ahead of the operation.</summary>
+    public IReadOnlyList<Operation> Before { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The client saw the object's finalizers and managed fields, so what it sends of them counts.</summary>
+    public bool IsWhole { get; init; }
+
+    /// <summary>For a delete: Background, Foreground or Orphan. Null goes by the object's finalizers.</summary>
+    public string? Propagation { get; init; }
+}
+
+/// <summary>Why an object of a request is rejected.</summary>
+/// <param name="Path">The field; empty for the whole object.</param>
+public sealed record WriteProblem(int Index, string Path, string Message, ProblemKind Kind = ProblemKind.Invalid)
+{
+    /// <summary>Null if the object could not be read.</summary>
+    public ResourceKey? Key { get; init; }
+}
+
+public enum ProblemKind
+{
+    Invalid,
+    Forbidden,
+    Outdated,
+    MissingNamespace,
+    TerminatingNamespace,
+}

@@ -1,0 +1,91 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Orchestrator.ApiMachinery.ServerSideApply;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Manifests.Merging;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.ApiServer.Admission;
+
+/// <summary>Sets the fields that belong to the server, whatever a client sent in them.</summary>
+static class SystemFields
+{
+    /// <summary>Owns what is changed through gRPC in an object that has managed fields.</summary>
+    public const string OrchManager = "orch";
+
+    const int SuffixLength = 5;
+
+    /// <summary>With the suffix, a generated name is still a DNS label.</summary>
+    const int MaxPrefixLength = 63 - SuffixLength;
+
+    /// <summary>Without vowels, so that no word comes of it.</summary>
+    const string SuffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
+
+    public static Resource ForCreate(Resource wanted, Origin origin, string uid)
+    {
+        var metadata = wanted.Metadata;
+        var isWorkload = wanted is Pod or Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or CronJob;
+        return wanted with
+        {
+            Metadata = metadata.Unversioned() with
+            {
+                Name = metadata is { Name: "", GenerateName: { } prefix } ? Generate(prefix, uid) : metadata.Name,
+                Uid = uid,
+                DeletionTimestamp = null,
+                DeletionGracePeriodSeconds = null,
+                Behavior = origin == Origin.Kubernetes && isWorkload ? WorkloadBehavior.Kubernetes : metadata.Behavior,
+            },
+        };
+    }
+
+    public static Resource ForUpdate(Draft draft, WriteStep step, Resource wanted, Resource live)
+    {
+        var updated = Apply.WithOwn(wanted, live) with
+        {
+            Metadata = wanted.Metadata with
+            {
+                Uid = live.Metadata.Uid,
+                ResourceVersion = live.Metadata.ResourceVersion,
+                ChangeIndex = null,
+                Behavior = live.Metadata.Behavior,
+            },
+        };
+        if (step.IsWhole)
+            return updated;
+
+        // A released client reads an object into its own records and puts that back, without the fields it does not know.
+        var metadata = updated.Metadata with
+        {
+            Finalizers = wanted.Metadata.Finalizers.Count > 0 ? wanted.Metadata.Finalizers : live.Metadata.Finalizers,
+            GenerateName = wanted.Metadata.GenerateName ?? live.Metadata.GenerateName,
+            ManagedFields = live.Metadata.ManagedFields,
+        };
+        return WithOwnership(draft, updated with { Metadata = metadata }, live);
+    }
+
+    static Resource WithOwnership(Draft draft, Resource updated, Resource live)
+    {
+        if (live.Metadata.ManagedFields.Count == 0 || draft.Registry.FindByStorageName(live.Key.Kind) is not { } kind)
+            return updated;
+        var codec = new ObjectCodec(draft.Registry, kind);
+        var owner = new FieldOwner(OrchManager, kind.ApiVersion, "", draft.Now);
+        var tracked = FieldTracking.Update(codec.Present(live), codec.Present(updated.WithStatusOf(live)), kind, owner);
+        var entries = tracked["metadata"]?["managedFields"]?.AsArray() ?? [];
+        return updated with
+        {
+            Metadata = updated.Metadata with
+            {
+                ManagedFields = [.. entries.Select(entry => JsonElement.Parse(entry!.ToJsonString()))], // none is null
+            },
+        };
+    }
+
+    static string Generate(string prefix, string uid) =>
+        prefix[..Math.Min(prefix.Length, MaxPrefixLength)]
+        + string.Concat(
+            SHA256.HashData(Encoding.UTF8.GetBytes(uid)).Take(SuffixLength).Select(each => SuffixAlphabet[each % SuffixAlphabet.Length])
+        );
+}

@@ -1,0 +1,209 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Defaulting;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.ServerSideApply;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.Manifests;
+using Orchestrator.Manifests.Validation;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Documents;
+
+/// <summary>Turns a create, update, patch or apply of one object or its status into a step of a draft.</summary>
+public sealed class DocumentWriter(Draft draft, WriteTarget target)
+{
+    const string Modified = "the object has been modified; please apply your changes to the latest version and try again";
+
+    /// <summary>Upstream's limit for all annotations of an object.</summary>
+    const int MaxAnnotationBytes = 256 << 10;
+
+    static readonly string[] ServerSet =
+    [
+        "uid",
+        "resourceVersion",
+        "generation",
+        "creationTimestamp",
+        "deletionTimestamp",
+        "deletionGracePeriodSeconds",
+        "selfLink",
+    ];
+
+    readonly ObjectCodec _codec = new(draft.Registry, target.Kind);
+    readonly BodyDecoder _decoder = new(target, target.Kind.ApiVersion, target.Kind.Kind, target.Kind.Schema);
+
+    ResourceDefinition Kind => target.Kind;
+
+    FieldOwner Owner => new(target.Manager, Kind.ApiVersion, target.Subresource, draft.Now);
+
+    bool HasStatus => Kind.FindSubresource("status") is not null;
+
+    public void Create(JsonObject body)
+    {
+        var decoded = _decoder.Decode(body);
+        if (decoded["metadata"]?["resourceVersion"] is not null && target.Name.Length == 0)
+            throw ApiException.BadRequest("resourceVersion should not be set on objects to be created");
+        AddCreate(FieldTracking.Update(null, Defaulted(decoded, null), Kind, Owner));
+    }
+
+    public void Replace(JsonObject body)
+    {
+        if (draft.State.Find(target.Key) is null && Kind.CreatesOnUpdate && target.Subresource.Length == 0)
+        {
+            Create(body);
+            return;
+        }
+
+        var decoded = _decoder.Decode(body);
+        var (live, before) = Live();
+        if (decoded["metadata"]?["resourceVersion"] is null && !Kind.UpdatesUnconditionally)
+            throw Invalid("metadata.resourceVersion", "Invalid value: 0: must be specified for an update");
+        if ((string?)decoded["metadata"]?["uid"] is { } uid && uid != live.Metadata.Uid)
+            throw ApiException.Conflict(Kind, target.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Metadata.Uid}");
+        AddUpdate(live, before, FieldTracking.Update(before, Confined(live, before, Defaulted(decoded, before)), Kind, Owner));
+    }
+
+    public void Patch(PatchType type, JsonNode? patch)
+    {
+        if (type == PatchType.Apply)
+        {
+            Apply(patch as JsonObject ?? throw ApiException.BadRequest("an apply patch must be an object"));
+            return;
+        }
+
+        var (live, before) = Live();
+        var patched = Defaulted(_decoder.Patch(before, type, patch), before);
+        AddUpdate(live, before, FieldTracking.Update(before, Confined(live, before, patched), Kind, Owner));
+    }
+
+    /// <exception cref="ApiException">404.</exception>
+    internal (Resource Resource, JsonObject Document) Live() =>
+        draft.State.Find(target.Key) is { } live ? (live, _codec.Present(live)) : throw ApiException.NotFound(Kind, target.Name);
+
+    /// <exception cref="ApiException">409, if the client names another version than the stored one.</exception>
+    internal void CheckVersion(Resource live, JsonObject sent)
+    {
+        if (draft.IsRepeat || (string?)sent["metadata"]?["resourceVersion"] is not { } text || text == "0")
+            return;
+        if (draft.Origin == Origin.Orch && text == live.Metadata.ResourceVersion)
+            return; // gRPC shows plain revisions
+        var version = ResourceVersion.Parse(text) ?? throw Invalid("metadata.resourceVersion", $"Invalid value: \"{text}\": is no resource version");
+        if (version.Revision != live.Metadata.Revision())
+            throw ApiException.Conflict(Kind, target.Name, Modified);
+    }
+
+    internal void AddUpdate(Resource live, JsonObject before, JsonObject after)
+    {
+        if (JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
+        {
+            Add(new WriteStep(0, null) { Resource = live });
+            return;
+        }
+
+        var updated = Stored(after, (live, before));
+        Add(new WriteStep(0, IsStatusWrite ? new UpdateStatus(updated) { WithMetadata = true } : new Update(updated)));
+    }
+
+    bool IsStatusWrite => target.Subresource is "status" or "approval";
+
+    void Apply(JsonObject configuration)
+    {
+        if (draft.State.Find(target.Key) is null && target.Subresource.Length == 0)
+        {
+            var created = _decoder.Decode(FieldTracking.Apply(null, configuration, Kind, Owner, target.Force));
+            if ((string?)created["metadata"]?["uid"] is { } uid)
+                throw ApiException.Conflict(Kind, target.Name, $"uid mismatch: the provided object specified UID {uid}, and no existing object was found");
+            AddCreate(Defaulted(created, null));
+            return;
+        }
+
+        var (live, before) = Live();
+        var merged = _decoder.Decode(FieldTracking.Apply(before, configuration, Kind, Owner, target.Force));
+        AddUpdate(live, before, Confined(live, before, Defaulted(merged, before)));
+    }
+
+    void AddCreate(JsonObject document)
+    {
+        foreach (var name in ServerSet)
+            document["metadata"]?.AsObject().Remove(name);
+        // A node registers with its status. Of all others it is observed later.
+        if (HasStatus && Kind.StorageName != Node.KindName && document.Remove("status"))
+            document = ObjectCodec.Normalize(document, Kind);
+        Add(new WriteStep(0, new Create(Stored(document, null))));
+    }
+
+    void Add(WriteStep step)
+    {
+        if (target.Subresource.Length == 0 && step.Resource is { } resource)
+        {
+            _decoder.Warnings.AddRange(ObjectRules.Warnings(resource).Select(each => $"{each.Path}: {each.Message}"));
+            if (Kind.NoEffectWarning is { } warning)
+                _decoder.Warnings.Add(warning);
+        }
+
+        draft.Steps.Add(step with { Warnings = _decoder.Warnings, IsWhole = true });
+    }
+
+    Resource Stored(JsonObject document, (Resource Resource, JsonObject Document)? live)
+    {
+        var resource = _codec.Store(document, live);
+        var (size, had) = (AnnotationSize(resource), live is { } stored ? AnnotationSize(stored.Resource) : 0);
+        if (size > MaxAnnotationBytes && size > had)
+            throw Invalid("metadata.annotations", $"Too long: may not be more than {MaxAnnotationBytes} bytes");
+        return resource;
+    }
+
+    static int AnnotationSize(Resource resource) => resource.Metadata.Annotations.Sum(each => each.Key.Length + each.Value.Length);
+
+    /// <summary>Warns before the defaults are added, so only of what the client set.</summary>
+    JsonObject Defaulted(JsonObject decoded, JsonObject? before)
+    {
+        if (target.Subresource.Length == 0 && Kind.StoredAs is null)
+        {
+            var record = Kind.RecordOf();
+            var added = IneffectiveFields.In(decoded, record).Except(before is null ? [] : IneffectiveFields.In(before, record));
+            _decoder.Warnings.AddRange(added.Select(each => $"{each.Path}: is stored but has no effect here"));
+        }
+
+        UpstreamDefaults.Apply(decoded, Kind.Schema);
+        return decoded;
+    }
+
+    /// <summary>Puts back what this write may not change: the server's metadata, and either the status or all but that.</summary>
+    JsonObject Confined(Resource live, JsonObject before, JsonObject sent)
+    {
+        CheckVersion(live, sent);
+        if ((string?)sent["metadata"]?["uid"] is { } uid && uid != live.Metadata.Uid)
+            throw Invalid("metadata.uid", $"Invalid value: \"{uid}\": field is immutable");
+        if (!IsStatusWrite)
+        {
+            Copy(before["metadata"], sent["metadata"], ServerSet);
+            if (HasStatus)
+                Copy(before, sent, "status");
+            return sent;
+        }
+
+        var confined = before.DeepClone().AsObject();
+        Copy(sent, confined, "status");
+        Copy(sent["metadata"], confined["metadata"], "managedFields");
+        if (Kind.IsBuiltIn)
+            Copy(sent["metadata"], confined["metadata"], Kind.Kind == "Deployment" ? ["annotations"] : ["annotations", "labels"]);
+        return confined;
+    }
+
+    static void Copy(JsonNode? from, JsonNode? to, params string[] names)
+    {
+        foreach (var name in names)
+        {
+            if (from?[name] is { } value)
+                to?[name] = value.DeepClone();
+            else
+                to?.AsObject().Remove(name);
+        }
+    }
+
+    ApiException Invalid(string field, string message) =>
+        ApiException.Invalid(Kind.Group, Kind.Kind, target.Name, [FieldError.Invalid(field, message)]);
+}

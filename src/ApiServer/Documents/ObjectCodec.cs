@@ -1,0 +1,114 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Conversion;
+using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiMachinery.Defaulting;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Manifests;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.ApiServer.Documents;
+
+/// <summary>Converts between stored records and the objects that Kubernetes clients see, for one served version of a kind.</summary>
+public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition served)
+{
+    readonly ResourceDefinition _stored = registry.FindByStorageName(served.StorageName) ?? served;
+
+    public ResourceDefinition Served => served;
+
+    /// <summary>The object in upstream's shape: with its defaults, and without the fields that only this control plane has.</summary>
+    /// <param name="version">In place of the object's own.</param>
+    public JsonObject Present(Resource resource, ResourceVersion? version = null)
+    {
+        var document = Convert(Show(resource, Raw(resource)), served);
+        var metadata = (document["metadata"] ??= new JsonObject()).AsObject();
+        if (resource.Metadata.ResourceVersion is not null)
+            metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
+        if (!served.HasGeneration)
+            metadata.Remove("generation");
+        return document;
+    }
+
+    /// <summary>The record for a client's object.</summary>
+    /// <param name="document">Decoded and defaulted.</param>
+    /// <param name="live">The stored object that it replaces, with what <see cref="Present"/> made of that.</param>
+    /// <exception cref="ApiException">A record can't hold it.</exception>
+    public Resource Store(JsonObject document, (Resource Resource, JsonObject Document)? live)
+    {
+        var wanted = Convert(document, _stored);
+        var (json, isSameSpec) = (wanted, false);
+        if (live is var (resource, presented))
+        {
+            var before = Convert(presented, _stored);
+            json = KeepUnchanged(wanted, before, Raw(resource), _stored.Schema);
+            isSameSpec = JsonNode.DeepEquals(wanted["spec"], before["spec"]);
+        }
+
+        var record = _stored.RecordOf();
+        var name = (string?)document["metadata"]?["name"] ?? "";
+        var read =
+            StoredForm.Check(json, _stored, fillDefaults: !isSameSpec, out var problems)
+            ?? throw ApiException.Invalid(served.Group, served.Kind, name, [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]);
+        var typed = (Resource)read.Deserialize(record)!; // it is an object
+        if (typed is Unstructured)
+            return typed;
+
+        var stored = Raw(typed);
+        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, "metadata")
+            ? (Resource)stored.Deserialize(record)! // as above
+            : typed;
+    }
+
+    /// <summary>Decodes and defaults, as upstream does with whatever it reads.</summary>
+    public static JsonObject Normalize(JsonObject json, ResourceDefinition kind)
+    {
+        var decoded = ObjectDecoder.Decode(json, kind.Schema);
+        UpstreamDefaults.Apply(decoded, kind.Schema);
+        return decoded;
+    }
+
+    JsonObject Show(Resource resource, JsonObject raw)
+    {
+        DerivedFields.Add(resource, raw);
+        return Normalize(raw, _stored);
+    }
+
+    JsonObject Convert(JsonObject document, ResourceDefinition to) =>
+        ReferenceEquals(served, _stored) || (string?)document["apiVersion"] == to.ApiVersion
+            ? document
+            : Normalize(VersionConversion.Convert(document, to.ApiVersion), to);
+
+    static JsonObject Raw(Resource resource)
+    {
+        var bytes = ModelJson.Encode(resource);
+        var json = JsonNode.Parse(bytes)!.AsObject(); // a record is an object
+        if (ExactValues.MayBeIn(bytes))
+            ExactValues.Resolve(json, ModelJson.SchemaOf(resource.GetType()), apply: true);
+        return json;
+    }
+
+    /// <summary>
+    /// What a client left as it was shown keeps its stored form. So a default that was only shown is not stored, which
+    /// would change a template's hash, and fields that were not shown, such as a node's fencing state, are not erased.
+    /// </summary>
+    static JsonObject KeepUnchanged(JsonObject wanted, JsonObject shown, JsonObject stored, Schema schema)
+    {
+        var merged = new JsonObject();
+        foreach (var name in stored.Concat(wanted).Select(field => field.Key).Distinct())
+        {
+            var value = (wanted[name], shown[name], stored[name], schema.Fields.GetValueOrDefault(name)?.Schema) switch
+            {
+                var (want, show, have, _) when JsonNode.DeepEquals(want, show) => have?.DeepClone(),
+                (JsonObject want, JsonObject show, JsonObject have, { Type: SchemaType.Struct } inner) => KeepUnchanged(want, show, have, inner),
+                var (want, _, _, _) => want?.DeepClone(),
+            };
+            if (value is not null)
+                merged[name] = value;
+        }
+
+        return merged;
+    }
+}

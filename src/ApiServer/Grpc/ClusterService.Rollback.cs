@@ -1,0 +1,55 @@
+using Grpc.Core;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Grpc;
+
+/// <summary>Rollback: the objects of a namespace, or one, as they were; one command, so that nothing is half applied.</summary>
+public sealed partial class ClusterService
+{
+    public override Task<RollbackReply> Rollback(RollbackRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
+    {
+        if (request.To is null) throw RpcErrors.Invalid("the moment to go back to is missing");
+        if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
+        var scope = ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false);
+        RollbackReply reply = new();
+        var write = Write(context, request.RequestId, draft =>
+        {
+            var then = store.StateAt(PointOf(request.To));
+            RefuseDerived(scope, draft.State, then);
+            var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString());
+            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(Message) } };
+            foreach (var operation in decision.Operations) draft.Add(operation);
+        });
+        var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
+        reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
+        return reply;
+    });
+
+    /// <summary>Says why a named object is not rolled back, instead of finding nothing to do.</summary>
+    static void RefuseDerived(Scope scope, ClusterState now, ClusterState then)
+    {
+        if (scope.Name.Length == 0) return;
+        var key = new ResourceKey(scope.Kind!.StorageName, scope.Namespace, scope.Name); // a name goes with a kind
+        var found = now.Find(key) ?? then.Find(key) ?? throw RpcErrors.NotFound(key);
+        if (Grpc.Rollback.IsUserWritten(found)) return;
+        throw RpcErrors.Invalid(found.Metadata.Controller() is { } owner
+            ? $"{key} belongs to {owner.Kind.ToLowerInvariant()}/{owner.Name}; roll that back"
+            : $"a {scope.Kind.Singular} is written by the cluster and not rolled back");
+    }
+
+    static RolledBackObject Message(Rollback.Step step) => new()
+    {
+        Action = step.Action switch
+        {
+            Grpc.Rollback.Action.Configured => RolledBackObject.Types.Action.Configured,
+            Grpc.Rollback.Action.Created => RolledBackObject.Types.Action.Created,
+            Grpc.Rollback.Action.Deleted => RolledBackObject.Types.Action.Deleted,
+            Grpc.Rollback.Action.Left => RolledBackObject.Types.Action.Left,
+        },
+        Before = step.Before?.ToUserMessage(),
+        After = step.After?.ToUserMessage(),
+        Warning = step.Because,
+    };
+}

@@ -1,0 +1,61 @@
+using Grpc.Core;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Selectors;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Contracts;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Values;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Grpc;
+
+/// <summary>The gRPC API for users and their tools.</summary>
+public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStore store, INodeGateway calls, IClusterMetrics metrics, ApiServerOptions options, TimeProvider clock) : Cluster.ClusterBase
+{
+    const int LongestName = 253;
+
+    public override Task<ResourceMessage> Get(GetRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
+    {
+        var key = KeyOf(request.Kind, request.Namespace, request.Name);
+        pipeline.Authorize(context.User(), new Access("get", KindOf(request.Kind), key.Namespace, key.Name));
+        var state = await StateAsync(request.At, request.Consistency, context.CancellationToken);
+        if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
+        return state.Find(key)?.ToUserMessage() ?? throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
+    });
+
+    public override Task<VersionReply> Version(VersionRequest request, ServerCallContext context) => Task.FromResult(new VersionReply
+    {
+        Version = options.Version,
+        Server = options.ServerName,
+        Leader = store.Leader is null ? "" : store.Current.Leader ?? "",
+        Revision = store.Current.Revision,
+    });
+
+    public override Task<MetricsReply> Metrics(MetricsRequest request, ServerCallContext context) => metrics.GatherAsync(context.CancellationToken);
+
+    ResourceKey KeyOf(string kindName, string @namespace, string name)
+    {
+        var kind = KindOf(kindName);
+        if (name.Length == 0) throw RpcErrors.Invalid($"the name of the {kind.Singular} is missing");
+        if (Math.Max(name.Length, @namespace.Length) > LongestName) throw RpcErrors.Invalid($"no {kind.Singular} has a name of more than {LongestName} characters");
+        return new ResourceKey(kind.StorageName, kind.Namespaced ? @namespace.Length == 0 ? Namespace.Default : @namespace : "", name);
+    }
+
+    // "endpoints" is a released name of EndpointSlices, so the kinds with a record come before the other spellings.
+    ResourceDefinition KindOf(string name) =>
+        pipeline.Registry.FindByStorageName(name) ?? pipeline.Registry.FindByStorageName(Kinds.Named(name)?.Name ?? "")
+        ?? pipeline.Registry.All.Where(kind => kind.ShortNames.Concat([kind.Plural, kind.Kind, kind.GroupResource]).Contains(name, StringComparer.OrdinalIgnoreCase))
+            .Select(kind => pipeline.Registry.FindByStorageName(kind.StorageName)).FirstOrDefault(kind => kind is not null)
+        ?? throw RpcErrors.Invalid($"there is no kind {name}");
+
+    ObjectFilter AuthorizedFilter(ServerCallContext context, string verb, string kindName, string @namespace, string labels, string fields)
+    {
+        if (!LabelSelectorText.TryParse(labels, out var selector, out var problem)) throw RpcErrors.Invalid(problem ?? "");
+        var kind = KindOf(kindName);
+        pipeline.Authorize(context.User(), new Access(verb, kind, @namespace));
+        return new ObjectFilter(new ObjectCodec(pipeline.Registry, kind), @namespace, selector.Matches, FieldSelector.Parse(fields, kind));
+    }
+}

@@ -1,0 +1,83 @@
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.Manifests;
+using Orchestrator.Manifests.Merging;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Grpc;
+
+/// <summary>Decodes the objects of gRPC writes, which are manifests in JSON, into a draft.</summary>
+public static class ManifestWrites
+{
+    const string VersionField = "metadata.resourceVersion";
+
+    /// <summary>Merges each object with the stored one, three ways, as <c>orch apply</c> does.</summary>
+    public static void Apply(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects)
+    {
+        HashSet<ResourceKey> named = [];
+        for (var index = 0; index < objects.Count; index++)
+        {
+            if (Read(draft, index, objects[index]) is not var (wanted, warnings))
+                continue;
+            var key = wanted.Resource.Key;
+            if (!named.Add(key))
+            {
+                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} is in the request twice"));
+                continue;
+            }
+
+            var live = draft.State.Find(key);
+            if (live is not null)
+                CheckVersion(draft, index, wanted.Resource, live);
+            var step = new WriteStep(index, null) { Warnings = warnings };
+            switch (Manifests.Merging.Apply.Decide(wanted, live))
+            {
+                case ToCreate create:
+                    draft.Steps.Add(step with { Operation = new Create(create.Resource) });
+                    break;
+                case ToUpdate update:
+                    draft.Steps.Add(step with { Operation = new Update(update.Resource) });
+                    break;
+                case Unchanged unchanged:
+                    draft.Steps.Add(step with { Resource = unchanged.Resource });
+                    break;
+                case Impossible impossible:
+                    draft.Problems.AddRange(impossible.Problems.Select(each => new WriteProblem(index, each.Path, each.Message)));
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Creates an object or replaces it whole.</summary>
+    /// <returns>Its key; null if it can't be read.</returns>
+    internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json)
+    {
+        if (Read(draft, index, json) is not ({ Resource: var wanted }, _))
+            return null;
+        var live = draft.State.Find(wanted.Key);
+        if (live is not null)
+            CheckVersion(draft, index, wanted, live);
+        else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)
+            Outdated(draft, index, $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew");
+        draft.Steps.Add(new WriteStep(index, live is null ? new Create(wanted) : new Update(wanted)));
+        return wanted.Key;
+    }
+
+    static (ManifestObject Object, IReadOnlyList<string> Warnings)? Read(Draft draft, int index, ReadOnlyMemory<byte> json)
+    {
+        var set = ManifestReader.ReadJson("request", json, registry: draft.Registry);
+        draft.Problems.AddRange(set.Problems.Select(problem => new WriteProblem(index, problem.Path, problem.Message)));
+        return set.Objects is [var first, ..] ? (first, [.. set.Warnings.Select(warning => $"{warning.Path}: {warning.Message}")]) : null;
+    }
+
+    // An object from kubectl has the Kubernetes API's form of the version.
+    static void CheckVersion(Draft draft, int index, Resource wanted, Resource live)
+    {
+        var present = live.Metadata.ResourceVersion;
+        if (wanted.Metadata.ResourceVersion is { Length: > 0 } read && read != present && read != Documents.ResourceVersion.Of(live).ToString())
+            Outdated(draft, index, $"is {read}, but {wanted.Key} is of {present}: somebody has changed it since; read it again, or leave this out to have your way");
+    }
+
+    static void Outdated(Draft draft, int index, string message) =>
+        draft.Problems.Add(new WriteProblem(index, VersionField, message, ProblemKind.Outdated));
+}

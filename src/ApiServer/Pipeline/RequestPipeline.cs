@@ -1,0 +1,212 @@
+using Microsoft.Extensions.Logging;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Pipeline;
+
+/// <summary>
+/// The one way to change objects, for REST, gRPC and controllers: authorize, read, decode, admit, commit, audit. An
+/// adapter authenticates its caller and says how its request is decoded.
+/// </summary>
+public sealed class RequestPipeline(
+    ClusterStore store,
+    ServedResources resources,
+    ApiServerOptions options,
+    TimeProvider clock,
+    ILogger<RequestPipeline> log,
+    INodeMembership? members = null
+)
+{
+    /// <summary>How often a request is decided again because another writer was faster.</summary>
+    const int MaxAttempts = 32;
+
+    /// <summary>Every server remembers the ids of recent requests.</summary>
+    const int MaxRequestIdLength = 128;
+
+    readonly AdmissionContext _admission = new(static () => Guid.NewGuid().ToString(), options.Ipv6, members);
+
+    /// <summary>Requests that lost a race for the same object take turns, so that one of them wins each round.</summary>
+    readonly SemaphoreSlim[] _turns = [.. Enumerable.Range(0, 64).Select(_ => new SemaphoreSlim(1))];
+
+    public ResourceRegistry Registry => resources.Current;
+
+    public WatchSlots Watches { get; } = new();
+
+    /// <summary>For a read, or for a request that a node serves.</summary>
+    /// <exception cref="ApiException">401 or 403.</exception>
+    public void Authorize(Caller caller, Access access)
+    {
+        Authorization.Require(caller, access);
+        log.Authorized(caller.Name, access);
+    }
+
+    /// <exception cref="ApiException">It is not authorized, or can't be decoded.</exception>
+    /// <exception cref="RejectedException">Admission found problems.</exception>
+    /// <exception cref="NotAppliedException">A precondition failed, or other writers kept being faster.</exception>
+    public async Task<WriteOutcome> WriteAsync(WriteRequest request, CancellationToken token)
+    {
+        if (request.RequestId.Length > MaxRequestIdLength)
+            throw ApiException.BadRequest($"a request's id has at most {MaxRequestIdLength} characters: all servers remember it");
+        if (request.Access is { } access)
+            Authorize(request.Caller, access);
+        SemaphoreSlim? turn = null;
+        try
+        {
+            for (var attempt = 1; ; attempt++)
+            {
+                var state = await store.ReadAsync(token);
+                var earlier = EarlierResult(state, request.RequestId);
+                var decision = Decide(request, state, isRepeat: earlier is not null);
+                if (earlier is not null)
+                    return new WriteOutcome(state, decision, earlier.Revision, StoredIn(state, decision));
+
+                var command = new Command(CommandId(request.RequestId, attempt), clock.GetUtcNow(), request.Caller.Name)
+                {
+                    Operations = [.. request.Preconditions, .. decision.Operations],
+                };
+                var result = await CommitAsync(request, state, command, token);
+                if (result is Applied applied)
+                    return new WriteOutcome(state, decision, applied.Revision, await StoredAsync(decision, applied, token));
+                if (attempt == MaxAttempts || Contested(request, state, decision, result) is not { } key)
+                    throw new NotAppliedException(result);
+                if (turn is not null)
+                    continue;
+                var next = _turns[(uint)key.GetHashCode() % _turns.Length];
+                await next.WaitAsync(token);
+                turn = next;
+            }
+        }
+        finally
+        {
+            turn?.Release();
+        }
+    }
+
+    /// <summary>
+    /// For the leader's loops. They decide on their own snapshot and again after a conflict, so this reads nothing and
+    /// tries once.
+    /// </summary>
+    public Task<ApplyResult> WriteAsync(string controller, Fence fence, IEnumerable<Operation> operations, CancellationToken token)
+    {
+        var request = new WriteRequest(Caller.Controller(controller), Origin.Controller, draft =>
+        {
+            foreach (var operation in operations)
+                draft.Add(operation);
+        });
+        var state = store.Current;
+        var command = new Command(CommandId("", 1), clock.GetUtcNow(), controller)
+        {
+            Fence = fence,
+            Operations = Decide(request, state, isRepeat: false).Operations,
+        };
+        return CommitAsync(request, state, command, token);
+    }
+
+    Decision Decide(WriteRequest request, ClusterState state, bool isRepeat)
+    {
+        var draft = new Draft(state, Registry, request.Origin, clock.GetUtcNow()) { IsRepeat = isRepeat };
+        request.Decode(draft);
+        if (request is { Access: null, Origin: not Origin.Controller })
+        {
+            foreach (var step in draft.Steps)
+            {
+                if (AccessOf(draft.Registry, step) is { } access)
+                    Authorize(request.Caller, access);
+            }
+        }
+
+        var decision = AdmissionChain.Admit(draft, _admission);
+        return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
+    }
+
+    async Task<ApplyResult> CommitAsync(WriteRequest request, ClusterState state, Command command, CancellationToken token)
+    {
+        if (request.DryRun)
+            return StateMachine.Apply(state, command).Result;
+        if (command is { Operations.Count: 0, Fence: null })
+            return new Applied(state.Revision, []);
+        var result = await store.WriteAsync(command, token);
+        log.Committed(command.Author, command.Operations.Count, result.GetType().Name);
+        return result;
+    }
+
+    async Task<IReadOnlyList<Resource?>> StoredAsync(Decision decision, Applied applied, CancellationToken token)
+    {
+        // The store repeated the command after a lost response, and remembers no objects.
+        if (applied.Resources.Count == 0 && decision.Operations.Any(HasResult))
+            return StoredIn(await store.ReadAsync(token), decision);
+        List<Resource?> stored = [];
+        var next = 0;
+        foreach (var step in decision.Steps)
+        {
+            next += step.Before.Count(HasResult);
+            stored.Add(step.Operation is { } own && HasResult(own) ? applied.Resources[next++] : step.Resource);
+        }
+
+        return stored;
+    }
+
+    static bool HasResult(Operation operation) => operation is not (Expect or ClaimLeadership);
+
+    static List<Resource?> StoredIn(ClusterState state, Decision decision) =>
+        [.. decision.Steps.Select(step => (KeyOf(step) is { } key ? state.Find(key) : null) ?? step.Resource)];
+
+    /// <summary>The object that another writer changed meanwhile; null if deciding again would not help.</summary>
+    static ResourceKey? Contested(WriteRequest request, ClusterState state, Decision decision, ApplyResult result) =>
+        result switch
+        {
+            _ when request.DryRun => null,
+            Conflict conflict when request.Preconditions.Any(each => each.Key == conflict.Key && each.Revision != conflict.Current) => null,
+            Conflict conflict => conflict.Key,
+            AlreadyExists exists when state.Find(exists.Key) is null || IsGenerated(decision, exists.Key) => exists.Key,
+            NotFound missing when state.Find(missing.Key) is not null && !IsOtherUid(state, decision, missing.Key) => missing.Key,
+            _ => null,
+        };
+
+    static bool IsGenerated(Decision decision, ResourceKey key) =>
+        decision.Steps.Any(step => step.Resource is { Metadata.GenerateName: not null } named && named.Key == key);
+
+    static bool IsOtherUid(ClusterState state, Decision decision, ResourceKey key) =>
+        decision.Operations.Any(each => each is Delete { Uid: { } uid } delete && delete.Key == key && state.Find(key)?.Metadata.Uid != uid);
+
+    static Applied? EarlierResult(ClusterState state, string requestId)
+    {
+        for (var attempt = 1; requestId.Length > 0 && attempt <= MaxAttempts; attempt++)
+        {
+            if (state.Answers.Of(CommandId(requestId, attempt)) is Applied applied)
+                return applied;
+        }
+
+        return null;
+    }
+
+    // Each attempt is a command of its own: the store remembers that the one before ended in a conflict.
+    static string CommandId(string requestId, int attempt) =>
+        requestId.Length == 0 ? Guid.NewGuid().ToString("N")
+        : attempt == 1 ? requestId
+        : $"{requestId}/{attempt}";
+
+    static ResourceKey? KeyOf(WriteStep step) =>
+        step.Operation switch
+        {
+            Delete delete => delete.Key,
+            Bind bind => bind.Pod,
+            _ => step.Resource?.Key,
+        };
+
+    static Access? AccessOf(ResourceRegistry registry, WriteStep step)
+    {
+        var verb = step.Operation switch
+        {
+            Create => "create",
+            Delete => "delete",
+            null => "get",
+            _ => "update",
+        };
+        return KeyOf(step) is { } key ? new Access(verb, registry.FindByStorageName(key.Kind), key.Namespace, key.Name) : null;
+    }
+}

@@ -1,0 +1,87 @@
+using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Pipeline;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>
+/// Limits the requests in flight, for each client and for the server. A client that floods or stops reading waits in its
+/// own queue, and leaves the threads to other clients and to heartbeats.
+/// </summary>
+public sealed class FlowControl : IDisposable
+{
+    public const int ClientInFlight = 16;
+
+    /// <summary>Helm sends all objects of a chart at once.</summary>
+    public const int ClientQueued = 256;
+
+    public const int ServerInFlight = 256;
+
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    readonly ConcurrencyLimiter _server = Limiter(ServerInFlight, ServerInFlight);
+    readonly Dictionary<string, (ConcurrencyLimiter Limiter, int Users)> _clients = [];
+
+    /// <exception cref="ApiException">429.</exception>
+    public async Task RunAsync(HttpContext http, Caller caller, Func<Task> serve)
+    {
+        // Programs of one user on one machine differ only in their User-Agent.
+        var client = $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller == Caller.Anonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
+        var limiter = Join(client);
+        try
+        {
+            using var own = await AcquireAsync(limiter, http.RequestAborted);
+            using var shared = await AcquireAsync(_server, http.RequestAborted);
+            await serve();
+        }
+        finally
+        {
+            Leave(client);
+        }
+    }
+
+    public void Dispose() => _server.Dispose();
+
+    static ConcurrencyLimiter Limiter(int inFlight, int queued) => new(new() { PermitLimit = inFlight, QueueLimit = queued });
+
+    static async Task<RateLimitLease> AcquireAsync(ConcurrencyLimiter limiter, CancellationToken aborted)
+    {
+        if (limiter.AttemptAcquire() is { IsAcquired: true } free)
+            return free;
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        waiting.CancelAfter(MaxWait);
+        try
+        {
+            return await limiter.AcquireAsync(1, waiting.Token) is { IsAcquired: true } lease ? lease : throw TooMany();
+        }
+        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        {
+            throw TooMany();
+        }
+
+        static ApiException TooMany() => ApiException.TooManyRequests("Too many requests, please try again later.", 1);
+    }
+
+    ConcurrencyLimiter Join(string client)
+    {
+        lock (_clients)
+        {
+            var (limiter, users) = _clients.TryGetValue(client, out var known) ? known : (Limiter(ClientInFlight, ClientQueued), 0);
+            _clients[client] = (limiter, users + 1);
+            return limiter;
+        }
+    }
+
+    void Leave(string client)
+    {
+        lock (_clients)
+        {
+            var (limiter, users) = _clients[client];
+            if (users > 1)
+                _clients[client] = (limiter, users - 1);
+            else if (_clients.Remove(client))
+                limiter.Dispose();
+        }
+    }
+}

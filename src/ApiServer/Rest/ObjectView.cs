@@ -1,0 +1,156 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Tables;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>The form in which a client wants objects: whole, as a table, or their metadata only.</summary>
+sealed class ObjectView
+{
+    const string TableKind = "Table", MetadataKind = "PartialObjectMetadata";
+
+    /// <summary>A list is flushed in pieces of about this size, so a large one takes little memory and lets others run.</summary>
+    const int FlushBytes = 64 << 10;
+
+    readonly RestRequest _request;
+    readonly TimeProvider _clock;
+    readonly string _as;
+    readonly string _metaVersion;
+    readonly IReadOnlyList<Column> _columns;
+
+    /// <exception cref="ApiException">406.</exception>
+    public ObjectView(RestRequest request, TimeProvider clock)
+    {
+        var wanted =
+            MediaRange
+                .Parse(request.Http.Request.Headers.Accept.ToString())
+                .FirstOrDefault(range =>
+                    (range.IsJson || range.IsProtobuf)
+                    && range is { As: "" } or { As: TableKind or MetadataKind or MetadataKind + "List", Version: "v1" or "v1beta1" }
+                ) ?? throw new ApiException(406, "NotAcceptable", "only the following media types are accepted: application/json");
+        (_request, _clock, _metaVersion) = (request, clock, $"meta.k8s.io/{wanted.Version}");
+        _as = wanted.As.StartsWith(MetadataKind, StringComparison.Ordinal) ? MetadataKind : wanted.As;
+        _columns = _as == TableKind ? Table.Of(request.Kind.StorageName) : [];
+        if (_as == TableKind && request.Query("includeObject") is not ("" or "None" or "Metadata" or "Object"))
+            throw ApiException.BadRequest("includeObject must be None, Metadata or Object");
+    }
+
+    /// <summary>Whether objects look the same to every client of this kind and version.</summary>
+    public bool IsWhole => _as.Length == 0;
+
+    public JsonObject Of(Resource resource, ResourceVersion? version = null) =>
+        _as switch
+        {
+            TableKind => TableOf(version ?? ResourceVersion.Of(resource), Row(resource, version)),
+            MetadataKind => MetadataOf(resource, version),
+            _ => _request.Codec.Present(resource, version),
+        };
+
+    /// <summary>An object that carries nothing but a position.</summary>
+    public JsonObject Bookmark(ResourceVersion version) =>
+        _as == TableKind
+            ? TableOf(version)
+            : new JsonObject
+            {
+                ["kind"] = IsWhole ? _request.Kind.Kind : MetadataKind,
+                ["apiVersion"] = IsWhole ? _request.Kind.ApiVersion : _metaVersion,
+                ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
+            };
+
+    public async Task WriteListAsync(JsonObject metadata, IEnumerable<Resource> items)
+    {
+        var response = _request.Http.Response;
+        response.BeginJson();
+        await using var writer = new Utf8JsonWriter(response.BodyWriter, Responses.JsonOptions);
+        writer.WriteStartObject();
+        writer.WriteString("kind", _as == TableKind ? TableKind : $"{(IsWhole ? _request.Kind.Kind : MetadataKind)}List");
+        writer.WriteString("apiVersion", IsWhole ? _request.Kind.ApiVersion : _metaVersion);
+        writer.WritePropertyName("metadata");
+        metadata.WriteTo(writer);
+        if (_as == TableKind)
+        {
+            writer.WritePropertyName("columnDefinitions");
+            ColumnDefinitions().WriteTo(writer);
+        }
+
+        writer.WriteStartArray(_as == TableKind ? "rows" : "items");
+        long flushed = 0;
+        foreach (var resource in items)
+        {
+            Item(resource).WriteTo(writer);
+            if (writer.BytesCommitted + writer.BytesPending - flushed < FlushBytes)
+                continue;
+            await writer.FlushAsync(_request.Token);
+            await response.BodyWriter.FlushAsync(_request.Token);
+            flushed = writer.BytesCommitted;
+            await Task.Yield();
+        }
+
+        writer.WriteEndArray();
+        writer.WriteEndObject();
+    }
+
+    JsonObject Item(Resource resource)
+    {
+        var item = _as == TableKind ? Row(resource, null) : Of(resource);
+        if (IsWhole && _request.Kind.IsBuiltIn)
+        {
+            item.Remove("kind");
+            item.Remove("apiVersion");
+        }
+
+        return item;
+    }
+
+    JsonObject MetadataOf(Resource resource, ResourceVersion? version)
+    {
+        _request.Codec.Present(resource, version).Remove("metadata", out var metadata);
+        return new JsonObject
+        {
+            ["kind"] = MetadataKind,
+            ["apiVersion"] = _metaVersion,
+            ["metadata"] = metadata,
+        };
+    }
+
+    JsonObject TableOf(ResourceVersion version, params JsonNode[] rows) =>
+        new()
+        {
+            ["kind"] = TableKind,
+            ["apiVersion"] = _metaVersion,
+            ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
+            ["columnDefinitions"] = ColumnDefinitions(),
+            ["rows"] = new JsonArray(rows),
+        };
+
+    JsonArray ColumnDefinitions() =>
+        new([
+            .. _columns.Select(column => new JsonObject
+            {
+                ["name"] = column.Name == "IP" ? "IP" : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
+                ["type"] = "string",
+                ["format"] = column.Name == "NAME" ? "name" : "",
+                ["description"] = "",
+                ["priority"] = column.Wide ? 1 : 0,
+            }),
+        ]);
+
+    JsonObject Row(Resource resource, ResourceVersion? version)
+    {
+        var now = _clock.GetUtcNow();
+        return new JsonObject
+        {
+            ["cells"] = new JsonArray([.. _columns.Select(column => (JsonNode)column.Cell(resource, now))]),
+            ["object"] = _request.Query("includeObject") switch
+            {
+                "None" => null,
+                "Object" => _request.Codec.Present(resource, version),
+                _ => MetadataOf(resource, version),
+            },
+        };
+    }
+}

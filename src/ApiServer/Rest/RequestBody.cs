@@ -1,0 +1,88 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Manifests.Text;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>The body of a request as JSON, whether it came as JSON, YAML or protobuf.</summary>
+/// <param name="Json">Null for an empty body.</param>
+public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> DuplicateFields)
+{
+    /// <summary>As upstream: twice the largest object, which JSON's escapes can take.</summary>
+    public const int MaxBytes = 3 << 20;
+
+    const string Protobuf = "application/vnd.kubernetes.protobuf";
+
+    static readonly Dictionary<string, PatchType> PatchTypes = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["application/json-patch+json"] = PatchType.Json,
+        ["application/merge-patch+json"] = PatchType.Merge,
+        ["application/strategic-merge-patch+json"] = PatchType.Strategic,
+        ["application/apply-patch+yaml"] = PatchType.Apply,
+    };
+
+    /// <exception cref="ApiException">It is something else.</exception>
+    public JsonObject AsObject() => Json as JsonObject ?? throw ApiException.BadRequest("the request body must be an object");
+
+    public static async Task<RequestBody> ReadAsync(RestRequest request)
+    {
+        var type = MediaTypeOf(request);
+        var bytes = await BytesAsync(request);
+        return type switch
+        {
+            _ when bytes.Length == 0 => new RequestBody(null, []),
+            "" or "application/json" => FromJson(bytes),
+            "application/yaml" => FromYaml(bytes),
+            Protobuf when request.Kind.IsBuiltIn || request.Verb.StartsWith("delete", StringComparison.Ordinal) => new RequestBody(ProtobufDecoder.Decode(bytes), []),
+            _ => throw Unsupported(["application/json", "application/yaml", .. request.Kind.IsBuiltIn ? [Protobuf] : Array.Empty<string>()]),
+        };
+    }
+
+    public static async Task<(PatchType Type, RequestBody Body)> ReadPatchAsync(RestRequest request)
+    {
+        if (!PatchTypes.TryGetValue(MediaTypeOf(request), out var type) || !Takes(type))
+            throw Unsupported(PatchTypes.Where(each => Takes(each.Value)).Select(each => each.Key));
+        var bytes = await BytesAsync(request);
+        return (type, type == PatchType.Apply ? FromYaml(bytes) : FromJson(bytes));
+
+        bool Takes(PatchType type) => type != PatchType.Strategic || request.Kind.IsBuiltIn;
+    }
+
+    static RequestBody FromJson(byte[] bytes) => new(JsonBody.Parse(bytes, out var duplicates), duplicates);
+
+    // Nearly all clients send JSON, which is YAML too and much faster to read.
+    static RequestBody FromYaml(byte[] bytes) =>
+        bytes.AsSpan().TrimStart(" \t\r\n"u8) is var text && text.StartsWith("{"u8) && text[1..].TrimStart(" \t\r\n"u8).StartsWith("\""u8)
+            ? FromJson(bytes)
+            : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes)), []);
+
+    static string MediaTypeOf(RestRequest request) => (request.Http.Request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();
+
+    static ApiException Unsupported(IEnumerable<string> types) =>
+        ApiException.UnsupportedMediaType($"the body of the request was in an unknown format - accepted media types include: {string.Join(", ", types)}");
+
+    static async Task<byte[]> BytesAsync(RestRequest request)
+    {
+        if (request.Http.Request.ContentLength > MaxBytes)
+            throw TooLarge();
+        var reader = request.Http.Request.BodyReader;
+        var bytes = new ArrayBufferWriter<byte>();
+        while (true)
+        {
+            var read = await reader.ReadAsync(request.Token);
+            foreach (var segment in read.Buffer)
+                bytes.Write(segment.Span);
+            reader.AdvanceTo(read.Buffer.End);
+            if (bytes.WrittenCount > MaxBytes)
+                throw TooLarge();
+            if (read.IsCompleted)
+                return bytes.WrittenSpan.ToArray();
+        }
+
+        static ApiException TooLarge() => ApiException.TooLarge($"Request entity too large: limit is {MaxBytes}");
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Errors;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>Writes JSON responses. Every Kubernetes client takes JSON, also one that prefers protobuf.</summary>
+public static class Responses
+{
+    /// <summary>Headers have to stay small.</summary>
+    const int MaxWarnings = 32, MaxWarningLength = 512;
+
+    public static JsonWriterOptions JsonOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static void BeginJson(this HttpResponse response, int code = StatusCodes.Status200OK, string contentType = "application/json") =>
+        (response.StatusCode, response.ContentType) = (code, contentType);
+
+    public static async Task WriteJsonAsync(this HttpResponse response, JsonNode body, int code = StatusCodes.Status200OK, string contentType = "application/json")
+    {
+        response.BeginJson(code, contentType);
+        await using (var writer = new Utf8JsonWriter(response.BodyWriter, JsonOptions))
+            body.WriteTo(writer);
+        await response.WriteAsync("\n");
+    }
+
+    public static Task WriteStatusAsync(this HttpResponse response, ApiException failure)
+    {
+        if (failure.RetryAfterSeconds is { } seconds)
+            response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
+        return response.WriteJsonAsync(failure.ToStatus(), failure.Code);
+    }
+
+    /// <summary>A Status that says Success.</summary>
+    public static JsonObject Success() =>
+        new()
+        {
+            ["kind"] = "Status",
+            ["apiVersion"] = "v1",
+            ["metadata"] = new JsonObject(),
+            ["status"] = "Success",
+        };
+
+    /// <summary>As Warning headers, which kubectl and Helm print.</summary>
+    public static void Warn(this HttpResponse response, IEnumerable<string> warnings)
+    {
+        var all = warnings.Distinct().ToList();
+        foreach (var warning in all.Take(MaxWarnings))
+            response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
+        if (all.Count > MaxWarnings)
+            response.Headers.Append("Warning", $"299 - \"and {all.Count - MaxWarnings} more warnings\"");
+    }
+
+    // A warning may quote the client's own text, and a header takes printable ASCII only.
+    static string Quoted(string text) =>
+        string.Concat(
+            text.Take(MaxWarningLength)
+                .Select(each =>
+                    each switch
+                    {
+                        '"' or '\\' => $"\\{each}",
+                        < ' ' or > '~' => "?",
+                        _ => $"{each}",
+                    }
+                )
+        );
+}

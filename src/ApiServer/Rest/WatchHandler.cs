@@ -1,0 +1,175 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Model.Meta;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>Watch. It reads the store's buffer at the client's pace, so a client that stops reading holds nothing.</summary>
+sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
+{
+    /// <summary>For a client that names no timeout, and the most that one may ask for.</summary>
+    static readonly TimeSpan UsualTimeout = TimeSpan.FromHours(1), MaxTimeout = TimeSpan.FromDays(1);
+
+    static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
+
+    const int FlushBytes = 64 << 10;
+
+    /// <summary>Larger objects are encoded for each watcher, which bounds the cache.</summary>
+    const int MaxCachedBytes = 32 << 10;
+
+    /// <summary>The latest encoded objects, by identity: all watchers of a kind send the same one at about the same time.</summary>
+    readonly Encoded?[] _cache = new Encoded?[128];
+
+    public bool IsLongRunning => true;
+
+    public bool Handles(RestRequest request) => request.Verb == "watch";
+
+    public async Task HandleAsync(RestRequest request)
+    {
+        var (view, filter) = (new ObjectView(request, clock), request.Filter());
+        var sendsInitial = SendsInitialEvents(request);
+        var timeout = request.Number("timeoutSeconds") is > 0 and var seconds
+            ? TimeSpan.FromSeconds(Math.Min(seconds, MaxTimeout.TotalSeconds))
+            : UsualTimeout;
+        var state = await request.ReadAsync(store);
+        var position = !sendsInitial && request.Version() is { } given && given != default ? given : ResourceVersion.EndOf(state.Revision);
+
+        using var late = new CancellationTokenSource(timeout, clock);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Token, late.Token);
+        var stream = new EventStream(this, request, view, ended.Token);
+        request.Http.Response.BeginJson();
+        try
+        {
+            foreach (var resource in sendsInitial ? filter.From(state) : [])
+                await stream.WriteAsync(WatchEventType.Added, resource, ResourceVersion.Of(resource));
+            if (request.Flag("sendInitialEvents"))
+                stream.Bookmark(position, endsInitialEvents: true);
+            await stream.FlushAsync();
+            await FollowAsync(filter, stream, position, ended.Token);
+        }
+        catch (CompactedException compacted)
+        {
+            stream.Error(ApiException.Expired($"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"));
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
+            // The stream ends cleanly, and the client resumes from its last event.
+        }
+    }
+
+    static bool SendsInitialEvents(RestRequest request)
+    {
+        var (isGiven, match) = (request.Query("sendInitialEvents").Length > 0, request.Query("resourceVersionMatch"));
+        if (match != (isGiven ? ListOptions.NotOlderThan : ""))
+            throw ListOptions.Invalid("resourceVersionMatch", "Forbidden: a watch takes sendInitialEvents together with resourceVersionMatch=NotOlderThan, or neither");
+        return isGiven ? request.Flag("sendInitialEvents") : (request.Version() ?? default) == default;
+    }
+
+    async Task FollowAsync(ObjectFilter filter, EventStream stream, ResourceVersion start, CancellationToken token)
+    {
+        // From within a revision, that revision is read again.
+        var after = Math.Max(0, start.IsEnd ? start.Revision : start.Revision - 1);
+        var position = start;
+        while (true)
+        {
+            using var due = new CancellationTokenSource(BookmarkInterval, clock);
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token);
+            try
+            {
+                await foreach (var revision in store.WatchAsync(after, filter.StorageName, round.Token))
+                {
+                    await SendAsync(filter, stream, start, revision);
+                    (after, position) = (revision.Revision, ResourceVersion.EndOf(revision.Revision));
+                }
+            }
+            catch (OperationCanceledException) when (!token.IsCancellationRequested)
+            {
+                stream.Bookmark(position);
+                await stream.FlushAsync();
+            }
+        }
+    }
+
+    static async Task SendAsync(ObjectFilter filter, EventStream stream, ResourceVersion start, RevisionChanges revision)
+    {
+        for (var index = 0; index < revision.Changes.Length; index++)
+        {
+            if (!start.Covers(revision.Revision, index) && filter.Sees(revision.Changes[index]) is var (type, resource))
+                await stream.WriteAsync(type, resource, ResourceVersion.OfChange(revision.Revision, index));
+        }
+
+        if (revision.Revision % History.BookmarkEvery == 0)
+            stream.Bookmark(ResourceVersion.EndOf(revision.Revision));
+        if (stream.HasPending)
+            await stream.FlushAsync();
+    }
+
+    byte[] Encode(RestRequest request, ObjectView view, Resource resource, ResourceVersion version)
+    {
+        var slot = RuntimeHelpers.GetHashCode(resource) % _cache.Length;
+        if (view.IsWhole && _cache[slot] is { } known && ReferenceEquals(known.Resource, resource) && ReferenceEquals(known.Kind, request.Kind) && known.Version == version)
+            return known.Json;
+        var json = Encode(view.Of(resource, version));
+        if (view.IsWhole && json.Length <= MaxCachedBytes)
+            _cache[slot] = new Encoded(resource, request.Kind, version, json);
+        return json;
+    }
+
+    static byte[] Encode(JsonNode json)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions))
+            json.WriteTo(writer);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    sealed record Encoded(Resource Resource, ResourceDefinition Kind, ResourceVersion Version, byte[] Json);
+
+    sealed class EventStream(WatchHandler handler, RestRequest request, ObjectView view, CancellationToken token)
+    {
+        readonly bool _takesBookmarks = request.Flag("allowWatchBookmarks");
+        long _pending;
+
+        public bool HasPending => _pending > 0;
+
+        public Task WriteAsync(WatchEventType type, Resource resource, ResourceVersion version)
+        {
+            Write(type.ToString().ToUpperInvariant(), handler.Encode(request, view, resource, version));
+            return _pending < FlushBytes ? Task.CompletedTask : FlushAsync();
+        }
+
+        public void Bookmark(ResourceVersion version, bool endsInitialEvents = false)
+        {
+            if (!_takesBookmarks)
+                return;
+            var bookmark = view.Bookmark(version);
+            if (endsInitialEvents)
+                bookmark["metadata"]?["annotations"] = new JsonObject { ["k8s.io/initial-events-end"] = "true" };
+            Write("BOOKMARK", Encode(bookmark));
+        }
+
+        public void Error(ApiException failure) => Write("ERROR", Encode(failure.ToStatus()));
+
+        public async Task FlushAsync()
+        {
+            _pending = 0;
+            await request.Http.Response.BodyWriter.FlushAsync(token);
+        }
+
+        void Write(string type, byte[] json)
+        {
+            var body = request.Http.Response.BodyWriter;
+            Encoding.UTF8.GetBytes($$"""{"type":"{{type}}","object":""", body);
+            body.Write(json);
+            body.Write("}\n"u8);
+            _pending += json.Length;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>Create, update and patch of an object, its status or its scale.</summary>
+sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestHandler
+{
+    public bool Handles(RestRequest request) =>
+        request is { Verb: "create" or "update" or "patch", Subresource: "" or "status" or "approval" or "finalize" or "scale" }
+        && request.Kind.Verbs.Contains("get");
+
+    public async Task HandleAsync(RestRequest request)
+    {
+        var view = new ObjectView(request, clock);
+        var write = request.Write(await DecoderAsync(request));
+        var outcome = await pipeline.WriteAsync(write, request.Token);
+        var step = outcome.Decision.Steps[0];
+        var written = outcome.Stored[0] ?? step.Resource!; // gone with its last finalizer; each of these steps has an object
+        if (write.DryRun)
+            written = WithVersionOf(written, outcome.Before.Find(written.Key));
+        request.Http.Response.Warn(step.Warnings);
+        await request.Http.Response.WriteJsonAsync(
+            request.Subresource == "scale" ? ScaleWriter.Present(request.Codec.Present(written)) : view.Of(written),
+            step.Operation is Create ? 201 : 200
+        );
+    }
+
+    static async Task<Action<Draft>> DecoderAsync(RestRequest request)
+    {
+        if (request.Verb == "patch")
+        {
+            var (type, patch) = await RequestBody.ReadPatchAsync(request);
+            var patched = request.Target(patch, isApply: type == PatchType.Apply);
+            return request.Subresource == "scale"
+                ? draft => new ScaleWriter(draft, patched).Patch(type, patch.Json)
+                : draft => new DocumentWriter(draft, patched).Patch(type, patch.Json);
+        }
+
+        var body = await RequestBody.ReadAsync(request);
+        var (target, json) = (request.Target(body), body.AsObject());
+        return request switch
+        {
+            { Subresource: "scale" } => draft => new ScaleWriter(draft, target).Replace(json),
+            { Verb: "create" } => draft => new DocumentWriter(draft, target).Create(json),
+            _ => draft => new DocumentWriter(draft, target).Replace(json),
+        };
+    }
+
+    /// <summary>A dry run makes no new version.</summary>
+    internal static Resource WithVersionOf(Resource simulated, Resource? live) =>
+        simulated with
+        {
+            Metadata = simulated.Metadata with { ResourceVersion = live?.Metadata.ResourceVersion, ChangeIndex = live?.Metadata.ChangeIndex },
+        };
+}

@@ -1,0 +1,120 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Metrics;
+using Orchestrator.ControlPlane.Nodes;
+using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Autoscaling;
+using Orchestrator.Reconcile.Routes;
+using Orchestrator.Store;
+using Contract = Orchestrator.Contracts;
+
+namespace Orchestrator.ControlPlane.Network;
+
+/// <summary>Sends every ingress the whole route table, at once and whenever it changes.</summary>
+sealed partial class RoutesService(ClusterStore store, Followers followers, HeardMetrics metrics, MajorityContact majority, TimeProvider clock, ILogger<RoutesService> log) : Contract.Routes.RoutesBase
+{
+    /// <summary>The least time between two tables: a change after quiet goes out at once, those of a burst together.</summary>
+    static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>How often it is looked whether this server still hears of changes, and how long that may take: together with what <see cref="MajorityContact"/> allows, less than others wait for this server's ingresses.</summary>
+    static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500), LookTimeout = TimeSpan.FromMilliseconds(500);
+
+    public override async Task Watch(IAsyncStreamReader<RoutesRequest> requestStream, IServerStreamWriter<Contract.RouteTable> responseStream, ServerCallContext context)
+    {
+        if (!await requestStream.MoveNext(context.CancellationToken)) return;
+        if (!await HearsAsync(context.CancellationToken)) throw Deaf(); // its table may be older than the ingress's own
+        Connected(requestStream.Current.Ingress);
+        using var follower = followers.AddIngress(context.Caller().Name);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        var listening = ListenAsync(context.Caller().Name, follower, requestStream, over.Token);
+        try
+        {
+            await await Task.WhenAny(SendAsync(follower, responseStream, over.Token), listening, WhileHeardAsync(over.Token));
+        }
+        catch (Exception ended) when (ended is OperationCanceledException or IOException && context.CancellationToken.IsCancellationRequested)
+        {
+            // The ingress has gone.
+        }
+        finally
+        {
+            await over.CancelAsync();
+            await listening.ContinueWith(static _ => { }, TaskScheduler.Default);
+        }
+    }
+
+    /// <summary>An ingress that stayed with a server that is cut off would go on sending to pods that are gone. Another server may have what is new; if none has, the last table stays in force.</summary>
+    async Task WhileHeardAsync(CancellationToken token)
+    {
+        while (await HearsAsync(token)) await Task.Delay(BetweenLooks, clock, token);
+        throw Deaf();
+    }
+
+    async Task<bool> HearsAsync(CancellationToken token)
+    {
+        var stands = majority.StandsAsync(token);
+        return await Task.WhenAny(stands, Task.Delay(LookTimeout, clock, token)) == stands && await stands;
+    }
+
+    static RpcException Deaf() => RpcErrors.Unavailable("this server hears nothing of a majority of the others");
+
+    async Task ListenAsync(string caller, Follower follower, IAsyncStreamReader<RoutesRequest> requests, CancellationToken token)
+    {
+        while (await requests.MoveNext(token))
+        {
+            var request = requests.Current;
+            if (request.AppliedRevision > 0) follower.Acknowledged(request.AppliedRevision);
+            if (request.Metrics is { } told) metrics.Heard(caller, told);
+            foreach (var backend in request.Awaited) await WakeAsync(caller, backend, token);
+        }
+    }
+
+    /// <summary>What can't be done now is asked for again a second later.</summary>
+    async Task WakeAsync(string caller, string backend, CancellationToken token)
+    {
+        if (Awakening.Decide(store.Current, backend) is not { IsEmpty: false } plan) return;
+        try
+        {
+            var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"ingress/{caller}") { Operations = plan.Operations };
+            if (await store.WriteAsync(command, token) is Applied) Woken(plan.Because);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            NotWoken(backend, unavailable.Message);
+        }
+    }
+
+    async Task SendAsync(Follower follower, IServerStreamWriter<Contract.RouteTable> responses, CancellationToken token)
+    {
+        Contract.RouteTable? sent = null;
+        while (true)
+        {
+            var state = store.Current;
+            var table = RouteMessages.Of(RouteReconciler.Compute(state));
+            if (sent is null || !SameRoutes(sent, table))
+            {
+                follower.Sending(table.Revision);
+                await responses.WriteAsync(table, token);
+                sent = table;
+            }
+
+            follower.Seen(state.Revision);
+            var seen = clock.GetTimestamp();
+            await store.ChangeAsync(state.Revision, static _ => true, token);
+            if (Between - clock.GetElapsedTime(seen) is var rest && rest > TimeSpan.Zero) await Task.Delay(rest, clock, token);
+        }
+    }
+
+    static bool SameRoutes(Contract.RouteTable left, Contract.RouteTable right) => left.Routes.Equals(right.Routes) && left.Backends.Equals(right.Backends) && left.Certificates.Equals(right.Certificates) && left.Challenges.Equals(right.Challenges);
+
+    [LoggerMessage(EventIds.Woken, LogLevel.Information, "{Because}")]
+    partial void Woken(string because);
+
+    [LoggerMessage(EventIds.NotWoken, LogLevel.Warning, "Requests wait for {Backend}, but it can't be scaled up now: {Why}")]
+    partial void NotWoken(string backend, string why);
+
+    [LoggerMessage(EventIds.IngressConnected, LogLevel.Information, "Ingress {Ingress} asks for the routes")]
+    partial void Connected(string ingress);
+}

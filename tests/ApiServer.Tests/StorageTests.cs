@@ -1,0 +1,140 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
+using Orchestrator.Testing.Kubernetes;
+using static Orchestrator.ApiServer.Tests.Samples;
+
+namespace Orchestrator.ApiServer.Tests;
+
+/// <summary>Objects that both APIs, controllers and agents write: nobody erases or adds what the others rely on.</summary>
+public sealed class StorageTests
+{
+    [Fact]
+    public async Task Kubernetes_clients_leave_the_template_of_an_applied_workload_as_it_is_stored()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.OrchApplyAsync(Deployment("web", ""","tolerations":[{"key":"a","value":"b"}]"""));
+        var template = ModelJson.Encode(Stored().Spec.Template);
+
+        var shown = await server.Api.PatchAsync($"{Deployments}/web", """{"metadata":{"labels":{"team":"shop"}},"spec":{"replicas":2}}""");
+        Assert.Equal("default-scheduler", shown.At("spec.template.spec.schedulerName"));
+        shown["spec"]!["minReadySeconds"] = 5;
+        (await server.Api.SendAsync("PUT", $"{Deployments}/web", shown.ToJsonString())).Succeeded();
+        await server.Api.PatchAsync($"{Deployments}/web/scale", """{"spec":{"replicas":3}}""");
+        await server.Api.PatchAsync($"{Deployments}/web?fieldManager=helm", Deployment("web"), ApiClient.ApplyPatch);
+
+        Assert.Equal((3, 5, null), (Stored().Spec.Replicas, Stored().Spec.MinReadySeconds, Stored().Metadata.Behavior));
+        Assert.Equal(template, ModelJson.Encode(Stored().Spec.Template));
+
+        Deployment Stored() => server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
+    }
+
+    [Fact]
+    public async Task A_status_update_by_a_typed_client_keeps_a_nodes_fencing_state()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.WriteAsync(new OpenSession(new Node { Metadata = new() { Name = "n1", Uid = "n1" }, Status = new() { FenceSeconds = 9 } }));
+        var before = Stored().Status;
+
+        var shown = await server.Api.GetAsync("/api/v1/nodes/n1");
+        Assert.Null(shown.At("status.sessionEpoch"));
+        shown["status"]!["capacity"] = new JsonObject { ["example.com/dongle"] = "4" };
+        (await server.Api.SendAsync("PUT", "/api/v1/nodes/n1/status", shown.ToJsonString())).Succeeded();
+
+        Assert.Equal((before.SessionEpoch, before.FenceSeconds), (Stored().Status.SessionEpoch, Stored().Status.FenceSeconds));
+        Assert.Equal("4", $"{Stored().Status.Capacity["example.com/dongle"]}");
+
+        Node Stored() => server.Store.Current.Find<Node>("Node", "", "n1")!;
+    }
+
+    [Fact]
+    public async Task Fields_without_effect_and_explicit_zero_values_come_back_as_they_were_sent()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        const string Spec = """
+            ,"hostIPC":true,"tolerations":[{"key":"a"}],"volumes":[{"name":"v","configMap":{"name":"c","optional":false}}]
+            """;
+        var created = await server.Api.SendAsync("POST", Deployments, Deployment("web", Spec));
+
+        Assert.Contains("spec.template.spec.hostIPC", Assert.Single(created.Warnings), StringComparison.Ordinal);
+        var pod = (await server.Api.GetAsync($"{Deployments}/web"))["spec"]!["template"]!["spec"]!;
+        Assert.Equal(("true", null, "false"), (pod.At("hostIPC"), pod.At("tolerations.0.operator"), pod.At("volumes.0.configMap.optional")));
+        var stored = server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
+        Assert.Equal(WorkloadBehavior.Kubernetes, stored.Metadata.Behavior);
+        Assert.DoesNotMatch(@"\$omitted|\$restored|managedFields", stored.ToUserMessage().Json.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task Orch_apply_keeps_finalizers_and_takes_over_the_fields_that_it_changes()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        var applied = ConfigMap("a", metadata: ""","finalizers":["example.com/keep"]""");
+        await server.Api.PatchAsync($"{ConfigMaps}/a?fieldManager=helm", applied, ApiClient.ApplyPatch);
+        await server.OrchApplyAsync(ConfigMap("a", "2"));
+
+        var conflict = await server.Api.SendAsync("PATCH", $"{ConfigMaps}/a?fieldManager=helm", applied, ApiClient.ApplyPatch);
+        Assert.Equal((409, "Conflict"), conflict.Failure);
+        Assert.Contains("\"orch\"", conflict.Body.At("message"), StringComparison.Ordinal);
+
+        Assert.NotNull((await server.Api.SendAsync("DELETE", $"{ConfigMaps}/a")).Succeeded().At("metadata.deletionTimestamp"));
+        await server.Api.PatchAsync($"{ConfigMaps}/a", """{"metadata":{"finalizers":null}}""");
+        Assert.Equal((404, "NotFound"), (await server.Api.SendAsync("GET", $"{ConfigMaps}/a")).Failure);
+    }
+
+    [Fact]
+    public async Task Rollback_leaves_Leases_Events_and_Helm_releases_alone()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        var then = server.Store.Current;
+        await server.Api.PostAsync("/apis/coordination.k8s.io/v1/namespaces/default/leases", """{"metadata":{"name":"lock"}}""");
+        await server.Api.PostAsync("/api/v1/namespaces/default/events", """{"metadata":{"name":"e"},"involvedObject":{"namespace":"default"}}""");
+        await server.Api.PostAsync("/api/v1/namespaces/default/secrets", """{"metadata":{"name":"release"},"type":"helm.sh/release.v1"}""");
+        await server.Api.PostAsync("/api/v1/namespaces/default/serviceaccounts", """{"metadata":{"name":"app"}}""");
+
+        var step = Assert.Single(Rollback.Decide(then, server.Store.Current, _ => true, () => "uid").Steps);
+        Assert.Equal("ServiceAccount", step.Before?.Kind);
+    }
+
+    [Fact]
+    public async Task A_controllers_pod_passes_admission()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync("/apis/scheduling.k8s.io/v1/priorityclasses", """{"metadata":{"name":"usual"},"value":7,"globalDefault":true}""");
+        var pod = ModelJson.DecodeResource(System.Text.Encoding.UTF8.GetBytes(Pod("p")));
+
+        var create = new Create(pod with { Metadata = pod.Metadata with { Namespace = "default", Uid = "p" } });
+        Assert.IsType<Applied>(await server.Pipeline.WriteAsync("ReplicaSets", new Fence(), [create], CancellationToken.None));
+        Assert.Equal("7", (await server.Api.GetAsync($"{Pods}/p")).At("spec.priority"));
+    }
+
+    [Fact]
+    public async Task Beside_an_older_server_orch_apply_stores_what_that_release_stored()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.WriteAsync(new Create(new Model.Meta.Record { Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" }, Data = "{}" }));
+        string[] objects =
+        [
+            Deployment("web", ""","serviceAccountName":"app" """),
+            """{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"app"}}""",
+        ];
+
+        var first = await server.OrchApplyAsync(objects);
+        var stored = Assert.IsType<Deployment>(Assert.IsType<Create>(Assert.Single(first.Decision.Operations)).Resource);
+        Assert.Null(stored.Spec.Template.Spec.OtherFields);
+        Assert.Contains(first.Decision.Steps[1].Warnings, warning => warning.Contains("upgraded", StringComparison.Ordinal));
+        Assert.Empty((await server.OrchApplyAsync(objects)).Decision.Operations);
+    }
+
+    [Fact]
+    public async Task Patches_of_one_object_at_the_same_time_all_apply()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync(ConfigMaps, ConfigMap("a"));
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(i => server.Api.PatchAsync($"{ConfigMaps}/a", $$$"""{"data":{"k{{{i}}}":"v"}}""")));
+        Assert.Equal(51, (await server.Api.GetAsync($"{ConfigMaps}/a"))["data"]?.AsObject().Count);
+    }
+}

@@ -1,0 +1,154 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Contracts.Security;
+using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
+using Orchestrator.Testing.Kubernetes;
+
+namespace Orchestrator.ApiServer.Tests;
+
+/// <summary>Our API server in this process, over a store without Raft. No controller runs.</summary>
+sealed class TestApiServer : IAsyncDisposable
+{
+    static readonly Lazy<X509Certificate2> Certificate = new(NewCertificate);
+
+    readonly WebApplication _app;
+    readonly ErrorLog _errors;
+    readonly Lazy<DirectoryInfo> _cache = new(() => Directory.CreateTempSubdirectory("kubectl-"));
+
+    TestApiServer(WebApplication app, ClusterStore store, ErrorLog errors)
+    {
+        (_app, Store, _errors) = (app, store, errors);
+        Api = ClientAs("user");
+    }
+
+    public ClusterStore Store { get; }
+
+    /// <summary>A client with all rights.</summary>
+    public ApiClient Api { get; }
+
+    public string Url => _app.Urls.Single();
+
+    public RequestPipeline Pipeline => _app.Services.GetRequiredService<RequestPipeline>();
+
+    /// <param name="configure">Adds or replaces services, such as the gateway to nodes.</param>
+    public static async Task<TestApiServer> StartAsync(int historyRevisions = 1000, Action<IServiceCollection>? configure = null)
+    {
+        var store = await ScriptedLog.OpenStoreAsync(historyRevisions);
+        var errors = new ErrorLog();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Logging.AddProvider(errors);
+        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(Certificate.Value)));
+        builder
+            .Services.AddSingleton(store)
+            .AddSingleton(TimeProvider.System)
+            .AddSingleton<IAuthenticator, TokenNamesPurpose>()
+            .AddApiServer(new ApiServerOptions("s1", "0.0.0"));
+        configure?.Invoke(builder.Services);
+        var app = builder.Build();
+        app.UseKubernetesApi();
+        await app.StartAsync();
+        var server = new TestApiServer(app, store, errors);
+        await server.Api.CreateNamespaceAsync("default");
+        return server;
+    }
+
+    /// <param name="purpose">Such as user or agent; null for no credential.</param>
+    public ApiClient ClientAs(string? purpose, string program = "tests")
+    {
+        var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => Certificate.Value.Equals(shown);
+        var http = new HttpClient(handler) { BaseAddress = new Uri(Url) };
+        http.DefaultRequestHeaders.Authorization = purpose is null ? null : new("Bearer", purpose);
+        http.DefaultRequestHeaders.UserAgent.ParseAdd(program);
+        return new ApiClient(http);
+    }
+
+    /// <summary>As <c>orch apply</c> of these JSON objects.</summary>
+    public Task<WriteOutcome> OrchApplyAsync(params string[] objects) =>
+        Pipeline.WriteAsync(
+            new WriteRequest(
+                new Caller("admin", [Caller.Administrators]),
+                Origin.Orch,
+                draft => ManifestWrites.Apply(draft, [.. objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each))])
+            ),
+            CancellationToken.None
+        );
+
+    /// <summary>Writes as a controller or an agent would, past admission.</summary>
+    public async Task WriteAsync(params Operation[] operations) =>
+        Assert.IsType<Applied>(await Store.WriteAsync(new Command($"{Guid.NewGuid()}", DateTimeOffset.UtcNow, "test") { Operations = operations }));
+
+    public Task<ShellResult> KubectlAsync(params IReadOnlyList<string> arguments) =>
+        Shell.TryAsync([
+            CondaPrograms.PathOf("kubectl"),
+            $"--server={Url}",
+            "--token=user",
+            "--insecure-skip-tls-verify",
+            $"--cache-dir={_cache.Value.FullName}",
+            .. arguments,
+        ]);
+
+    /// <summary>Fails if the server logged an error.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        Api.Dispose();
+        await _app.StopAsync();
+        await _app.DisposeAsync();
+        await Store.DisposeAsync();
+        if (_cache.IsValueCreated)
+            _cache.Value.Delete(recursive: true);
+        Assert.True(_errors.Lines.IsEmpty, string.Join('\n', _errors.Lines.Take(3)));
+    }
+
+    static X509Certificate2 NewCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddHours(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
+    }
+
+    sealed class TokenNamesPurpose : IAuthenticator
+    {
+        public Identity? Authenticate(HttpContext request) =>
+            Identity.PurposeOf(request.Request.Headers.Authorization.ToString().Split(' ')[^1]) is { } purpose
+                ? new Identity(purpose, "admin", "")
+                : null;
+    }
+
+    sealed class ErrorLog : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Lines { get; } = [];
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel))
+                Lines.Enqueue($"{formatter(state, exception)}: {exception}");
+        }
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Dispose() { }
+    }
+}
