@@ -32,12 +32,16 @@ public static class ApiServerHosting
         var services = app.ApplicationServices;
         services
             .GetRequiredService<ServedResources>()
-            .Change(registry => registry.With(services.GetServices<IRestHandler>().SelectMany(handler => handler.Resources)));
+            .Change(registry =>
+                registry.With(services.GetServices<IRestHandler>().SelectMany(handler => handler.Resources))
+            );
         var api = services.GetRequiredService<RestApi>();
-        app.Use((http, next) =>
-            http.Request.IsHttps && http.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true
-                ? api.ServeAsync(http)
-                : next(http)
+        app.Use(
+            (http, next) =>
+                http.Request.IsHttps
+                && http.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true
+                    ? api.ServeAsync(http)
+                    : next(http)
         );
     }
 }

@@ -20,7 +20,12 @@ public sealed class LimitTests
     {
         await using var server = await TestApiServer.StartAsync();
         using var client = server.ClientAs(purpose);
-        foreach (var (method, path) in server.Pipeline.Registry.All.SelectMany(RequestsOf).Append(("GET", "/apis")).Append(("GET", "/openapi/v2")))
+        foreach (
+            var (method, path) in server
+                .Pipeline.Registry.All.SelectMany(RequestsOf)
+                .Append(("GET", "/apis"))
+                .Append(("GET", "/openapi/v2"))
+        )
             Assert.Equal((method, path, code), (method, path, (await client.SendAsync(method, path)).Code));
         Assert.Equal("34", (await client.GetAsync("/version")).At("minor"));
     }
@@ -41,27 +46,44 @@ public sealed class LimitTests
         const string Revisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
         await server.Api.PostAsync(Revisions, """{"metadata":{"name":"r"},"revision":1,"data":{}}""");
         var revision = server.Store.Current.Revision;
-        var operations = $"[{string.Join(',', Enumerable.Repeat("""{"op":"test","path":"/revision","value":1}""", 10_001))}]";
+        var operations =
+            $"[{string.Join(',', Enumerable.Repeat("""{"op":"test","path":"/revision","value":1}""", 10_001))}]";
         var deeper = $$"""
             [{"op":"add","path":"/data/a","value":{{Nested(40)}} },
              {"op":"add","path":"/data{{string.Concat(Enumerable.Repeat("/a", 40))}}","value":{{Nested(40)}} }]
             """;
 
-        Assert.Equal(413, (await server.Api.SendAsync("POST", ConfigMaps, ConfigMap("a", new string('x', RequestBody.MaxBytes)))).Code);
+        Assert.Equal(
+            413,
+            (await server.Api.SendAsync("POST", ConfigMaps, ConfigMap("a", new string('x', RequestBody.MaxBytes)))).Code
+        );
         Assert.Equal(400, (await server.Api.SendAsync("POST", ConfigMaps, Nested(10_000))).Code);
-        Assert.Equal(400, (await server.Api.SendAsync("POST", ConfigMaps, new string('[', 10_000), "application/yaml")).Code);
-        Assert.Equal(413, (await server.Api.SendAsync("PATCH", $"{Revisions}/r", operations, ApiClient.JsonPatch)).Code);
-        Assert.InRange((await server.Api.SendAsync("PATCH", $"{Revisions}/r", deeper, ApiClient.JsonPatch)).Code, 400, 422);
+        Assert.Equal(
+            400,
+            (await server.Api.SendAsync("POST", ConfigMaps, new string('[', 10_000), "application/yaml")).Code
+        );
+        Assert.Equal(
+            413,
+            (await server.Api.SendAsync("PATCH", $"{Revisions}/r", operations, ApiClient.JsonPatch)).Code
+        );
+        Assert.InRange(
+            (await server.Api.SendAsync("PATCH", $"{Revisions}/r", deeper, ApiClient.JsonPatch)).Code,
+            400,
+            422
+        );
         Assert.Equal(revision, server.Store.Current.Revision);
 
-        static string Nested(int depth) => $"{string.Concat(Enumerable.Repeat("""{"a":""", depth))}1{new string('}', depth)}";
+        static string Nested(int depth) =>
+            $"{string.Concat(Enumerable.Repeat("""{"a":""", depth))}1{new string('}', depth)}";
     }
 
     [Fact]
     public async Task A_client_that_floods_is_told_to_wait_and_others_are_served()
     {
         var stuck = new StuckHandler();
-        await using var server = await TestApiServer.StartAsync(configure: services => services.Insert(0, ServiceDescriptor.Singleton<IRestHandler>(stuck)));
+        await using var server = await TestApiServer.StartAsync(configure: services =>
+            services.Insert(0, ServiceDescriptor.Singleton<IRestHandler>(stuck))
+        );
         using var flooding = server.ClientAs("user", "flood");
         var requests = Enumerable
             .Range(0, FlowControl.ClientInFlight + FlowControl.ClientQueued + 1)
@@ -104,9 +126,14 @@ public sealed class LimitTests
 
     static IEnumerable<(string Method, string Path)> RequestsOf(ResourceDefinition kind)
     {
-        var collection = $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/namespaces/default" : "")}/{kind.Plural}";
-        var own = kind.Verbs.Select(verb => (verb, verb is "get" or "update" or "patch" or "delete" ? $"{collection}/a" : collection));
-        var below = kind.Subresources.SelectMany(each => each.Verbs.Select(verb => (verb, $"{collection}/a/{each.Name}")));
+        var collection =
+            $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/namespaces/default" : "")}/{kind.Plural}";
+        var own = kind.Verbs.Select(verb =>
+            (verb, verb is "get" or "update" or "patch" or "delete" ? $"{collection}/a" : collection)
+        );
+        var below = kind.Subresources.SelectMany(each =>
+            each.Verbs.Select(verb => (verb, $"{collection}/a/{each.Name}"))
+        );
         return own.Concat(below)
             .Select(each =>
                 each switch

@@ -20,16 +20,24 @@ public sealed class PodActionTests
         {
             await server.Api.PostAsync(Pods, Pod(name));
             await server.Api.PostAsync($"{Pods}/{name}/binding", Binding(name));
-            await server.Api.PatchAsync($"{Pods}/{name}/status", """{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}""");
+            await server.Api.PatchAsync(
+                $"{Pods}/{name}/status",
+                """{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}"""
+            );
         }
 
         var responses = await Task.WhenAll(
-            names.Select(name => server.Api.SendAsync("POST", $"{Pods}/{name}/eviction", $$$"""{"metadata":{"name":"{{{name}}}"}}"""))
+            names.Select(name =>
+                server.Api.SendAsync("POST", $"{Pods}/{name}/eviction", $$$"""{"metadata":{"name":"{{{name}}}"}}""")
+            )
         );
 
         Assert.Equal([201, 429, 429, 429], responses.Select(each => each.Code).Order());
         Assert.Single(server.Store.Current.All<Resource>("Pod"), pod => pod.Metadata.DeletionTimestamp is not null);
-        Assert.Equal((409, "Conflict"), (await server.Api.SendAsync("POST", $"{Pods}/a/binding", Binding("a"))).Failure);
+        Assert.Equal(
+            (409, "Conflict"),
+            (await server.Api.SendAsync("POST", $"{Pods}/a/binding", Binding("a"))).Failure
+        );
     }
 
     static string Binding(string pod) => $$$"""{"metadata":{"name":"{{{pod}}}"},"target":{"name":"n1"}}""";

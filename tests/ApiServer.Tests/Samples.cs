@@ -16,7 +16,9 @@ static class Samples
     public static string Deployment(string name, string podSpec = "") =>
         $$"""
             {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"{{name}}"},
-             "spec":{"selector":{"matchLabels":{"app":"web"} },"template":{"metadata":{"labels":{"app":"web"} },"spec":{{PodSpec(podSpec)}} } } }
+             "spec":{"selector":{"matchLabels":{"app":"web"} },"template":{"metadata":{"labels":{"app":"web"} },"spec":{{PodSpec(
+                podSpec
+            )}} } } }
             """;
 
     static string PodSpec(string more) => $$"""{"containers":[{"name":"main","image":"web:1"}]{{more}} }""";

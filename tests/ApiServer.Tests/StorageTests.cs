@@ -20,7 +20,10 @@ public sealed class StorageTests
         await server.OrchApplyAsync(Deployment("web", ""","tolerations":[{"key":"a","value":"b"}]"""));
         var template = ModelJson.Encode(Stored().Spec.Template);
 
-        var shown = await server.Api.PatchAsync($"{Deployments}/web", """{"metadata":{"labels":{"team":"shop"}},"spec":{"replicas":2}}""");
+        var shown = await server.Api.PatchAsync(
+            $"{Deployments}/web",
+            """{"metadata":{"labels":{"team":"shop"}},"spec":{"replicas":2}}"""
+        );
         Assert.Equal("default-scheduler", shown.At("spec.template.spec.schedulerName"));
         shown["spec"]!["minReadySeconds"] = 5;
         (await server.Api.SendAsync("PUT", $"{Deployments}/web", shown.ToJsonString())).Succeeded();
@@ -37,7 +40,15 @@ public sealed class StorageTests
     public async Task A_status_update_by_a_typed_client_keeps_a_nodes_fencing_state()
     {
         await using var server = await TestApiServer.StartAsync();
-        await server.WriteAsync(new OpenSession(new Node { Metadata = new() { Name = "n1", Uid = "n1" }, Status = new() { FenceSeconds = 9 } }));
+        await server.WriteAsync(
+            new OpenSession(
+                new Node
+                {
+                    Metadata = new() { Name = "n1", Uid = "n1" },
+                    Status = new() { FenceSeconds = 9 },
+                }
+            )
+        );
         var before = Stored().Status;
 
         var shown = await server.Api.GetAsync("/api/v1/nodes/n1");
@@ -45,7 +56,10 @@ public sealed class StorageTests
         shown["status"]!["capacity"] = new JsonObject { ["example.com/dongle"] = "4" };
         (await server.Api.SendAsync("PUT", "/api/v1/nodes/n1/status", shown.ToJsonString())).Succeeded();
 
-        Assert.Equal((before.SessionEpoch, before.FenceSeconds), (Stored().Status.SessionEpoch, Stored().Status.FenceSeconds));
+        Assert.Equal(
+            (before.SessionEpoch, before.FenceSeconds),
+            (Stored().Status.SessionEpoch, Stored().Status.FenceSeconds)
+        );
         Assert.Equal("4", $"{Stored().Status.Capacity["example.com/dongle"]}");
 
         Node Stored() => server.Store.Current.Find<Node>("Node", "", "n1")!;
@@ -62,7 +76,10 @@ public sealed class StorageTests
 
         Assert.Contains("spec.template.spec.hostIPC", Assert.Single(created.Warnings), StringComparison.Ordinal);
         var pod = (await server.Api.GetAsync($"{Deployments}/web"))["spec"]!["template"]!["spec"]!;
-        Assert.Equal(("true", null, "false"), (pod.At("hostIPC"), pod.At("tolerations.0.operator"), pod.At("volumes.0.configMap.optional")));
+        Assert.Equal(
+            ("true", null, "false"),
+            (pod.At("hostIPC"), pod.At("tolerations.0.operator"), pod.At("volumes.0.configMap.optional"))
+        );
         var stored = server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
         Assert.Equal(WorkloadBehavior.Kubernetes, stored.Metadata.Behavior);
         Assert.DoesNotMatch(@"\$omitted|\$restored|managedFields", stored.ToUserMessage().Json.ToStringUtf8());
@@ -76,11 +93,18 @@ public sealed class StorageTests
         await server.Api.PatchAsync($"{ConfigMaps}/a?fieldManager=helm", applied, ApiClient.ApplyPatch);
         await server.OrchApplyAsync(ConfigMap("a", "2"));
 
-        var conflict = await server.Api.SendAsync("PATCH", $"{ConfigMaps}/a?fieldManager=helm", applied, ApiClient.ApplyPatch);
+        var conflict = await server.Api.SendAsync(
+            "PATCH",
+            $"{ConfigMaps}/a?fieldManager=helm",
+            applied,
+            ApiClient.ApplyPatch
+        );
         Assert.Equal((409, "Conflict"), conflict.Failure);
         Assert.Contains("\"orch\"", conflict.Body.At("message"), StringComparison.Ordinal);
 
-        Assert.NotNull((await server.Api.SendAsync("DELETE", $"{ConfigMaps}/a")).Succeeded().At("metadata.deletionTimestamp"));
+        Assert.NotNull(
+            (await server.Api.SendAsync("DELETE", $"{ConfigMaps}/a")).Succeeded().At("metadata.deletionTimestamp")
+        );
         await server.Api.PatchAsync($"{ConfigMaps}/a", """{"metadata":{"finalizers":null}}""");
         Assert.Equal((404, "NotFound"), (await server.Api.SendAsync("GET", $"{ConfigMaps}/a")).Failure);
     }
@@ -90,9 +114,18 @@ public sealed class StorageTests
     {
         await using var server = await TestApiServer.StartAsync();
         var then = server.Store.Current;
-        await server.Api.PostAsync("/apis/coordination.k8s.io/v1/namespaces/default/leases", """{"metadata":{"name":"lock"}}""");
-        await server.Api.PostAsync("/api/v1/namespaces/default/events", """{"metadata":{"name":"e"},"involvedObject":{"namespace":"default"}}""");
-        await server.Api.PostAsync("/api/v1/namespaces/default/secrets", """{"metadata":{"name":"release"},"type":"helm.sh/release.v1"}""");
+        await server.Api.PostAsync(
+            "/apis/coordination.k8s.io/v1/namespaces/default/leases",
+            """{"metadata":{"name":"lock"}}"""
+        );
+        await server.Api.PostAsync(
+            "/api/v1/namespaces/default/events",
+            """{"metadata":{"name":"e"},"involvedObject":{"namespace":"default"}}"""
+        );
+        await server.Api.PostAsync(
+            "/api/v1/namespaces/default/secrets",
+            """{"metadata":{"name":"release"},"type":"helm.sh/release.v1"}"""
+        );
         await server.Api.PostAsync("/api/v1/namespaces/default/serviceaccounts", """{"metadata":{"name":"app"}}""");
 
         var step = Assert.Single(Rollback.Decide(then, server.Store.Current, _ => true, () => "uid").Steps);
@@ -103,11 +136,16 @@ public sealed class StorageTests
     public async Task A_controllers_pod_passes_admission()
     {
         await using var server = await TestApiServer.StartAsync();
-        await server.Api.PostAsync("/apis/scheduling.k8s.io/v1/priorityclasses", """{"metadata":{"name":"usual"},"value":7,"globalDefault":true}""");
+        await server.Api.PostAsync(
+            "/apis/scheduling.k8s.io/v1/priorityclasses",
+            """{"metadata":{"name":"usual"},"value":7,"globalDefault":true}"""
+        );
         var pod = ModelJson.DecodeResource(System.Text.Encoding.UTF8.GetBytes(Pod("p")));
 
         var create = new Create(pod with { Metadata = pod.Metadata with { Namespace = "default", Uid = "p" } });
-        Assert.IsType<Applied>(await server.Pipeline.WriteAsync("ReplicaSets", new Fence(), [create], CancellationToken.None));
+        Assert.IsType<Applied>(
+            await server.Pipeline.WriteAsync("ReplicaSets", new Fence(), [create], CancellationToken.None)
+        );
         Assert.Equal("7", (await server.Api.GetAsync($"{Pods}/p")).At("spec.priority"));
     }
 
@@ -115,7 +153,15 @@ public sealed class StorageTests
     public async Task Beside_an_older_server_orch_apply_stores_what_that_release_stored()
     {
         await using var server = await TestApiServer.StartAsync();
-        await server.WriteAsync(new Create(new Model.Meta.Record { Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" }, Data = "{}" }));
+        await server.WriteAsync(
+            new Create(
+                new Model.Meta.Record
+                {
+                    Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" },
+                    Data = "{}",
+                }
+            )
+        );
         string[] objects =
         [
             Deployment("web", ""","serviceAccountName":"app" """),
@@ -123,9 +169,13 @@ public sealed class StorageTests
         ];
 
         var first = await server.OrchApplyAsync(objects);
-        var stored = Assert.IsType<Deployment>(Assert.IsType<Create>(Assert.Single(first.Decision.Operations)).Resource);
+        var stored = Assert.IsType<Deployment>(
+            Assert.IsType<Create>(Assert.Single(first.Decision.Operations)).Resource
+        );
         Assert.Null(stored.Spec.Template.Spec.OtherFields);
-        Assert.Contains(first.Decision.Steps[1].Warnings, warning => warning.Contains("upgraded", StringComparison.Ordinal));
+        Assert.Contains(first.Decision.Steps[1].Warnings, warning =>
+            warning.Contains("upgraded", StringComparison.Ordinal)
+        );
         Assert.Empty((await server.OrchApplyAsync(objects)).Decision.Operations);
     }
 
@@ -134,7 +184,11 @@ public sealed class StorageTests
     {
         await using var server = await TestApiServer.StartAsync();
         await server.Api.PostAsync(ConfigMaps, ConfigMap("a"));
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(i => server.Api.PatchAsync($"{ConfigMaps}/a", $$$"""{"data":{"k{{{i}}}":"v"}}""")));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(i => server.Api.PatchAsync($"{ConfigMaps}/a", $$$"""{"data":{"k{{{i}}}":"v"}}"""))
+        );
         Assert.Equal(51, (await server.Api.GetAsync($"{ConfigMaps}/a"))["data"]?.AsObject().Count);
     }
 }

@@ -45,14 +45,19 @@ sealed class TestApiServer : IAsyncDisposable
     public RequestPipeline Pipeline => _app.Services.GetRequiredService<RequestPipeline>();
 
     /// <param name="configure">Adds or replaces services, such as the gateway to nodes.</param>
-    public static async Task<TestApiServer> StartAsync(int historyRevisions = 1000, Action<IServiceCollection>? configure = null)
+    public static async Task<TestApiServer> StartAsync(
+        int historyRevisions = 1000,
+        Action<IServiceCollection>? configure = null
+    )
     {
         var store = await ScriptedLog.OpenStoreAsync(historyRevisions);
         var errors = new ErrorLog();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(errors);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(Certificate.Value)));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(Certificate.Value))
+        );
         builder
             .Services.AddSingleton(store)
             .AddSingleton(TimeProvider.System)
@@ -81,17 +86,22 @@ sealed class TestApiServer : IAsyncDisposable
     /// <summary>As <c>orch apply</c> of these JSON objects.</summary>
     public Task<WriteOutcome> OrchApplyAsync(params string[] objects) =>
         Pipeline.WriteAsync(
-            new WriteRequest(
-                new Caller("admin", [Caller.Administrators]),
-                Origin.Orch,
-                draft => ManifestWrites.Apply(draft, [.. objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each))])
+            new WriteRequest(new Caller("admin", [Caller.Administrators]), Origin.Orch, draft =>
+                ManifestWrites.Apply(
+                    draft,
+                    [.. objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each))]
+                )
             ),
             CancellationToken.None
         );
 
     /// <summary>Writes as a controller or an agent would, past admission.</summary>
     public async Task WriteAsync(params Operation[] operations) =>
-        Assert.IsType<Applied>(await Store.WriteAsync(new Command($"{Guid.NewGuid()}", DateTimeOffset.UtcNow, "test") { Operations = operations }));
+        Assert.IsType<Applied>(
+            await Store.WriteAsync(
+                new Command($"{Guid.NewGuid()}", DateTimeOffset.UtcNow, "test") { Operations = operations }
+            )
+        );
 
     public Task<ShellResult> KubectlAsync(params IReadOnlyList<string> arguments) =>
         Shell.TryAsync([
@@ -140,7 +150,13 @@ sealed class TestApiServer : IAsyncDisposable
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
             if (IsEnabled(logLevel))
                 Lines.Enqueue($"{formatter(state, exception)}: {exception}");

@@ -35,7 +35,10 @@ public sealed class WatchTests
 
         var (_, watched) = await watch.NextAsync();
         Assert.Equal(watched.ToJsonString(), (await server.Api.GetAsync($"{ConfigMaps}/b")).ToJsonString());
-        Assert.NotEqual(watched.At("metadata.resourceVersion"), (await server.Api.GetAsync($"{ConfigMaps}/a")).At("metadata.resourceVersion"));
+        Assert.NotEqual(
+            watched.At("metadata.resourceVersion"),
+            (await server.Api.GetAsync($"{ConfigMaps}/a")).At("metadata.resourceVersion")
+        );
     }
 
     [Fact]
@@ -50,7 +53,10 @@ public sealed class WatchTests
 
         Assert.Equal("ADDED", (await watch.NextAsync()).Type);
         var (type, bookmark) = await watch.NextAsync();
-        Assert.Equal(("BOOKMARK", "true"), (type, $"{bookmark["metadata"]?["annotations"]?["k8s.io/initial-events-end"]}"));
+        Assert.Equal(
+            ("BOOKMARK", "true"),
+            (type, $"{bookmark["metadata"]?["annotations"]?["k8s.io/initial-events-end"]}")
+        );
         Assert.Equal("DELETED", (await watch.NextAsync()).Type);
     }
 
@@ -63,12 +69,17 @@ public sealed class WatchTests
         for (var i = 0; i < 100; i++)
             await server.OrchApplyAsync(ConfigMap("a", $"{i}"));
 
-        using var watch = await server.Api.WatchAsync($"{ConfigMaps}?watch=true&resourceVersion={page.At("metadata.resourceVersion")}");
+        using var watch = await server.Api.WatchAsync(
+            $"{ConfigMaps}?watch=true&resourceVersion={page.At("metadata.resourceVersion")}"
+        );
         var (type, status) = await watch.NextAsync();
         Assert.Equal(("ERROR", "410", "Expired"), (type, status.At("code"), status.At("reason")));
         Assert.Equal("", (await watch.NextAsync()).Type);
 
-        var expired = await server.Api.SendAsync("GET", $"{ConfigMaps}?limit=1&continue={page.At("metadata.continue")}");
+        var expired = await server.Api.SendAsync(
+            "GET",
+            $"{ConfigMaps}?limit=1&continue={page.At("metadata.continue")}"
+        );
         Assert.Equal((410, "Expired"), expired.Failure);
         var rest = await server.Api.GetAsync($"{ConfigMaps}?limit=1&continue={expired.Body.At("metadata.continue")}");
         Assert.Equal("b", rest.At("items.0.metadata.name"));
@@ -85,6 +96,9 @@ public sealed class WatchTests
         var second = await server.Api.GetAsync($"{ConfigMaps}?limit=2&continue={first.At("metadata.continue")}");
         Assert.Equal("1", first.At("metadata.remainingItemCount"));
         Assert.Equal(first.At("metadata.resourceVersion"), second.At("metadata.resourceVersion"));
-        Assert.Equal(("1", null, null), (second.At("items.0.data.key"), second.At("items.1"), second.At("metadata.continue")));
+        Assert.Equal(
+            ("1", null, null),
+            (second.At("items.0.data.key"), second.At("items.1"), second.At("metadata.continue"))
+        );
     }
 }

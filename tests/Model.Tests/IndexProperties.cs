@@ -35,7 +35,12 @@ public sealed class IndexProperties
                 Check(state, expected.Values, random, seed);
             }
 
-            var replaced = expected.Values.Select(each => each with { Metadata = each.Metadata with { OwnerReferences = [] } });
+            var replaced = expected.Values.Select(each =>
+                each with
+                {
+                    Metadata = each.Metadata with { OwnerReferences = [] },
+                }
+            );
             Check(ClusterState.Of([.. replaced, .. expected.Values]), expected.Values, random, seed);
             Check(ClusterState.Of(expected.Values.OrderBy(each => each.Key)), expected.Values, random, seed);
             Check(state.WithoutTransient(), expected.Values.Where(each => !TransientKinds.Has(each.Key)), random, seed);
@@ -90,7 +95,8 @@ public sealed class IndexProperties
             Assert.True(expected.SequenceEqual(actual, ReferenceEqualityComparer.Instance), $"ORCH_SEED={seed}");
     }
 
-    static IEnumerable<string> OwnersOf(Resource resource) => resource.Metadata.OwnerReferences.Select(each => each.Uid);
+    static IEnumerable<string> OwnersOf(Resource resource) =>
+        resource.Metadata.OwnerReferences.Select(each => each.Uid);
 
     static Resource Any(Random random)
     {
@@ -107,7 +113,16 @@ public sealed class IndexProperties
             {
                 Namespace = Namespaces[random.Next(Namespaces.Length)],
                 Name = Names[random.Next(Names.Length)],
-                OwnerReferences = [.. owners.Select(uid => new OwnerReference { ApiVersion = "v1", Kind = "Pod", Name = uid, Uid = uid })],
+                OwnerReferences =
+                [
+                    .. owners.Select(uid => new OwnerReference
+                    {
+                        ApiVersion = "v1",
+                        Kind = "Pod",
+                        Name = uid,
+                        Uid = uid,
+                    }),
+                ],
             },
         };
     }

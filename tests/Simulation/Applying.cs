@@ -13,10 +13,8 @@ static class Applying
         var read = ManifestReader.Read([new ManifestFile("test.yaml", string.Join("\n---\n", documents))]);
         Assert.Empty(read.Problems);
         var count = 0;
-        var decision = Admitting.Apply(
-            cluster.State,
-            read.Objects.Select(each => each.Written.ToJsonString()),
-            () => $"uid-{cluster.State.Revision}-{count++}"
+        var decision = Admitting.Apply(cluster.State, read.Objects.Select(each => each.Written.ToJsonString()), () =>
+            $"uid-{cluster.State.Revision}-{count++}"
         );
         Assert.Empty(decision.Problems);
         return decision.Operations;

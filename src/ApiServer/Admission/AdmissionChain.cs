@@ -17,7 +17,7 @@ public sealed record AdmissionContext(Func<string> NewUid, Ipv6Plan? Ipv6 = null
 public sealed record Decision(IReadOnlyList<WriteStep> Steps, IReadOnlyList<WriteProblem> Problems)
 {
     public IReadOnlyList<Operation> Operations { get; } =
-        [.. Steps.SelectMany(step => step.Operation is { } own ? step.Before.Append(own) : step.Before)];
+    [.. Steps.SelectMany(step => step.Operation is { } own ? step.Before.Append(own) : step.Before)];
 }
 
 /// <summary>Mutates and validates every write, whichever API or controller it comes from.</summary>
@@ -86,9 +86,21 @@ public sealed class AdmissionChain
             _ => created,
         };
         var invalid = ObjectRules.CheckCreate(created, IsNamespaced(created));
-        Report(step, created.Key, invalid);
-        if (created is Pod admitted)
-            Report(step, created.Key, PodAdmission.Check(_policies, admitted), ProblemKind.Forbidden);
+        var limited = created is Pod admitted ? PodAdmission.Check(_policies, admitted).ToList() : [];
+        // Where a LimitRange's default made the pod invalid, its message says so.
+        Report(
+            step,
+            created.Key,
+            invalid.Select(each =>
+                limited.Find(other => other.Path == each.Path) is { Path: not null } better ? better : each
+            )
+        );
+        Report(
+            step,
+            created.Key,
+            limited.Where(each => invalid.All(other => other.Path != each.Path)),
+            ProblemKind.Forbidden
+        );
         return invalid.Count == 0 ? Allocate(step, created) : created;
     }
 
@@ -106,7 +118,12 @@ public sealed class AdmissionChain
     {
         var key = delete.Key;
         if (key.Kind == Namespace.KindName && Deletions.IsProtected(key.Name, _draft.Origin))
-            Report(step, key, [("", $"namespace {key.Name} is always there and can't be deleted")], ProblemKind.Forbidden);
+            Report(
+                step,
+                key,
+                [("", $"namespace {key.Name} is always there and can't be deleted")],
+                ProblemKind.Forbidden
+            );
         if (key.Kind == Service.KindName)
             _services = _services.Without(key);
         return Deletions.Admit(_draft, step, delete, _context.Members);
@@ -118,14 +135,18 @@ public sealed class AdmissionChain
             return;
         var home = _policies.Find<Namespace>(Namespace.KindName, "", name);
         if (home is null)
-            Reject($"there is no namespace {name}; create it first, or in the same manifest", ProblemKind.MissingNamespace);
+            Reject(
+                $"there is no namespace {name}; create it first, or in the same manifest",
+                ProblemKind.MissingNamespace
+            );
         else if (home.IsBeingDeleted())
             Reject(
                 $"namespace {name} is being deleted, and nothing new is taken into it; wait until it is gone",
                 ProblemKind.TerminatingNamespace
             );
 
-        void Reject(string message, ProblemKind kind) => Report(step, created.Key, [("metadata.namespace", message)], kind);
+        void Reject(string message, ProblemKind kind) =>
+            Report(step, created.Key, [("metadata.namespace", message)], kind);
     }
 
     Resource Allocate(WriteStep step, Resource resource)
@@ -147,5 +168,8 @@ public sealed class AdmissionChain
         ResourceKey key,
         IEnumerable<(string Path, string Message)> found,
         ProblemKind kind = ProblemKind.Invalid
-    ) => _problems.AddRange(found.Select(each => new WriteProblem(step.Index, each.Path, each.Message, kind) { Key = key }));
+    ) =>
+        _problems.AddRange(
+            found.Select(each => new WriteProblem(step.Index, each.Path, each.Message, kind) { Key = key })
+        );
 }

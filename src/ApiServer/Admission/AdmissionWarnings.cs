@@ -21,7 +21,13 @@ static class AdmissionWarnings
             IsWritten(step) && step.Resource is { } resource
                 ? step with
                 {
-                    Warnings = [.. step.Warnings, .. OfClass(resource), .. blocked[resource.Key], .. OfLimits(policies, resource)],
+                    Warnings =
+                    [
+                        .. step.Warnings,
+                        .. OfClass(resource),
+                        .. blocked[resource.Key],
+                        .. OfLimits(policies, resource),
+                    ],
                 }
                 : step
         );

@@ -11,7 +11,8 @@ public static class Deletions
 
     /// <summary>The system namespaces may be users' own in a released cluster, so gRPC still deletes them.</summary>
     internal static bool IsProtected(string @namespace, Origin origin) =>
-        @namespace == Namespace.Default || (origin == Origin.Kubernetes && @namespace is "kube-system" or "kube-public");
+        @namespace == Namespace.Default
+        || (origin == Origin.Kubernetes && @namespace is "kube-system" or "kube-public");
 
     internal static WriteStep Admit(Draft draft, WriteStep step, Delete delete, INodeMembership? members)
     {

@@ -86,6 +86,9 @@ static class SystemFields
     static string Generate(string prefix, string uid) =>
         prefix[..Math.Min(prefix.Length, MaxPrefixLength)]
         + string.Concat(
-            SHA256.HashData(Encoding.UTF8.GetBytes(uid)).Take(SuffixLength).Select(each => SuffixAlphabet[each % SuffixAlphabet.Length])
+            SHA256
+                .HashData(Encoding.UTF8.GetBytes(uid))
+                .Take(SuffixLength)
+                .Select(each => SuffixAlphabet[each % SuffixAlphabet.Length])
         );
 }

@@ -42,6 +42,11 @@ static class VersionSkew
 
     static Resource Declared(Resource resource) =>
         ModelJson.DecodeResource(
-            ModelJson.EncodeDeclared(resource with { Metadata = resource.Metadata with { Finalizers = [], GenerateName = null } })
+            ModelJson.EncodeDeclared(
+                resource with
+                {
+                    Metadata = resource.Metadata with { Finalizers = [], GenerateName = null },
+                }
+            )
         );
 }

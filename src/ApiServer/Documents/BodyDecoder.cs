@@ -62,17 +62,29 @@ sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Sch
     {
         var metadata = (decoded["metadata"] ??= new JsonObject()).AsObject();
         if (target.Name.Length > 0 && (string?)metadata["name"] != target.Name)
-            throw ApiException.BadRequest($"the name of the object ({metadata["name"]}) does not match the name on the URL ({target.Name})");
+            throw ApiException.BadRequest(
+                $"the name of the object ({metadata["name"]}) does not match the name on the URL ({target.Name})"
+            );
         if (!target.Kind.Namespaced)
             metadata.Remove("namespace");
         else if ((string?)(metadata["namespace"] ??= target.Namespace) != target.Namespace)
-            throw ApiException.BadRequest("the namespace of the provided object does not match the namespace sent on the request");
+            throw ApiException.BadRequest(
+                "the namespace of the provided object does not match the namespace sent on the request"
+            );
         return decoded;
     }
 
     static void Require(JsonObject body, string field, string expected)
     {
-        if (body[field] is { } sent && (sent.GetValueKind() != JsonValueKind.String || sent.ToString() is { Length: > 0 } text && text != expected))
-            throw ApiException.BadRequest($"the {field} in the data ({sent}) does not match the expected {field} ({expected})");
+        if (
+            body[field] is { } sent
+            && (
+                sent.GetValueKind() != JsonValueKind.String
+                || sent.ToString() is { Length: > 0 } text && text != expected
+            )
+        )
+            throw ApiException.BadRequest(
+                $"the {field} in the data ({sent}) does not match the expected {field} ({expected})"
+            );
     }
 }

@@ -12,7 +12,7 @@ static class DerivedFields
     {
         switch (resource)
         {
-            case Job { Metadata.Uid: { } uid } job when (bool?)json["spec"]?["manualSelector"] != true:
+            case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
                 var labels = At(json, "spec", "template", "metadata", "labels");
                 (labels[Job.UidLabel], labels[Job.OldUidLabel]) = (uid, uid);
                 (labels[Job.NameLabel], labels[Job.OldNameLabel]) = (job.Name, job.Name);

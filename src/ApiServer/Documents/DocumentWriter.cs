@@ -15,7 +15,8 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Turns a create, update, patch or apply of one object or its status into a step of a draft.</summary>
 public sealed class DocumentWriter(Draft draft, WriteTarget target)
 {
-    const string Modified = "the object has been modified; please apply your changes to the latest version and try again";
+    const string Modified =
+        "the object has been modified; please apply your changes to the latest version and try again";
 
     /// <summary>Upstream's limit for all annotations of an object.</summary>
     const int MaxAnnotationBytes = 256 << 10;
@@ -61,8 +62,16 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         if (decoded["metadata"]?["resourceVersion"] is null && !Kind.UpdatesUnconditionally)
             throw Invalid("metadata.resourceVersion", "Invalid value: 0: must be specified for an update");
         if ((string?)decoded["metadata"]?["uid"] is { } uid && uid != live.Metadata.Uid)
-            throw ApiException.Conflict(Kind, target.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Metadata.Uid}");
-        AddUpdate(live, before, FieldTracking.Update(before, Confined(live, before, Defaulted(decoded, before)), Kind, Owner));
+            throw ApiException.Conflict(
+                Kind,
+                target.Name,
+                $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Metadata.Uid}"
+            );
+        AddUpdate(
+            live,
+            before,
+            FieldTracking.Update(before, Confined(live, before, Defaulted(decoded, before)), Kind, Owner)
+        );
     }
 
     public void Patch(PatchType type, JsonNode? patch)
@@ -80,7 +89,9 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 
     /// <exception cref="ApiException">404.</exception>
     internal (Resource Resource, JsonObject Document) Live() =>
-        draft.State.Find(target.Key) is { } live ? (live, _codec.Present(live)) : throw ApiException.NotFound(Kind, target.Name);
+        draft.State.Find(target.Key) is { } live
+            ? (live, _codec.Present(live))
+            : throw ApiException.NotFound(Kind, target.Name);
 
     /// <exception cref="ApiException">409, if the client names another version than the stored one.</exception>
     internal void CheckVersion(Resource live, JsonObject sent)
@@ -89,7 +100,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
             return;
         if (draft.Origin == Origin.Orch && text == live.Metadata.ResourceVersion)
             return; // gRPC shows plain revisions
-        var version = ResourceVersion.Parse(text) ?? throw Invalid("metadata.resourceVersion", $"Invalid value: \"{text}\": is no resource version");
+        var version = ResourceVersion.Parse(text)
+            ?? throw Invalid("metadata.resourceVersion", $"Invalid value: \"{text}\": is no resource version");
         if (version.Revision != live.Metadata.Revision())
             throw ApiException.Conflict(Kind, target.Name, Modified);
     }
@@ -114,7 +126,11 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         {
             var created = _decoder.Decode(FieldTracking.Apply(null, configuration, Kind, Owner, target.Force));
             if ((string?)created["metadata"]?["uid"] is { } uid)
-                throw ApiException.Conflict(Kind, target.Name, $"uid mismatch: the provided object specified UID {uid}, and no existing object was found");
+                throw ApiException.Conflict(
+                    Kind,
+                    target.Name,
+                    $"uid mismatch: the provided object specified UID {uid}, and no existing object was found"
+                );
             AddCreate(Defaulted(created, null));
             return;
         }
@@ -155,7 +171,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         return resource;
     }
 
-    static int AnnotationSize(Resource resource) => resource.Metadata.Annotations.Sum(each => each.Key.Length + each.Value.Length);
+    static int AnnotationSize(Resource resource) =>
+        resource.Metadata.Annotations.Sum(each => each.Key.Length + each.Value.Length);
 
     /// <summary>Warns before the defaults are added, so only of what the client set.</summary>
     JsonObject Defaulted(JsonObject decoded, JsonObject? before)
@@ -163,7 +180,9 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         if (target.Subresource.Length == 0 && Kind.StoredAs is null)
         {
             var record = Kind.RecordOf();
-            var added = IneffectiveFields.In(decoded, record).Except(before is null ? [] : IneffectiveFields.In(before, record));
+            var added = IneffectiveFields
+                .In(decoded, record)
+                .Except(before is null ? [] : IneffectiveFields.In(before, record));
             _decoder.Warnings.AddRange(added.Select(each => $"{each.Path}: is stored but has no effect here"));
         }
 
@@ -189,7 +208,11 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         Copy(sent, confined, "status");
         Copy(sent["metadata"], confined["metadata"], "managedFields");
         if (Kind.IsBuiltIn)
-            Copy(sent["metadata"], confined["metadata"], Kind.Kind == "Deployment" ? ["annotations"] : ["annotations", "labels"]);
+            Copy(
+                sent["metadata"],
+                confined["metadata"],
+                Kind.Kind == "Deployment" ? ["annotations"] : ["annotations", "labels"]
+            );
         return confined;
     }
 

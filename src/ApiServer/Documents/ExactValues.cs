@@ -23,7 +23,13 @@ static class ExactValues
     /// <summary>Notes in <paramref name="stored"/> what it takes to show <paramref name="wanted"/>.</summary>
     /// <param name="shown">What would be shown without notes.</param>
     /// <returns>Whether anything was noted.</returns>
-    public static bool Note(JsonObject stored, JsonObject shown, JsonObject wanted, JsonTypeInfo record, params string[] except)
+    public static bool Note(
+        JsonObject stored,
+        JsonObject shown,
+        JsonObject wanted,
+        JsonTypeInfo record,
+        params string[] except
+    )
     {
         var noted = false;
         foreach (var name in shown.Concat(wanted).Select(field => field.Key).Except(except))
@@ -35,9 +41,12 @@ static class ExactValues
                 case ({ } inner, JsonObject have, JsonObject show, JsonObject want):
                     noted |= Note(have, show, want, inner);
                     break;
-                case ({ } inner, JsonArray have, JsonArray show, JsonArray want) when have.Count == want.Count && show.Count == want.Count:
+                case ({ } inner, JsonArray have, JsonArray show, JsonArray want)
+                    when have.Count == want.Count && show.Count == want.Count:
                     for (var i = 0; i < have.Count; i++)
-                        noted |= (have[i], show[i], want[i]) is (JsonObject a, JsonObject b, JsonObject c) && Note(a, b, c, inner);
+                        noted |=
+                            (have[i], show[i], want[i]) is (JsonObject a, JsonObject b, JsonObject c)
+                            && Note(a, b, c, inner);
                     break;
                 default:
                     Add(stored, Omitted, name, stored[name]);

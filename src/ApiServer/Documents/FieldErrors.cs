@@ -13,7 +13,11 @@ static class FieldErrors
                 path,
                 "Invalid value: field is immutable" // operators and Helm look for these words
             ),
-            _ when message.EndsWith("each must be different", StringComparison.Ordinal) => new("FieldValueDuplicate", path, $"Duplicate value: {message}"),
+            _ when message.EndsWith("each must be different", StringComparison.Ordinal) => new(
+                "FieldValueDuplicate",
+                path,
+                $"Duplicate value: {message}"
+            ),
             _ => FieldError.Invalid(path, $"Invalid value: {message}"),
         };
 }

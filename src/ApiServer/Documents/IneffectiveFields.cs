@@ -16,7 +16,9 @@ static class IneffectiveFields
     {
         foreach (var (name, value) in json)
         {
-            var isEnvelope = name is "status" or "apiVersion" or "kind" && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
+            var isEnvelope =
+                name is "status" or "apiVersion" or "kind"
+                && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
             if (isEnvelope || value is null or JsonObject { Count: 0 })
                 continue;
             if (!record.Properties.Any(property => property.Name == name))

@@ -49,9 +49,13 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
 
         var record = _stored.RecordOf();
         var name = (string?)document["metadata"]?["name"] ?? "";
-        var read =
-            StoredForm.Check(json, _stored, fillDefaults: !isSameSpec, out var problems)
-            ?? throw ApiException.Invalid(served.Group, served.Kind, name, [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]);
+        var read = StoredForm.Check(json, _stored, fillDefaults: !isSameSpec, out var problems)
+            ?? throw ApiException.Invalid(
+                served.Group,
+                served.Kind,
+                name,
+                [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]
+            );
         var typed = (Resource)read.Deserialize(record)!; // it is an object
         if (typed is Unstructured)
             return typed;
@@ -102,7 +106,12 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
             var value = (wanted[name], shown[name], stored[name], schema.Fields.GetValueOrDefault(name)?.Schema) switch
             {
                 var (want, show, have, _) when JsonNode.DeepEquals(want, show) => have?.DeepClone(),
-                (JsonObject want, JsonObject show, JsonObject have, { Type: SchemaType.Struct } inner) => KeepUnchanged(want, show, have, inner),
+                (JsonObject want, JsonObject show, JsonObject have, { Type: SchemaType.Struct } inner) => KeepUnchanged(
+                    want,
+                    show,
+                    have,
+                    inner
+                ),
                 var (want, _, _, _) => want?.DeepClone(),
             };
             if (value is not null)

@@ -35,7 +35,10 @@ sealed class ObjectFilter(
 
     /// <summary>A change as it looks through the filter: an object that stops matching is deleted. Null if it is not seen.</summary>
     public (WatchEventType Type, Resource Resource)? Sees(Change change) =>
-        (change.Before is { } before && Takes(before) ? before : null, change.After is { } after && Takes(after) ? after : null) switch
+        (
+            change.Before is { } before && Takes(before) ? before : null,
+            change.After is { } after && Takes(after) ? after : null
+        ) switch
         {
             (null, { } added) => (WatchEventType.Added, added),
             (not null, { } modified) => (WatchEventType.Modified, modified),
@@ -62,7 +65,12 @@ sealed class ObjectFilter(
                 ("metadata.namespace", _) => resource.Namespace,
                 ("spec.nodeName", Pod pod) => pod.Spec.NodeName ?? "",
                 ("status.phase", Pod pod) => pod.Status.Phase.ToString(),
-                _ => path.Split('.').Aggregate((JsonNode?)(document ??= codec.Present(resource)), (node, name) => (node as JsonObject)?[name])?.ToString() ?? "",
+                _ => path.Split('.')
+                    .Aggregate((JsonNode?)(document ??= codec.Present(resource)), (node, name) =>
+                        (node as JsonObject)?[name]
+                    )
+                    ?.ToString()
+                    ?? "",
             }
         );
     }

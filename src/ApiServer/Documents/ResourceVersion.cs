@@ -17,7 +17,8 @@ public readonly record struct ResourceVersion(long Revision, int Index)
     /// <summary>Whether it comes after all changes of its revision.</summary>
     public bool IsEnd => Index == Last;
 
-    public static ResourceVersion Of(Resource resource) => OfChange(resource.Metadata.Revision(), resource.Metadata.ChangeIndex ?? 0);
+    public static ResourceVersion Of(Resource resource) =>
+        OfChange(resource.Metadata.Revision(), resource.Metadata.ChangeIndex ?? 0);
 
     /// <summary>Changes beyond the room share one version, and a watch that resumes there gets all of those again.</summary>
     public static ResourceVersion OfChange(long revision, int index) => new(revision, Math.Min(index, Last - 1));

@@ -25,7 +25,9 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
             ["kind"] = Kind,
             ["apiVersion"] = ApiVersion,
             ["metadata"] = metadata,
-            ["spec"] = ReplicasIn(parent["spec"]) is not 0 and var replicas ? new JsonObject { ["replicas"] = replicas } : [],
+            ["spec"] = ReplicasIn(parent["spec"]) is not 0 and var replicas
+                ? new JsonObject { ["replicas"] = replicas }
+                : [],
             ["status"] = new JsonObject
             {
                 ["replicas"] = ReplicasIn(parent["status"]),
@@ -38,7 +40,10 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
 
     // A Scale has one field to set, so an apply of it is a merge.
     public void Patch(PatchType type, JsonNode? patch) =>
-        Write(scale => _decoder.Patch(scale, type == PatchType.Apply ? PatchType.Merge : type, patch), type == PatchType.Apply);
+        Write(
+            scale => _decoder.Patch(scale, type == PatchType.Apply ? PatchType.Merge : type, patch),
+            type == PatchType.Apply
+        );
 
     void Write(Func<JsonObject, JsonObject> change, bool isApply)
     {
@@ -47,7 +52,12 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
         _parent.CheckVersion(live, scale);
         var replicas = ReplicasIn(scale["spec"]);
         if (replicas < 0)
-            throw ApiException.Invalid("autoscaling", Kind, target.Name, [FieldError.Invalid("spec.replicas", $"Invalid value: {replicas}: must be greater than or equal to 0")]);
+            throw ApiException.Invalid(
+                "autoscaling",
+                Kind,
+                target.Name,
+                [FieldError.Invalid("spec.replicas", $"Invalid value: {replicas}: must be greater than or equal to 0")]
+            );
         var after = before.DeepClone().AsObject();
         after["spec"]!["replicas"] = replicas; // what can be scaled has a spec
         var owner = new FieldOwner(target.Manager, target.Kind.ApiVersion, target.Subresource, draft.Now);
@@ -56,17 +66,24 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
     }
 
     static int ReplicasIn(JsonNode? part) =>
-        part?["replicas"] is { } number ? int.Parse(number.ToJsonString(), System.Globalization.CultureInfo.InvariantCulture) : 0;
+        part?["replicas"] is { } number
+            ? int.Parse(number.ToJsonString(), System.Globalization.CultureInfo.InvariantCulture)
+            : 0;
 
     static string SelectorText(JsonObject selector)
     {
         // A ReplicationController's selector is a plain map.
         var isPlain = selector.Any(entry => entry.Value is JsonValue);
-        var labels = (isPlain ? selector : selector["matchLabels"] as JsonObject ?? []).Select(each => (each.Key, Text: $"{each.Key}={each.Value}"));
+        var labels = (isPlain ? selector : selector["matchLabels"] as JsonObject ?? []).Select(each =>
+            (each.Key, Text: $"{each.Key}={each.Value}")
+        );
         var expressions = (isPlain ? [] : selector["matchExpressions"] as JsonArray ?? []).Select(each =>
         {
             var key = $"{each?["key"]}";
-            var values = string.Join(',', (each?["values"] as JsonArray ?? []).Select(value => $"{value}").Order(StringComparer.Ordinal));
+            var values = string.Join(
+                ',',
+                (each?["values"] as JsonArray ?? []).Select(value => $"{value}").Order(StringComparer.Ordinal)
+            );
             var text = (string?)each?["operator"] switch
             {
                 "In" => $"{key} in ({values})",
@@ -76,6 +93,9 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
             };
             return (Key: key, Text: text);
         });
-        return string.Join(',', labels.Concat(expressions).OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => each.Text));
+        return string.Join(
+            ',',
+            labels.Concat(expressions).OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => each.Text)
+        );
     }
 }

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

@@ -49,11 +49,7 @@ public sealed partial class ClusterService
                     draft.Add(new Update(live));
                 else
                     new DocumentWriter(draft, target).Patch(type, patch);
-            }) with
-            {
-                Access = new Access("patch", kind, key.Namespace, key.Name),
-                DryRun = request.DryRun,
-            };
+            }) with { Access = new RequestAttributes("patch", kind, key.Namespace, key.Name), DryRun = request.DryRun };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
             var step = outcome.Decision.Steps[0];
             return new PatchReply
@@ -69,16 +65,22 @@ public sealed partial class ClusterService
         {
             var key = KeyOf(request.Kind, request.Namespace, request.Name);
             if (request is { HasGracePeriodSeconds: true, GracePeriodSeconds: < 0 or > int.MaxValue })
-                throw RpcErrors.Invalid($"a grace of {request.GracePeriodSeconds} s is none; it is from 0 to {int.MaxValue}");
+                throw RpcErrors.Invalid(
+                    $"a grace of {request.GracePeriodSeconds} s is none; it is from 0 to {int.MaxValue}"
+                );
             var policy = request.PropagationPolicy.Length == 0 ? null : request.PropagationPolicy;
             if (policy is not null && !Deletions.Policies.Contains(policy))
-                throw RpcErrors.Invalid($"unknown propagation policy {policy}; use one of {string.Join(", ", Deletions.Policies)}");
+                throw RpcErrors.Invalid(
+                    $"unknown propagation policy {policy}; use one of {string.Join(", ", Deletions.Policies)}"
+                );
             var delete = Model.State.Delete.Asked(key) with
             {
                 Uid = request.Uid.Length == 0 ? null : request.Uid,
                 GraceSeconds = request.HasGracePeriodSeconds ? request.GracePeriodSeconds : null,
             };
-            var write = Write(context, request.RequestId, draft => draft.Steps.Add(new WriteStep(0, delete) { Propagation = policy }));
+            var write = Write(context, request.RequestId, draft =>
+                draft.Steps.Add(new WriteStep(0, delete) { Propagation = policy })
+            );
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
             return new DeleteReply { Resource = outcome.Stored[0]?.ToUserMessage() };
         });
@@ -91,7 +93,7 @@ public sealed partial class ClusterService
                 throw RpcErrors.Invalid("the number of replicas must not be negative");
             var write = Write(context, request.RequestId, draft => DecodeScale(draft, key, request)) with
             {
-                Access = new Access("update", KindOf(request.Kind), key.Namespace, key.Name, "scale"),
+                Access = new RequestAttributes("update", KindOf(request.Kind), key.Namespace, key.Name, "scale"),
             };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
             return new ScaleReply { Resource = outcome.Stored[0]?.ToUserMessage() };
@@ -101,14 +103,22 @@ public sealed partial class ClusterService
         RpcErrors.Translated(async () =>
         {
             if (request.Operations.Count + request.Compare.Count is var count and > MaxOperations)
-                throw RpcErrors.Invalid($"the transaction has {count} operations and comparisons; at most {MaxOperations} are allowed");
+                throw RpcErrors.Invalid(
+                    $"the transaction has {count} operations and comparisons; at most {MaxOperations} are allowed"
+                );
             var write = Write(context, request.RequestId, draft => DecodeTransaction(draft, request)) with
             {
-                Preconditions = [.. request.Compare.Select(each => new Expect(KeyOf(each.Kind, each.Namespace, each.Name), each.Revision))],
+                Preconditions =
+                [
+                    .. request.Compare.Select(each => new Expect(
+                        KeyOf(each.Kind, each.Namespace, each.Name),
+                        each.Revision
+                    )),
+                ],
             };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
-            var resources = outcome.Decision.Steps.Select((step, i) =>
-                outcome.Stored[i]?.ToUserMessage() ?? Gone(request.Operations[step.Index])
+            var resources = outcome.Decision.Steps.Select(
+                (step, i) => outcome.Stored[i]?.ToUserMessage() ?? Gone(request.Operations[step.Index])
             );
             return new TransactReply { Revision = outcome.Revision, Resources = { resources } };
         });
@@ -119,12 +129,23 @@ public sealed partial class ClusterService
     static void DecodeScale(Draft draft, ResourceKey key, ScaleRequest request)
     {
         var live = draft.State.Find(key) ?? throw RpcErrors.NotFound(key);
-        var scale =
-            Model.Workloads.Scale.Of(live)
-            ?? throw RpcErrors.Invalid($"a {live.Kind.ToLowerInvariant()} has no replicas; scale a deployment, a statefulset or a replicaset");
+        var scale = Model.Workloads.Scale.Of(live)
+            ?? throw RpcErrors.Invalid(
+                $"a {live.Kind.ToLowerInvariant()} has no replicas; scale a deployment, a statefulset or a replicaset"
+            );
         if (request.HasCurrentReplicas && request.CurrentReplicas != scale.Replicas && !draft.IsRepeat)
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{key} keeps {scale.Replicas} replicas, not {request.CurrentReplicas}"));
-        draft.Steps.Add(new WriteStep(0, scale.Replicas == request.Replicas ? null : new Update(scale.To(request.Replicas))) { Resource = live });
+            throw new RpcException(
+                new Status(
+                    StatusCode.FailedPrecondition,
+                    $"{key} keeps {scale.Replicas} replicas, not {request.CurrentReplicas}"
+                )
+            );
+        draft.Steps.Add(
+            new WriteStep(0, scale.Replicas == request.Replicas ? null : new Update(scale.To(request.Replicas)))
+            {
+                Resource = live,
+            }
+        );
     }
 
     void DecodeTransaction(Draft draft, TransactRequest request)

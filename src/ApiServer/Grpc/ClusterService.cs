@@ -20,7 +20,7 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     public override Task<ResourceMessage> Get(GetRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var key = KeyOf(request.Kind, request.Namespace, request.Name);
-        pipeline.Authorize(context.User(), new Access("get", KindOf(request.Kind), key.Namespace, key.Name));
+        pipeline.Authorize(context.User(), new RequestAttributes("get", KindOf(request.Kind), key.Namespace, key.Name));
         var state = await StateAsync(request.At, request.Consistency, context.CancellationToken);
         if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
         return state.Find(key)?.ToUserMessage() ?? throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
@@ -55,7 +55,7 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     {
         if (!LabelSelectorText.TryParse(labels, out var selector, out var problem)) throw RpcErrors.Invalid(problem ?? "");
         var kind = KindOf(kindName);
-        pipeline.Authorize(context.User(), new Access(verb, kind, @namespace));
+        pipeline.Authorize(context.User(), new RequestAttributes(verb, kind, @namespace));
         return new ObjectFilter(new ObjectCodec(pipeline.Registry, kind), @namespace, selector.Matches, FieldSelector.Parse(fields, kind));
     }
 }

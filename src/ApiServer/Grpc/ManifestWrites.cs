@@ -42,7 +42,9 @@ public static class ManifestWrites
                     draft.Steps.Add(step with { Resource = unchanged.Resource });
                     break;
                 case Impossible impossible:
-                    draft.Problems.AddRange(impossible.Problems.Select(each => new WriteProblem(index, each.Path, each.Message)));
+                    draft.Problems.AddRange(
+                        impossible.Problems.Select(each => new WriteProblem(index, each.Path, each.Message))
+                    );
                     break;
             }
         }
@@ -58,24 +60,42 @@ public static class ManifestWrites
         if (live is not null)
             CheckVersion(draft, index, wanted, live);
         else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)
-            Outdated(draft, index, $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew");
+            Outdated(
+                draft,
+                index,
+                $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew"
+            );
         draft.Steps.Add(new WriteStep(index, live is null ? new Create(wanted) : new Update(wanted)));
         return wanted.Key;
     }
 
-    static (ManifestObject Object, IReadOnlyList<string> Warnings)? Read(Draft draft, int index, ReadOnlyMemory<byte> json)
+    static (ManifestObject Object, IReadOnlyList<string> Warnings)? Read(
+        Draft draft,
+        int index,
+        ReadOnlyMemory<byte> json
+    )
     {
         var set = ManifestReader.ReadJson("request", json, registry: draft.Registry);
         draft.Problems.AddRange(set.Problems.Select(problem => new WriteProblem(index, problem.Path, problem.Message)));
-        return set.Objects is [var first, ..] ? (first, [.. set.Warnings.Select(warning => $"{warning.Path}: {warning.Message}")]) : null;
+        return set.Objects is [var first, ..]
+            ? (first, [.. set.Warnings.Select(warning => $"{warning.Path}: {warning.Message}")])
+            : null;
     }
 
     // An object from kubectl has the Kubernetes API's form of the version.
     static void CheckVersion(Draft draft, int index, Resource wanted, Resource live)
     {
         var present = live.Metadata.ResourceVersion;
-        if (wanted.Metadata.ResourceVersion is { Length: > 0 } read && read != present && read != Documents.ResourceVersion.Of(live).ToString())
-            Outdated(draft, index, $"is {read}, but {wanted.Key} is of {present}: somebody has changed it since; read it again, or leave this out to have your way");
+        if (
+            wanted.Metadata.ResourceVersion is { Length: > 0 } read
+            && read != present
+            && read != Documents.ResourceVersion.Of(live).ToString()
+        )
+            Outdated(
+                draft,
+                index,
+                $"is {read}, but {wanted.Key} is of {present}: somebody has changed it since; read it again, or leave this out to have your way"
+            );
     }
 
     static void Outdated(Draft draft, int index, string message) =>

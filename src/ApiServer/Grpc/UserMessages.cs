@@ -16,7 +16,8 @@ namespace Orchestrator.ApiServer.Grpc;
 public static class UserMessages
 {
     /// <summary>The service's endpoint has put the identity there.</summary>
-    public static Caller User(this ServerCallContext call) => Caller.From((Identity)call.GetHttpContext().Items[typeof(Identity)]!);
+    public static Caller User(this ServerCallContext call) =>
+        Caller.From((Identity)call.GetHttpContext().Items[typeof(Identity)]!);
 
     /// <summary>The object without the bookkeeping of the Kubernetes API.</summary>
     public static ResourceMessage ToUserMessage(this Resource resource)
@@ -39,12 +40,15 @@ public static class UserMessages
             Rollouts = { RolloutMessages.Of(outcome.Before, outcome.Decision.Operations, now) },
             Objects =
             {
-                outcome.Decision.Steps.Select((step, i) => new AppliedObject
-                {
-                    Action = ActionOf(step),
-                    Resource = ((stored ? outcome.Stored[i] : null) ?? step.Resource)?.ToUserMessage(),
-                    Warnings = { step.Warnings },
-                }),
+                outcome.Decision.Steps.Select(
+                    (step, i) =>
+                        new AppliedObject
+                        {
+                            Action = ActionOf(step),
+                            Resource = ((stored ? outcome.Stored[i] : null) ?? step.Resource)?.ToUserMessage(),
+                            Warnings = { step.Warnings },
+                        }
+                ),
             },
         };
 

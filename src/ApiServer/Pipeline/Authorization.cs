@@ -5,7 +5,7 @@ namespace Orchestrator.ApiServer.Pipeline;
 
 /// <summary>What a request wants to do, in the terms of Kubernetes authorization.</summary>
 /// <param name="Resource">Null for a path that is no resource, which is then the name.</param>
-public sealed record Access(
+public sealed record RequestAttributes(
     string Verb,
     ResourceDefinition? Resource,
     string Namespace = "",
@@ -23,12 +23,12 @@ public sealed record Access(
 /// <summary>Users may do everything. The certificates of machines open nothing but version and health, as no credential does.</summary>
 public static class Authorization
 {
-    public static bool Allows(Caller caller, Access access) =>
+    public static bool Allows(Caller caller, RequestAttributes access) =>
         caller.Groups.Contains(Caller.Administrators)
         || access is { Resource: null, Verb: "get", Name: "/version" or "/healthz" or "/livez" or "/readyz" };
 
     /// <exception cref="ApiException">401 or 403.</exception>
-    public static void Require(Caller caller, Access access)
+    public static void Require(Caller caller, RequestAttributes access)
     {
         if (Allows(caller, access))
             return;

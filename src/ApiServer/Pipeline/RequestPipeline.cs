@@ -38,7 +38,7 @@ public sealed class RequestPipeline(
 
     /// <summary>For a read, or for a request that a node serves.</summary>
     /// <exception cref="ApiException">401 or 403.</exception>
-    public void Authorize(Caller caller, Access access)
+    public void Authorize(Caller caller, RequestAttributes access)
     {
         Authorization.Require(caller, access);
         log.Authorized(caller.Name, access);
@@ -50,7 +50,9 @@ public sealed class RequestPipeline(
     public async Task<WriteOutcome> WriteAsync(WriteRequest request, CancellationToken token)
     {
         if (request.RequestId.Length > MaxRequestIdLength)
-            throw ApiException.BadRequest($"a request's id has at most {MaxRequestIdLength} characters: all servers remember it");
+            throw ApiException.BadRequest(
+                $"a request's id has at most {MaxRequestIdLength} characters: all servers remember it"
+            );
         if (request.Access is { } access)
             Authorize(request.Caller, access);
         SemaphoreSlim? turn = null;
@@ -70,7 +72,12 @@ public sealed class RequestPipeline(
                 };
                 var result = await CommitAsync(request, state, command, token);
                 if (result is Applied applied)
-                    return new WriteOutcome(state, decision, applied.Revision, await StoredAsync(decision, applied, token));
+                    return new WriteOutcome(
+                        state,
+                        decision,
+                        applied.Revision,
+                        await StoredAsync(decision, applied, token)
+                    );
                 if (attempt == MaxAttempts || Contested(request, state, decision, result) is not { } key)
                     throw new NotAppliedException(result);
                 if (turn is not null)
@@ -90,7 +97,12 @@ public sealed class RequestPipeline(
     /// For the leader's loops. They decide on their own snapshot and again after a conflict, so this reads nothing and
     /// tries once.
     /// </summary>
-    public Task<ApplyResult> WriteAsync(string controller, Fence fence, IEnumerable<Operation> operations, CancellationToken token)
+    public Task<ApplyResult> WriteAsync(
+        string controller,
+        Fence fence,
+        IEnumerable<Operation> operations,
+        CancellationToken token
+    )
     {
         var request = new WriteRequest(Caller.Controller(controller), Origin.Controller, draft =>
         {
@@ -123,7 +135,12 @@ public sealed class RequestPipeline(
         return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
     }
 
-    async Task<ApplyResult> CommitAsync(WriteRequest request, ClusterState state, Command command, CancellationToken token)
+    async Task<ApplyResult> CommitAsync(
+        WriteRequest request,
+        ClusterState state,
+        Command command,
+        CancellationToken token
+    )
     {
         if (request.DryRun)
             return StateMachine.Apply(state, command).Result;
@@ -160,10 +177,13 @@ public sealed class RequestPipeline(
         result switch
         {
             _ when request.DryRun => null,
-            Conflict conflict when request.Preconditions.Any(each => each.Key == conflict.Key && each.Revision != conflict.Current) => null,
+            Conflict conflict
+                when request.Preconditions.Any(each => each.Key == conflict.Key && each.Revision != conflict.Current) =>
+                null,
             Conflict conflict => conflict.Key,
             AlreadyExists exists when state.Find(exists.Key) is null || IsGenerated(decision, exists.Key) => exists.Key,
-            NotFound missing when state.Find(missing.Key) is not null && !IsOtherUid(state, decision, missing.Key) => missing.Key,
+            NotFound missing when state.Find(missing.Key) is not null && !IsOtherUid(state, decision, missing.Key) =>
+                missing.Key,
             _ => null,
         };
 
@@ -171,7 +191,9 @@ public sealed class RequestPipeline(
         decision.Steps.Any(step => step.Resource is { Metadata.GenerateName: not null } named && named.Key == key);
 
     static bool IsOtherUid(ClusterState state, Decision decision, ResourceKey key) =>
-        decision.Operations.Any(each => each is Delete { Uid: { } uid } delete && delete.Key == key && state.Find(key)?.Metadata.Uid != uid);
+        decision.Operations.Any(each =>
+            each is Delete { Uid: { } uid } delete && delete.Key == key && state.Find(key)?.Metadata.Uid != uid
+        );
 
     static Applied? EarlierResult(ClusterState state, string requestId)
     {
@@ -198,7 +220,7 @@ public sealed class RequestPipeline(
             _ => step.Resource?.Key,
         };
 
-    static Access? AccessOf(ResourceRegistry registry, WriteStep step)
+    static RequestAttributes? AccessOf(ResourceRegistry registry, WriteStep step)
     {
         var verb = step.Operation switch
         {
@@ -207,6 +229,8 @@ public sealed class RequestPipeline(
             null => "get",
             _ => "update",
         };
-        return KeyOf(step) is { } key ? new Access(verb, registry.FindByStorageName(key.Kind), key.Namespace, key.Name) : null;
+        return KeyOf(step) is { } key
+            ? new RequestAttributes(verb, registry.FindByStorageName(key.Kind), key.Namespace, key.Name)
+            : null;
     }
 }

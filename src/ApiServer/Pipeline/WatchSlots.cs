@@ -17,7 +17,10 @@ public sealed class WatchSlots
         if (Interlocked.Increment(ref _open) <= Limit)
             return slot;
         slot.Dispose();
-        throw ApiException.TooManyRequests($"this server has {Limit} watches open already; watch through another one", 1);
+        throw ApiException.TooManyRequests(
+            $"this server has {Limit} watches open already; watch through another one",
+            1
+        );
     }
 
     sealed class Slot(WatchSlots slots) : IDisposable

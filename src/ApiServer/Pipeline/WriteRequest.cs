@@ -9,7 +9,7 @@ namespace Orchestrator.ApiServer.Pipeline;
 public sealed record WriteRequest(Caller Caller, Origin Origin, Action<Draft> Decode)
 {
     /// <summary>What is authorized before anything is read. Null authorizes each step of the draft.</summary>
-    public Access? Access { get; init; }
+    public RequestAttributes? Access { get; init; }
 
     /// <summary>The client's own conditions. One that fails is not retried.</summary>
     public IReadOnlyList<Expect> Preconditions { get; init; } = [];
@@ -23,7 +23,12 @@ public sealed record WriteRequest(Caller Caller, Origin Origin, Action<Draft> De
 /// <param name="Before">The state that the request was decided on.</param>
 /// <param name="Revision">From which the writes are in force.</param>
 /// <param name="Stored">The object of each step afterwards; null for one that is gone.</param>
-public sealed record WriteOutcome(ClusterState Before, Decision Decision, long Revision, IReadOnlyList<Resource?> Stored);
+public sealed record WriteOutcome(
+    ClusterState Before,
+    Decision Decision,
+    long Revision,
+    IReadOnlyList<Resource?> Stored
+);
 
 /// <summary>Decoding or admission found problems. Nothing was written.</summary>
 public sealed class RejectedException(IReadOnlyList<WriteProblem> problems) : Exception(problems[0].Message)

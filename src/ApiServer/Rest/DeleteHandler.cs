@@ -21,13 +21,23 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
         var view = new ObjectView(request, clock);
         var body = await RequestBody.ReadAsync(request);
         var options = DeleteOptions.From(request, body.Json is null ? null : body.AsObject());
-        await (request.Verb == "delete" ? DeleteAsync(request, view, options) : DeleteCollectionAsync(request, view, options));
+        await (
+            request.Verb == "delete"
+                ? DeleteAsync(request, view, options)
+                : DeleteCollectionAsync(request, view, options)
+        );
     }
 
     async Task DeleteAsync(RestRequest request, ObjectView view, DeleteOptions options)
     {
         var write = request.Write(
-            draft => draft.Steps.Add(options.StepFor(request, draft.State.Find(request.Key) ?? throw ApiException.NotFound(request.Kind, request.Name))),
+            draft =>
+                draft.Steps.Add(
+                    options.StepFor(
+                        request,
+                        draft.State.Find(request.Key) ?? throw ApiException.NotFound(request.Kind, request.Name)
+                    )
+                ),
             options.DryRun
         );
         var outcome = await pipeline.WriteAsync(write, request.Token);
@@ -37,7 +47,10 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
             outcome.Stored[0] switch
             {
                 { } marked => view.Of(write.DryRun ? WriteHandler.WithVersionOf(marked, live) : marked),
-                null when request.Kind.ReturnsDeletedObject => view.Of(AsDeleted(live), write.DryRun ? null : ResourceVersion.EndOf(outcome.Revision)),
+                null when request.Kind.ReturnsDeletedObject => view.Of(
+                    AsDeleted(live),
+                    write.DryRun ? null : ResourceVersion.EndOf(outcome.Revision)
+                ),
                 null => Deleted(request, live),
             }
         );
@@ -47,29 +60,50 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
     {
         var filter = request.Filter();
         var state = await store.ReadAsync(request.Token);
-        var found = filter.From(state).Take(request.Number("limit") is > 0 and < int.MaxValue and var limit ? (int)limit : int.MaxValue).ToList();
+        var found = filter
+            .From(state)
+            .Take(request.Number("limit") is > 0 and < int.MaxValue and var limit ? (int)limit : int.MaxValue)
+            .ToList();
         foreach (var batch in found.Chunk(BatchSize))
         {
             var write = request.Write(
-                draft => draft.Steps.AddRange(
-                    batch.Select(each => draft.State.Find(each.Key)).OfType<Resource>().Where(filter.Takes).Select((live, index) => options.StepFor(request, live, index))
-                ),
+                draft =>
+                    draft.Steps.AddRange(
+                        batch
+                            .Select(each => draft.State.Find(each.Key))
+                            .OfType<Resource>()
+                            .Where(filter.Takes)
+                            .Select((live, index) => options.StepFor(request, live, index))
+                    ),
                 options.DryRun
             );
             await pipeline.WriteAsync(write, request.Token);
         }
 
-        await view.WriteListAsync(new JsonObject { ["resourceVersion"] = ResourceVersion.EndOf(state.Revision).ToString() }, found);
+        await view.WriteListAsync(
+            new JsonObject { ["resourceVersion"] = ResourceVersion.EndOf(state.Revision).ToString() },
+            found
+        );
     }
 
     // Kubernetes marks a pod before it removes it, and clients read the grace period from the response.
     Resource AsDeleted(Resource live) =>
-        live is Pod ? live with { Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 } } : live;
+        live is Pod
+            ? live with
+            {
+                Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 },
+            }
+            : live;
 
     static JsonObject Deleted(RestRequest request, Resource live)
     {
         var status = Responses.Success();
-        var details = new JsonObject { ["name"] = live.Name, ["kind"] = request.Kind.Plural, ["uid"] = live.Metadata.Uid };
+        var details = new JsonObject
+        {
+            ["name"] = live.Name,
+            ["kind"] = request.Kind.Plural,
+            ["uid"] = live.Metadata.Uid,
+        };
         if (request.Kind.Group.Length > 0)
             details["group"] = request.Kind.Group;
         status["details"] = details;

@@ -27,7 +27,8 @@ public sealed class FlowControl : IDisposable
     public async Task RunAsync(HttpContext http, Caller caller, Func<Task> serve)
     {
         // Programs of one user on one machine differ only in their User-Agent.
-        var client = $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller == Caller.Anonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
+        var client =
+            $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller == Caller.Anonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
         var limiter = Join(client);
         try
         {
@@ -43,7 +44,8 @@ public sealed class FlowControl : IDisposable
 
     public void Dispose() => _server.Dispose();
 
-    static ConcurrencyLimiter Limiter(int inFlight, int queued) => new(new() { PermitLimit = inFlight, QueueLimit = queued });
+    static ConcurrencyLimiter Limiter(int inFlight, int queued) =>
+        new(new() { PermitLimit = inFlight, QueueLimit = queued });
 
     static async Task<RateLimitLease> AcquireAsync(ConcurrencyLimiter limiter, CancellationToken aborted)
     {
@@ -67,7 +69,9 @@ public sealed class FlowControl : IDisposable
     {
         lock (_clients)
         {
-            var (limiter, users) = _clients.TryGetValue(client, out var known) ? known : (Limiter(ClientInFlight, ClientQueued), 0);
+            var (limiter, users) = _clients.TryGetValue(client, out var known)
+                ? known
+                : (Limiter(ClientInFlight, ClientQueued), 0);
             _clients[client] = (limiter, users + 1);
             return limiter;
         }

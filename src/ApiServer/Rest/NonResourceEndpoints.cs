@@ -68,7 +68,10 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
         var document = DiscoveryDocuments.Find(registry, path, aggregated) ?? throw RequestPaths.NoSuchPath();
         return aggregated is null
             ? response.WriteJsonAsync(document)
-            : response.WriteJsonAsync(document, contentType: $"application/json;g=apidiscovery.k8s.io;v={aggregated};as=APIGroupDiscoveryList");
+            : response.WriteJsonAsync(
+                document,
+                contentType: $"application/json;g=apidiscovery.k8s.io;v={aggregated};as=APIGroupDiscoveryList"
+            );
     }
 
     static Task TextAsync(HttpResponse response, int code, string text)

@@ -11,7 +11,8 @@ namespace Orchestrator.ApiServer.Rest;
 /// <summary>The form in which a client wants objects: whole, as a table, or their metadata only.</summary>
 sealed class ObjectView
 {
-    const string TableKind = "Table", MetadataKind = "PartialObjectMetadata";
+    const string TableKind = "Table",
+        MetadataKind = "PartialObjectMetadata";
 
     /// <summary>A list is flushed in pieces of about this size, so a large one takes little memory and lets others run.</summary>
     const int FlushBytes = 64 << 10;
@@ -25,13 +26,19 @@ sealed class ObjectView
     /// <exception cref="ApiException">406.</exception>
     public ObjectView(RestRequest request, TimeProvider clock)
     {
-        var wanted =
-            MediaRange
-                .Parse(request.Http.Request.Headers.Accept.ToString())
-                .FirstOrDefault(range =>
-                    (range.IsJson || range.IsProtobuf)
-                    && range is { As: "" } or { As: TableKind or MetadataKind or MetadataKind + "List", Version: "v1" or "v1beta1" }
-                ) ?? throw new ApiException(406, "NotAcceptable", "only the following media types are accepted: application/json");
+        var wanted = MediaRange
+            .Parse(request.Http.Request.Headers.Accept.ToString())
+            .FirstOrDefault(range =>
+                (range.IsJson || range.IsProtobuf)
+                && range
+                    is { As: "" }
+                        or { As: TableKind or MetadataKind or MetadataKind + "List", Version: "v1" or "v1beta1" }
+            )
+            ?? throw new ApiException(
+                406,
+                "NotAcceptable",
+                "only the following media types are accepted: application/json"
+            );
         (_request, _clock, _metaVersion) = (request, clock, $"meta.k8s.io/{wanted.Version}");
         _as = wanted.As.StartsWith(MetadataKind, StringComparison.Ordinal) ? MetadataKind : wanted.As;
         _columns = _as == TableKind ? Table.Of(request.Kind.StorageName) : [];
@@ -67,7 +74,10 @@ sealed class ObjectView
         response.BeginJson();
         await using var writer = new Utf8JsonWriter(response.BodyWriter, Responses.JsonOptions);
         writer.WriteStartObject();
-        writer.WriteString("kind", _as == TableKind ? TableKind : $"{(IsWhole ? _request.Kind.Kind : MetadataKind)}List");
+        writer.WriteString(
+            "kind",
+            _as == TableKind ? TableKind : $"{(IsWhole ? _request.Kind.Kind : MetadataKind)}List"
+        );
         writer.WriteString("apiVersion", IsWhole ? _request.Kind.ApiVersion : _metaVersion);
         writer.WritePropertyName("metadata");
         metadata.WriteTo(writer);
@@ -131,7 +141,10 @@ sealed class ObjectView
         new([
             .. _columns.Select(column => new JsonObject
             {
-                ["name"] = column.Name == "IP" ? "IP" : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
+                ["name"] =
+                    column.Name == "IP"
+                        ? "IP"
+                        : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
                 ["type"] = "string",
                 ["format"] = column.Name == "NAME" ? "name" : "",
                 ["description"] = "",

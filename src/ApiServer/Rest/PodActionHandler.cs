@@ -24,14 +24,20 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
         var body = ObjectDecoder.Decode((await RequestBody.ReadAsync(request)).AsObject(), schema!); // both are built in
         var name = (string?)body["metadata"]?["name"] ?? "";
         if (request.Name.Length > 0 && name != request.Name)
-            throw ApiException.BadRequest($"name in URL does not match name in {(isEviction ? "Eviction" : "Binding")} object");
+            throw ApiException.BadRequest(
+                $"name in URL does not match name in {(isEviction ? "Eviction" : "Binding")} object"
+            );
         var key = new ResourceKey(Pod.KindName, request.Namespace, name);
         var options = DeleteOptions.From(request, body["deleteOptions"] as JsonObject);
         var write = request.Write(
             draft =>
             {
-                var pod = draft.State.Find(key) as Pod ?? throw ApiException.NotFound(draft.Registry.FindByStorageName(Pod.KindName)!, name); // it is built in
-                draft.Steps.Add(isEviction ? Evict(draft.State, pod, options.StepFor(request, pod)) : Bind(request, pod, body));
+                var pod =
+                    draft.State.Find(key) as Pod
+                    ?? throw ApiException.NotFound(draft.Registry.FindByStorageName(Pod.KindName)!, name); // it is built in
+                draft.Steps.Add(
+                    isEviction ? Evict(draft.State, pod, options.StepFor(request, pod)) : Bind(request, pod, body)
+                );
             },
             options.DryRun
         );
@@ -47,23 +53,41 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
         if (pod.IsTerminal() || pod.IsBeingDeleted() || !budgets.Cover(pod))
             return delete;
         if (!budgets.Allow([pod]))
-            throw new ApiException(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
+            throw new ApiException(
+                429,
+                "TooManyRequests",
+                "Cannot evict pod as it would violate the pod's disruption budget."
+            )
             {
                 Causes = [new FieldError("DisruptionBudget", "", "too few of the budget's pods are healthy")],
             };
 
         // Two evictions at once must not spend the same budget, so each holds only while the others' pods stay as they are.
-        var counted = state.In<Pod>(Pod.KindName, pod.Namespace).Where(other => other.Key != pod.Key && other.IsReady() && budgets.Cover(other));
-        return delete with { Before = [.. delete.Before, .. counted.Select(other => new Expect(other.Key, other.Metadata.Revision()))] };
+        var counted = state
+            .In<Pod>(Pod.KindName, pod.Namespace)
+            .Where(other => other.Key != pod.Key && other.IsReady() && budgets.Cover(other));
+        return delete with
+        {
+            Before = [.. delete.Before, .. counted.Select(other => new Expect(other.Key, other.Metadata.Revision()))],
+        };
     }
 
     static WriteStep Bind(RestRequest request, Pod pod, JsonObject binding)
     {
-        if ((string?)binding["target"]?["kind"] is not (null or "Node") || (string?)binding["target"]?["name"] is not { } node)
-            throw ApiException.Invalid("", "Binding", pod.Name, [FieldError.Required("target.name", "Required value: the target must name a Node")]);
+        if (
+            (string?)binding["target"]?["kind"] is not (null or "Node")
+            || (string?)binding["target"]?["name"] is not { } node
+        )
+            throw ApiException.Invalid(
+                "",
+                "Binding",
+                pod.Name,
+                [FieldError.Required("target.name", "Required value: the target must name a Node")]
+            );
         var conflict = pod switch
         {
-            _ when (string?)binding["metadata"]?["uid"] is { } uid && uid != pod.Metadata.Uid => $"Precondition failed: UID in precondition: {uid}, UID in object meta: {pod.Metadata.Uid}",
+            _ when (string?)binding["metadata"]?["uid"] is { } uid && uid != pod.Metadata.Uid =>
+                $"Precondition failed: UID in precondition: {uid}, UID in object meta: {pod.Metadata.Uid}",
             _ when pod.IsBeingDeleted() => $"pod {pod.Name} is being deleted, cannot be assigned to a host",
             { Spec.NodeName: { } present } => $"pod {pod.Name} is already assigned to node \"{present}\"",
             { Spec.SchedulingGates.Count: > 0 } => $"pod {pod.Name} has non-empty .spec.schedulingGates",

@@ -18,7 +18,8 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
     async Task GetAsync(RestRequest request)
     {
         var view = new ObjectView(request, clock);
-        var found = (await request.ReadAsync(store)).Find(request.Key) ?? throw ApiException.NotFound(request.Kind, request.Name);
+        var found = (await request.ReadAsync(store)).Find(request.Key)
+            ?? throw ApiException.NotFound(request.Kind, request.Name);
         await request.Http.Response.WriteJsonAsync(
             request.Subresource == "scale" ? ScaleWriter.Present(request.Codec.Present(found)) : view.Of(found)
         );
@@ -36,18 +37,35 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         }
         catch (CompactedException) when (start is not null)
         {
-            var expired = ApiException.Expired("the continue token is too old for a consistent list; start again, or go on with the token in this response").ToStatus();
-            expired["metadata"] = new JsonObject { ["continue"] = (start with { Revision = 0, Remaining = -1 }).ToString() };
+            var expired = ApiException
+                .Expired(
+                    "the continue token is too old for a consistent list; start again, or go on with the token in this response"
+                )
+                .ToStatus();
+            expired["metadata"] = new JsonObject
+            {
+                ["continue"] = (start with { Revision = 0, Remaining = -1 }).ToString(),
+            };
             await request.Http.Response.WriteJsonAsync(expired, 410);
             return;
         }
 
-        var items = filter.From(state, start is null ? null : new ResourceKey(filter.StorageName, start.Namespace, start.Name));
+        var items = filter.From(
+            state,
+            start is null ? null : new ResourceKey(filter.StorageName, start.Namespace, start.Name)
+        );
         var metadata = new JsonObject { ["resourceVersion"] = ResourceVersion.EndOf(state.Revision).ToString() };
         if (limit > 0 && items.Take(limit + 1).ToList() is var page && page.Count > limit)
         {
-            var remaining = filter.HasSelector ? -1 : (start is { Remaining: >= 0 } ? start.Remaining : items.Count()) - limit;
-            metadata["continue"] = new ContinueToken(state.Revision, remaining, page[^2].Namespace, page[^2].Name).ToString();
+            var remaining = filter.HasSelector
+                ? -1
+                : (start is { Remaining: >= 0 } ? start.Remaining : items.Count()) - limit;
+            metadata["continue"] = new ContinueToken(
+                state.Revision,
+                remaining,
+                page[^2].Namespace,
+                page[^2].Name
+            ).ToString();
             if (remaining > 0)
                 metadata["remainingItemCount"] = remaining;
             items = page.Take(limit);
@@ -63,7 +81,10 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         if (match is not ("" or "Exact" or ListOptions.NotOlderThan))
             throw ListOptions.Invalid("resourceVersionMatch", $"Unsupported value: \"{match}\"");
         if (match.Length > 0 && (version is null || start is not null || (isAny && match == "Exact")))
-            throw ListOptions.Invalid("resourceVersionMatch", "Forbidden: it needs a resourceVersion, and does not go with continue");
+            throw ListOptions.Invalid(
+                "resourceVersionMatch",
+                "Forbidden: it needs a resourceVersion, and does not go with continue"
+            );
         if (request.Query("sendInitialEvents").Length > 0)
             throw ListOptions.Invalid("sendInitialEvents", "Forbidden: sendInitialEvents is forbidden for list");
         if (start is not null && version is not null && !isAny)
@@ -71,12 +92,17 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
 
         if (start is not null)
         {
-            var known = start.Revision > 0 && store.Current.Revision >= start.Revision ? store.Current : await store.ReadAsync(request.Token);
+            var known =
+                start.Revision > 0 && store.Current.Revision >= start.Revision
+                    ? store.Current
+                    : await store.ReadAsync(request.Token);
             return start.Revision == 0 || start.Revision == known.Revision ? known : store.ExactStateAt(start.Revision);
         }
 
         var state = await request.ReadAsync(store);
         var isExact = match == "Exact" || (match.Length == 0 && limit > 0 && !isAny);
-        return isExact && version is { } exact && exact.Revision != state.Revision ? store.ExactStateAt(exact.Revision) : state;
+        return isExact && version is { } exact && exact.Revision != state.Revision
+            ? store.ExactStateAt(exact.Revision)
+            : state;
     }
 }

@@ -26,7 +26,8 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
     };
 
     /// <exception cref="ApiException">It is something else.</exception>
-    public JsonObject AsObject() => Json as JsonObject ?? throw ApiException.BadRequest("the request body must be an object");
+    public JsonObject AsObject() =>
+        Json as JsonObject ?? throw ApiException.BadRequest("the request body must be an object");
 
     public static async Task<RequestBody> ReadAsync(RestRequest request)
     {
@@ -37,8 +38,13 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
             _ when bytes.Length == 0 => new RequestBody(null, []),
             "" or "application/json" => FromJson(bytes),
             "application/yaml" => FromYaml(bytes),
-            Protobuf when request.Kind.IsBuiltIn || request.Verb.StartsWith("delete", StringComparison.Ordinal) => new RequestBody(ProtobufDecoder.Decode(bytes), []),
-            _ => throw Unsupported(["application/json", "application/yaml", .. request.Kind.IsBuiltIn ? [Protobuf] : Array.Empty<string>()]),
+            Protobuf when request.Kind.IsBuiltIn || request.Verb.StartsWith("delete", StringComparison.Ordinal) =>
+                new RequestBody(ProtobufDecoder.Decode(bytes), []),
+            _ => throw Unsupported([
+                "application/json",
+                "application/yaml",
+                .. request.Kind.IsBuiltIn ? [Protobuf] : Array.Empty<string>(),
+            ]),
         };
     }
 
@@ -56,14 +62,19 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
 
     // Nearly all clients send JSON, which is YAML too and much faster to read.
     static RequestBody FromYaml(byte[] bytes) =>
-        bytes.AsSpan().TrimStart(" \t\r\n"u8) is var text && text.StartsWith("{"u8) && text[1..].TrimStart(" \t\r\n"u8).StartsWith("\""u8)
+        bytes.AsSpan().TrimStart(" \t\r\n"u8) is var text
+        && text.StartsWith("{"u8)
+        && text[1..].TrimStart(" \t\r\n"u8).StartsWith("\""u8)
             ? FromJson(bytes)
             : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes)), []);
 
-    static string MediaTypeOf(RestRequest request) => (request.Http.Request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();
+    static string MediaTypeOf(RestRequest request) =>
+        (request.Http.Request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();
 
     static ApiException Unsupported(IEnumerable<string> types) =>
-        ApiException.UnsupportedMediaType($"the body of the request was in an unknown format - accepted media types include: {string.Join(", ", types)}");
+        ApiException.UnsupportedMediaType(
+            $"the body of the request was in an unknown format - accepted media types include: {string.Join(", ", types)}"
+        );
 
     static async Task<byte[]> BytesAsync(RestRequest request)
     {

@@ -10,7 +10,8 @@ static class RequestPaths
 {
     public static ApiException NoSuchPath() => new(404, "NotFound", "the server could not find the requested resource");
 
-    public static ApiException NotAllowed() => new(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
+    public static ApiException NotAllowed() =>
+        new(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
 
     /// <summary>Null for a path that names no resource, such as those of discovery.</summary>
     /// <exception cref="ApiException">404 or 405.</exception>
@@ -40,7 +41,8 @@ static class RequestPaths
             throw NoSuchPath();
 
         var verb = VerbOf(http.Request, name.Length > 0, isWatchPath);
-        var verbs = subresource.Length == 0 ? kind.Verbs : kind.FindSubresource(subresource)?.Verbs ?? throw NoSuchPath();
+        var verbs =
+            subresource.Length == 0 ? kind.Verbs : kind.FindSubresource(subresource)?.Verbs ?? throw NoSuchPath();
         if (!verbs.Contains(verb) || (kind.Namespaced && @namespace.Length == 0 && verb is not ("list" or "watch")))
             throw NotAllowed();
         if (subresource.Length == 0 && (name.Length == 0 ? verb is "update" or "patch" : verb == "create"))

@@ -11,14 +11,24 @@ namespace Orchestrator.ApiServer.Rest;
 public static class Responses
 {
     /// <summary>Headers have to stay small.</summary>
-    const int MaxWarnings = 32, MaxWarningLength = 512;
+    const int MaxWarnings = 32,
+        MaxWarningLength = 512;
 
-    public static JsonWriterOptions JsonOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static JsonWriterOptions JsonOptions { get; } =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static void BeginJson(this HttpResponse response, int code = StatusCodes.Status200OK, string contentType = "application/json") =>
-        (response.StatusCode, response.ContentType) = (code, contentType);
+    public static void BeginJson(
+        this HttpResponse response,
+        int code = StatusCodes.Status200OK,
+        string contentType = "application/json"
+    ) => (response.StatusCode, response.ContentType) = (code, contentType);
 
-    public static async Task WriteJsonAsync(this HttpResponse response, JsonNode body, int code = StatusCodes.Status200OK, string contentType = "application/json")
+    public static async Task WriteJsonAsync(
+        this HttpResponse response,
+        JsonNode body,
+        int code = StatusCodes.Status200OK,
+        string contentType = "application/json"
+    )
     {
         response.BeginJson(code, contentType);
         await using (var writer = new Utf8JsonWriter(response.BodyWriter, JsonOptions))

@@ -23,7 +23,10 @@ sealed partial class RestApi(
         http.Response.Headers.XContentTypeOptions = "nosniff";
         try
         {
-            await DispatchAsync(http, authenticator.Authenticate(http) is { } identity ? Caller.From(identity) : Caller.Anonymous);
+            await DispatchAsync(
+                http,
+                authenticator.Authenticate(http) is { } identity ? Caller.From(identity) : Caller.Anonymous
+            );
         }
         catch (Exception) when (http.RequestAborted.IsCancellationRequested)
         {
@@ -31,14 +34,20 @@ sealed partial class RestApi(
         }
         catch (OperationCanceledException) when (lifetime.ApplicationStopping.IsCancellationRequested)
         {
-            await FailAsync(http, new ApiException(503, "ServiceUnavailable", "the server is shutting down") { RetryAfterSeconds = 1 });
+            await FailAsync(
+                http,
+                new ApiException(503, "ServiceUnavailable", "the server is shutting down") { RetryAfterSeconds = 1 }
+            );
         }
         catch (Exception failure)
         {
             var known = RestErrors.Translate(failure, pipeline.Registry);
             if (known is null)
                 RequestFailed(failure, http.Request.Method, http.Request.Path);
-            await FailAsync(http, known ?? new ApiException(500, "InternalError", "Internal error occurred; see the server's log"));
+            await FailAsync(
+                http,
+                known ?? new ApiException(500, "InternalError", "Internal error occurred; see the server's log")
+            );
         }
     }
 
@@ -51,7 +60,7 @@ sealed partial class RestApi(
         var path = http.Request.Path.Value is { Length: > 1 } given ? given.TrimEnd('/') : "/";
         if (caller == Caller.Anonymous || RequestPaths.Parse(http, caller, pipeline.Registry) is not { } request)
         {
-            pipeline.Authorize(caller, new Access(http.Request.Method.ToLowerInvariant(), null, Name: path));
+            pipeline.Authorize(caller, new RequestAttributes(http.Request.Method.ToLowerInvariant(), null, Name: path));
             await flow.RunAsync(http, caller, () => nonResource.ServeAsync(http, path, pipeline.Registry));
             return;
         }
@@ -65,7 +74,10 @@ sealed partial class RestApi(
         }
 
         using var slot = pipeline.Watches.Take();
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, lifetime.ApplicationStopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(
+            http.RequestAborted,
+            lifetime.ApplicationStopping
+        );
         await handler.HandleAsync(request with { Token = ended.Token });
     }
 

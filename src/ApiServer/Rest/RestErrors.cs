@@ -21,7 +21,9 @@ public static class RestErrors
             ApiException api => api,
             RejectedException rejected => Of(rejected.Problems, registry),
             NotAppliedException refused => Of(refused.Result, registry),
-            CompactedException compacted => ApiException.Expired($"too old resource version: the oldest one is {ResourceVersion.EndOf(compacted.Oldest)}"),
+            CompactedException compacted => ApiException.Expired(
+                $"too old resource version: the oldest one is {ResourceVersion.EndOf(compacted.Oldest)}"
+            ),
             FutureRevisionException => new ApiException(504, "Timeout", "Timeout: Too large resource version")
             {
                 Causes = [new FieldError("ResourceVersionTooLarge", "", "Too large resource version")],
@@ -30,10 +32,14 @@ public static class RestErrors
             CommandTooLargeException large => ApiException.TooLarge(large.Message),
             StoreBusyException busy => ApiException.TooManyRequests(busy.Message, 1),
             // Clients repeat a request that has Retry-After, which is safe only when nothing was written.
-            NoLeaderException or NotLeaderException => new ApiException(503, "ServiceUnavailable", failure.Message) { RetryAfterSeconds = 1 },
+            NoLeaderException or NotLeaderException => new ApiException(503, "ServiceUnavailable", failure.Message)
+            {
+                RetryAfterSeconds = 1,
+            },
             OutcomeUnknownException => new ApiException(504, "Timeout", failure.Message),
             StoreUnavailableException => ApiException.Unavailable(failure.Message),
-            RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.InvalidArgument } node => ApiException.BadRequest(node.Status.Detail),
+            RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.InvalidArgument } node =>
+                ApiException.BadRequest(node.Status.Detail),
             RpcException node => ApiException.Unavailable(node.Status.Detail),
             BadHttpRequestException bad => new ApiException(bad.StatusCode, "BadRequest", bad.Message),
             _ => null,
@@ -41,7 +47,9 @@ public static class RestErrors
 
     static ApiException Of(IReadOnlyList<WriteProblem> problems, ResourceRegistry registry)
     {
-        var first = problems.FirstOrDefault(each => each.Kind is ProblemKind.MissingNamespace or ProblemKind.TerminatingNamespace)
+        var first = problems.FirstOrDefault(each =>
+            each.Kind is ProblemKind.MissingNamespace or ProblemKind.TerminatingNamespace
+        )
             ?? problems.FirstOrDefault(each => each.Kind == ProblemKind.Invalid)
             ?? problems[0];
         if (first.Key is not { } key || registry.FindByStorageName(key.Kind) is not { } kind)
@@ -49,8 +57,20 @@ public static class RestErrors
         var same = problems.Where(each => each.Key == key && each.Kind == first.Kind).Distinct().ToList();
         return first.Kind switch
         {
-            ProblemKind.Invalid => ApiException.Invalid(kind.Group, kind.Kind, key.Name, [.. same.Select(each => FieldErrors.From(each.Path, each.Message))]),
-            ProblemKind.Forbidden => ApiException.Forbidden(kind, key.Name, string.Join("; ", same.Select(each => each.Path.Length == 0 ? each.Message : $"{each.Path}: {each.Message}"))),
+            ProblemKind.Invalid => ApiException.Invalid(
+                kind.Group,
+                kind.Kind,
+                key.Name,
+                [.. same.Select(each => FieldErrors.From(each.Path, each.Message))]
+            ),
+            ProblemKind.Forbidden => ApiException.Forbidden(
+                kind,
+                key.Name,
+                string.Join(
+                    "; ",
+                    same.Select(each => each.Path.Length == 0 ? each.Message : $"{each.Path}: {each.Message}")
+                )
+            ),
             ProblemKind.Outdated => ApiException.Conflict(kind, key.Name, first.Message),
             ProblemKind.MissingNamespace => ApiException.NotFound(KindOf(registry, Namespace.KindName), key.Namespace),
             ProblemKind.TerminatingNamespace => new ApiException(
@@ -60,7 +80,14 @@ public static class RestErrors
             )
             {
                 Subject = (kind.Group, kind.Plural, key.Name),
-                Causes = [new FieldError("NamespaceTerminating", "metadata.namespace", $"namespace {key.Namespace} is being terminated")],
+                Causes =
+                [
+                    new FieldError(
+                        "NamespaceTerminating",
+                        "metadata.namespace",
+                        $"namespace {key.Namespace} is being terminated"
+                    ),
+                ],
             },
         };
     }
@@ -70,7 +97,11 @@ public static class RestErrors
         {
             AlreadyExists exists => ApiException.AlreadyExists(KindOf(registry, exists.Key.Kind), exists.Key.Name),
             NotFound missing => ApiException.NotFound(KindOf(registry, missing.Key.Kind), missing.Key.Name),
-            Conflict conflict => ApiException.Conflict(KindOf(registry, conflict.Key.Kind), conflict.Key.Name, conflict.Because),
+            Conflict conflict => ApiException.Conflict(
+                KindOf(registry, conflict.Key.Kind),
+                conflict.Key.Name,
+                conflict.Because
+            ),
             _ => ApiException.Unavailable(result.ToString()),
         };
 

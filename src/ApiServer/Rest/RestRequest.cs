@@ -32,7 +32,7 @@ public sealed record RestRequest(
 
     public ResourceKey Key => Kind.KeyOf(Namespace, Name);
 
-    public Access Access => new(Verb, Kind, Namespace, Name, Subresource);
+    public RequestAttributes Access => new(Verb, Kind, Namespace, Name, Subresource);
 
     /// <summary>A query parameter; empty if it is absent.</summary>
     public string Query(string name) => Http.Request.Query[name] is [{ } first, ..] ? first : "";
@@ -47,7 +47,9 @@ public sealed record RestRequest(
 
     // Kubernetes takes every value but these for true.
     internal static bool IsSet(HttpRequest request, string name) =>
-        request.Query[name] is [{ } value, ..] && value != "0" && !value.Equals("false", StringComparison.OrdinalIgnoreCase);
+        request.Query[name] is [{ } value, ..]
+        && value != "0"
+        && !value.Equals("false", StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>Serves resources or subresources that are not plain stored objects.</summary>

@@ -20,10 +20,18 @@ sealed class ReviewHandler : IRestHandler
             {
                 ["userInfo"] = new JsonObject { ["username"] = caller.Name, ["groups"] = List([.. caller.Groups]) },
             },
-            "TokenReview" => new JsonObject { ["user"] = new JsonObject(), ["error"] = "this cluster issues no bearer tokens" },
+            "TokenReview" => new JsonObject
+            {
+                ["user"] = new JsonObject(),
+                ["error"] = "this cluster issues no bearer tokens",
+            },
             "SelfSubjectRulesReview" => Rules(caller),
             "SelfSubjectAccessReview" => Verdict(request, caller, spec),
-            _ => Verdict(request, new Caller($"{spec?["user"]}", [.. (spec?["groups"]?.AsArray() ?? []).Select(each => $"{each}")]), spec),
+            _ => Verdict(
+                request,
+                new Caller($"{spec?["user"]}", [.. (spec?["groups"]?.AsArray() ?? []).Select(each => $"{each}")]),
+                spec
+            ),
         };
         await request.Http.Response.WriteJsonAsync(review, 201);
     }
@@ -31,13 +39,19 @@ sealed class ReviewHandler : IRestHandler
     static JsonObject Verdict(RestRequest request, Caller subject, JsonNode? spec)
     {
         var access = spec?["resourceAttributes"] is { } asked
-            ? new Access(
+            ? new RequestAttributes(
                 $"{asked["verb"]}",
-                request.Registry.All.FirstOrDefault(kind => kind.Group == $"{asked["group"]}" && kind.Plural == $"{asked["resource"]}"),
+                request.Registry.All.FirstOrDefault(kind =>
+                    kind.Group == $"{asked["group"]}" && kind.Plural == $"{asked["resource"]}"
+                ),
                 $"{asked["namespace"]}",
                 Subresource: $"{asked["subresource"]}"
             )
-            : new Access($"{spec?["nonResourceAttributes"]?["verb"]}", null, Name: $"{spec?["nonResourceAttributes"]?["path"]}");
+            : new RequestAttributes(
+                $"{spec?["nonResourceAttributes"]?["verb"]}",
+                null,
+                Name: $"{spec?["nonResourceAttributes"]?["path"]}"
+            );
         return new JsonObject { ["allowed"] = Authorization.Allows(subject, access) };
     }
 
@@ -52,7 +66,8 @@ sealed class ReviewHandler : IRestHandler
         };
     }
 
-    static JsonObject Everything(params string[] fields) => new(fields.Select(field => KeyValuePair.Create(field, (JsonNode?)List("*"))));
+    static JsonObject Everything(params string[] fields) =>
+        new(fields.Select(field => KeyValuePair.Create(field, (JsonNode?)List("*"))));
 
     static JsonArray List(params string[] texts) => new([.. texts.Select(text => (JsonNode)text)]);
 }

@@ -15,7 +15,8 @@ namespace Orchestrator.ApiServer.Rest;
 sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
 {
     /// <summary>For a client that names no timeout, and the most that one may ask for.</summary>
-    static readonly TimeSpan UsualTimeout = TimeSpan.FromHours(1), MaxTimeout = TimeSpan.FromDays(1);
+    static readonly TimeSpan UsualTimeout = TimeSpan.FromHours(1),
+        MaxTimeout = TimeSpan.FromDays(1);
 
     static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
 
@@ -39,7 +40,10 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
             ? TimeSpan.FromSeconds(Math.Min(seconds, MaxTimeout.TotalSeconds))
             : UsualTimeout;
         var state = await request.ReadAsync(store);
-        var position = !sendsInitial && request.Version() is { } given && given != default ? given : ResourceVersion.EndOf(state.Revision);
+        var position =
+            !sendsInitial && request.Version() is { } given && given != default
+                ? given
+                : ResourceVersion.EndOf(state.Revision);
 
         using var late = new CancellationTokenSource(timeout, clock);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Token, late.Token);
@@ -56,7 +60,11 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         }
         catch (CompactedException compacted)
         {
-            stream.Error(ApiException.Expired($"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"));
+            stream.Error(
+                ApiException.Expired(
+                    $"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"
+                )
+            );
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
@@ -68,7 +76,10 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
     {
         var (isGiven, match) = (request.Query("sendInitialEvents").Length > 0, request.Query("resourceVersionMatch"));
         if (match != (isGiven ? ListOptions.NotOlderThan : ""))
-            throw ListOptions.Invalid("resourceVersionMatch", "Forbidden: a watch takes sendInitialEvents together with resourceVersionMatch=NotOlderThan, or neither");
+            throw ListOptions.Invalid(
+                "resourceVersionMatch",
+                "Forbidden: a watch takes sendInitialEvents together with resourceVersionMatch=NotOlderThan, or neither"
+            );
         return isGiven ? request.Flag("sendInitialEvents") : (request.Version() ?? default) == default;
     }
 
@@ -97,7 +108,12 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         }
     }
 
-    static async Task SendAsync(ObjectFilter filter, EventStream stream, ResourceVersion start, RevisionChanges revision)
+    static async Task SendAsync(
+        ObjectFilter filter,
+        EventStream stream,
+        ResourceVersion start,
+        RevisionChanges revision
+    )
     {
         for (var index = 0; index < revision.Changes.Length; index++)
         {
@@ -105,7 +121,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
                 await stream.WriteAsync(type, resource, ResourceVersion.OfChange(revision.Revision, index));
         }
 
-        if (revision.Revision % History.BookmarkEvery == 0)
+        if (revision.Revision % ClusterStore.BookmarkEvery == 0)
             stream.Bookmark(ResourceVersion.EndOf(revision.Revision));
         if (stream.HasPending)
             await stream.FlushAsync();
@@ -114,7 +130,13 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
     byte[] Encode(RestRequest request, ObjectView view, Resource resource, ResourceVersion version)
     {
         var slot = RuntimeHelpers.GetHashCode(resource) % _cache.Length;
-        if (view.IsWhole && _cache[slot] is { } known && ReferenceEquals(known.Resource, resource) && ReferenceEquals(known.Kind, request.Kind) && known.Version == version)
+        if (
+            view.IsWhole
+            && _cache[slot] is { } known
+            && ReferenceEquals(known.Resource, resource)
+            && ReferenceEquals(known.Kind, request.Kind)
+            && known.Version == version
+        )
             return known.Json;
         var json = Encode(view.Of(resource, version));
         if (view.IsWhole && json.Length <= MaxCachedBytes)

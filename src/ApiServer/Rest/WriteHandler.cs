@@ -10,7 +10,11 @@ namespace Orchestrator.ApiServer.Rest;
 sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestHandler
 {
     public bool Handles(RestRequest request) =>
-        request is { Verb: "create" or "update" or "patch", Subresource: "" or "status" or "approval" or "finalize" or "scale" }
+        request
+            is {
+                Verb: "create" or "update" or "patch",
+                Subresource: "" or "status" or "approval" or "finalize" or "scale"
+            }
         && request.Kind.Verbs.Contains("get");
 
     public async Task HandleAsync(RestRequest request)
@@ -54,6 +58,10 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestH
     internal static Resource WithVersionOf(Resource simulated, Resource? live) =>
         simulated with
         {
-            Metadata = simulated.Metadata with { ResourceVersion = live?.Metadata.ResourceVersion, ChangeIndex = live?.Metadata.ChangeIndex },
+            Metadata = simulated.Metadata with
+            {
+                ResourceVersion = live?.Metadata.ResourceVersion,
+                ChangeIndex = live?.Metadata.ChangeIndex,
+            },
         };
 }

@@ -11,24 +11,41 @@ static class WriteOptions
     const int MaxManagerLength = 128;
 
     /// <param name="dryRun">In place of the query's, for a request that has its options in the body.</param>
-    public static WriteRequest Write(this RestRequest request, Action<Draft> decode, IReadOnlyList<string?>? dryRun = null)
+    public static WriteRequest Write(
+        this RestRequest request,
+        Action<Draft> decode,
+        IReadOnlyList<string?>? dryRun = null
+    )
     {
         dryRun ??= request.Http.Request.Query["dryRun"];
         if (dryRun.FirstOrDefault(each => each != "All") is { } other)
             throw Invalid(request, "dryRun", $"Unsupported value: \"{other}\": supported values: \"All\"");
-        return new WriteRequest(request.Caller, Origin.Kubernetes, decode) { Access = request.Access, DryRun = dryRun.Count > 0 };
+        return new WriteRequest(request.Caller, Origin.Kubernetes, decode)
+        {
+            Access = request.Access,
+            DryRun = dryRun.Count > 0,
+        };
     }
 
     public static WriteTarget Target(this RestRequest request, RequestBody body, bool isApply = false)
     {
         var manager = request.Query("fieldManager");
         if (manager.Length > MaxManagerLength || manager.Any(char.IsControl))
-            throw Invalid(request, "fieldManager", $"Invalid value: must be at most {MaxManagerLength} printable characters");
+            throw Invalid(
+                request,
+                "fieldManager",
+                $"Invalid value: must be at most {MaxManagerLength} printable characters"
+            );
         if (isApply && manager.Length == 0)
             throw Invalid(request, "fieldManager", "Required value: is required for apply patch");
         if (!isApply && request.Verb == "patch" && request.Query("force").Length > 0)
             throw Invalid(request, "force", "Forbidden: may not be specified for non-apply patch");
-        return new WriteTarget(request.Kind, request.Namespace, request.Name, manager.Length > 0 ? manager : ProgramOf(request))
+        return new WriteTarget(
+            request.Kind,
+            request.Namespace,
+            request.Name,
+            manager.Length > 0 ? manager : ProgramOf(request)
+        )
         {
             Subresource = request.Subresource,
             DuplicateFields = body.DuplicateFields,
@@ -38,7 +55,11 @@ static class WriteOptions
                 "" or "Warn" => FieldValidation.Warn,
                 "Strict" => FieldValidation.Strict,
                 "Ignore" => FieldValidation.Ignore,
-                var other => throw Invalid(request, "fieldValidation", $"Unsupported value: \"{other}\": supported values: \"Ignore\", \"Strict\", \"Warn\""),
+                var other => throw Invalid(
+                    request,
+                    "fieldValidation",
+                    $"Unsupported value: \"{other}\": supported values: \"Ignore\", \"Strict\", \"Warn\""
+                ),
             },
         };
     }
@@ -56,7 +77,13 @@ static class WriteOptions
     }
 
     static string ProgramOf(RestRequest request) =>
-        string.Concat(request.Http.Request.Headers.UserAgent.ToString().Split('/')[0].Where(each => !char.IsControl(each)).Take(MaxManagerLength))
+        string.Concat(
+            request
+                .Http.Request.Headers.UserAgent.ToString()
+                .Split('/')[0]
+                .Where(each => !char.IsControl(each))
+                .Take(MaxManagerLength)
+        )
             is { Length: > 0 } program
             ? program
             : "unknown";

@@ -4,7 +4,6 @@ using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -75,7 +74,7 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
         return reply;
     });
 
-    static List<ReadOnlyMemory<byte>> Objects(IReadOnlyList<Google.Protobuf.ByteString> objects) =>
+    static List<ReadOnlyMemory<byte>> Objects(Google.Protobuf.Collections.RepeatedField<Google.Protobuf.ByteString> objects) =>
         objects.Count > 0 ? [.. objects.Select(each => each.Memory)] : throw RpcErrors.Invalid("the request holds no object");
 
     /// <summary>What was planned, and for which state: the newest revision and the number of all that the scheduler and the controllers look at.</summary>

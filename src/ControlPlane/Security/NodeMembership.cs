@@ -12,5 +12,7 @@ sealed class NodeMembership(ControlPlaneOptions options) : INodeMembership
         MemberRecord.Of(state, name) is { Removed: null, Purpose: not Purpose.Server };
 
     public IEnumerable<Operation> Revoke(ClusterState state, string name, DateTimeOffset now) =>
-        ServerInfo.All(state).Any(server => server.Name == name) ? [] : MemberRecord.Removal(state, name, now, options.CertificateLife);
+        ServerInfo.All(state).Any(server => server.Name == name)
+            ? []
+            : MemberRecord.Removal(state, name, now, options.CertificateLife);
 }

@@ -10,7 +10,11 @@ public static class ObjectRules
         ObjectValidation.Check(created, namespaced);
 
     /// <summary>A rule that the stored object breaks already does not block an update: it may predate the rule.</summary>
-    public static IReadOnlyList<(string Path, string Message)> CheckUpdate(Resource updated, Resource live, bool namespaced)
+    public static IReadOnlyList<(string Path, string Message)> CheckUpdate(
+        Resource updated,
+        Resource live,
+        bool namespaced
+    )
     {
         var broken = ObjectValidation.Check(updated, namespaced);
         return
@@ -28,7 +32,8 @@ public static class ObjectRules
         AnnotationWarnings.Of(resource);
 
     static IEnumerable<(string, string)> NewFinalizers(Resource updated, Resource live) =>
-        live.Metadata.DeletionTimestamp is not null && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
+        live.Metadata.DeletionTimestamp is not null
+        && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
             ? [("metadata.finalizers", "no new finalizers can be added while the object is being deleted")]
             : [];
 }

@@ -40,9 +40,8 @@ public static class ServerFeatures
             .. state
                 .All<Record>(Record.KindName)
                 .Where(record => record.Name.StartsWith(RecordPrefix, StringComparison.Ordinal))
-                .Aggregate(
-                    Own.AsEnumerable(),
-                    (common, record) => common.Intersect(JsonNode.Parse(record.Data)?[Field]?.AsArray().GetValues<string>() ?? [])
+                .Aggregate(Own.AsEnumerable(), (common, record) =>
+                    common.Intersect(JsonNode.Parse(record.Data)?[Field]?.AsArray().GetValues<string>() ?? [])
                 ),
         ];
 }

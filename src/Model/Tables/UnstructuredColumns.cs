@@ -11,11 +11,18 @@ static class UnstructuredColumns
     /// <summary>The whole table of Events, which does not begin with the name.</summary>
     public static readonly IReadOnlyList<Column> Event =
     [
-        new("LAST SEEN", static (resource, now) => Since(resource, now, "series.lastObservedTime", "lastTimestamp", "firstTimestamp", "eventTime")),
+        new("LAST SEEN", static (resource, now) =>
+            Since(resource, now, "series.lastObservedTime", "lastTimestamp", "firstTimestamp", "eventTime")
+        ),
         Text("TYPE", "type"),
         Text("REASON", "reason"),
-        new("OBJECT", static (resource, _) => $"{At(resource, "involvedObject.kind").ToLowerInvariant()}/{At(resource, "involvedObject.name")}"),
-        Text("SUBOBJECT", "involvedObject.fieldPath") with { Wide = true },
+        new("OBJECT", static (resource, _) =>
+            $"{At(resource, "involvedObject.kind").ToLowerInvariant()}/{At(resource, "involvedObject.name")}"
+        ),
+        Text("SUBOBJECT", "involvedObject.fieldPath") with
+        {
+            Wide = true,
+        },
         new("SOURCE", static (resource, _) => Source(resource), Wide: true),
         new("MESSAGE", static (resource, _) => At(resource, "message").Trim()),
         new("FIRST SEEN", static (resource, now) => Since(resource, now, "firstTimestamp", "eventTime"), Wide: true),
@@ -58,7 +65,8 @@ static class UnstructuredColumns
         new(name, (resource, _) => $"{Items(Find(resource, field)).Count()}");
 
     static string Since(Resource resource, DateTimeOffset now, params string[] paths) =>
-        paths.Select(path => Find(resource, path)).FirstOrDefault(time => time?.ValueKind == JsonValueKind.String) is { } found
+        paths.Select(path => Find(resource, path)).FirstOrDefault(time => time?.ValueKind == JsonValueKind.String)
+            is { } found
         && found.TryGetDateTimeOffset(out var time)
             ? Durations.Text(now - time)
             : "<unknown>";

@@ -45,7 +45,7 @@ public sealed class LimitRangeTests
             }
 
             var step = Assert.Single(decision.Steps);
-            text.Append($"{each.Resource.Key} is {step.Action.ToString().ToLowerInvariant()}\n");
+            text.Append($"{each.Resource.Key} is {step.Operation switch { Create => "created", null => "unchanged", _ => "configured" }}\n");
             foreach (var warning in step.Warnings) text.Append($"  warning: {warning}\n");
             if (step.Resource is Pod pod) Show(text, pod);
             if (decision.Operations.Count > 0) state = Foresight.Of(state, decision.Operations, Now).State;

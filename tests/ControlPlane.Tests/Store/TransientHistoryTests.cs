@@ -142,7 +142,11 @@ public sealed class TransientHistoryTests
         List<ClusterState> states = [ClusterState.Empty];
         for (var step = 0; step < Cases.Or(400, 20_000); step++)
         {
-            var changes = Enumerable.Range(0, random.Next(3)).Select(_ => AnyChange()).DistinctBy(each => each.Item1).ToList();
+            var changes = Enumerable
+                .Range(0, random.Next(3))
+                .Select(_ => AnyChange())
+                .DistinctBy(each => each.Item1)
+                .ToList();
             var second = (step * 600) + random.Next(900);
             steady.Change(second, changes);
             restarting.Change(second, changes);
@@ -153,7 +157,10 @@ public sealed class TransientHistoryTests
             restarting = restarting.Restarted();
             Assert.True(steady.Snapshot().SequenceEqual(restarting.Snapshot()), $"ORCH_SEED={Cases.Seed}");
             var revision = random.NextInt64(steady.History.Oldest - 1, steady.State.Revision + 1);
-            Assert.Equal(Json(states[(int)revision].WithoutTransient()), Json(restarting.History.StateAt(revision).WithoutTransient()));
+            Assert.Equal(
+                Json(states[(int)revision].WithoutTransient()),
+                Json(restarting.History.StateAt(revision).WithoutTransient())
+            );
             Assert.Equal(Json(steady.State), Json(restarting.History.ExactStateAt(steady.State.Revision)));
         }
 
@@ -201,8 +208,17 @@ public sealed class TransientHistoryTests
         {
             var (before, revision) = (State, State.Revision + 1);
             State = State.After(revision, changes);
-            var made = changes.Select(each => new Change(revision, each.Key, before.Find(each.Key), each.After, "test"));
-            History.Add(new RevisionChanges(revision, Start.AddSeconds(second), "test", [.. made]) { Bytes = CommandBytes }, State);
+            var made = changes.Select(each => new Change(
+                revision,
+                each.Key,
+                before.Find(each.Key),
+                each.After,
+                "test"
+            ));
+            History.Add(
+                new RevisionChanges(revision, Start.AddSeconds(second), "test", [.. made]) { Bytes = CommandBytes },
+                State
+            );
             History.Announce();
             return revision;
         }

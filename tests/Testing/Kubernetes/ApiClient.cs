@@ -13,7 +13,13 @@ public sealed class ApiClient(HttpClient http) : IDisposable
 
     public HttpClient Http => http;
 
-    public async Task<ApiResponse> SendAsync(string method, string path, string? body = null, string contentType = Json, string accept = Json)
+    public async Task<ApiResponse> SendAsync(
+        string method,
+        string path,
+        string? body = null,
+        string contentType = Json,
+        string accept = Json
+    )
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path);
         request.Headers.TryAddWithoutValidation("Accept", accept);
@@ -26,7 +32,8 @@ public sealed class ApiClient(HttpClient http) : IDisposable
 
     public async Task<JsonObject> GetAsync(string path) => (await SendAsync("GET", path)).Succeeded();
 
-    public async Task<JsonObject> PostAsync(string path, string body) => (await SendAsync("POST", path, body)).Succeeded();
+    public async Task<JsonObject> PostAsync(string path, string body) =>
+        (await SendAsync("POST", path, body)).Succeeded();
 
     public async Task<JsonObject> PatchAsync(string path, string patch, string type = MergePatch) =>
         (await SendAsync("PATCH", path, patch, type)).Succeeded();
@@ -38,7 +45,10 @@ public sealed class ApiClient(HttpClient http) : IDisposable
     public async Task<ApiWatch> WatchAsync(string path)
     {
         var response = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
-        return new ApiWatch(response.EnsureSuccessStatusCode(), new StreamReader(await response.Content.ReadAsStreamAsync()));
+        return new ApiWatch(
+            response.EnsureSuccessStatusCode(),
+            new StreamReader(await response.Content.ReadAsStreamAsync())
+        );
     }
 
     public void Dispose() => http.Dispose();
@@ -51,7 +61,8 @@ public sealed record ApiResponse(int Code, string Text, IReadOnlyList<string> Wa
     /// <summary>Of a failure: its code and its Status reason.</summary>
     public (int Code, string? Reason) Failure => (Code, (string?)Body["reason"]);
 
-    public JsonObject Succeeded() => Code is >= 200 and < 300 ? Body : throw new HttpRequestException($"{Code}: {Text}");
+    public JsonObject Succeeded() =>
+        Code is >= 200 and < 300 ? Body : throw new HttpRequestException($"{Code}: {Text}");
 }
 
 public sealed class ApiWatch(HttpResponseMessage response, StreamReader lines) : IDisposable
@@ -76,9 +87,8 @@ public static class ApiObjects
     /// <summary>The value at a dotted path, in which a number indexes a list, as text; null if it is absent.</summary>
     public static string? At(this JsonNode json, string path) =>
         path.Split('.')
-            .Aggregate(
-                (JsonNode?)json,
-                (node, name) => node is JsonArray list ? list.ElementAtOrDefault(int.Parse(name, provider: null)) : node?[name]
+            .Aggregate((JsonNode?)json, (node, name) =>
+                node is JsonArray list ? list.ElementAtOrDefault(int.Parse(name, provider: null)) : node?[name]
             )
             ?.ToString();
 }

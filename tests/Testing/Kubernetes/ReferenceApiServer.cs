@@ -72,7 +72,12 @@ public sealed class ReferenceApiServer : IAsyncDisposable
 
     async Task LaunchAsync()
     {
-        Launch("etcd", $"--data-dir={PathOf("etcd")}", $"--listen-client-urls={EtcdUrl}", $"--advertise-client-urls={EtcdUrl}");
+        Launch(
+            "etcd",
+            $"--data-dir={PathOf("etcd")}",
+            $"--listen-client-urls={EtcdUrl}",
+            $"--advertise-client-urls={EtcdUrl}"
+        );
         Launch(
             Program,
             $"--etcd-servers={EtcdUrl}",
@@ -90,12 +95,17 @@ public sealed class ReferenceApiServer : IAsyncDisposable
             $"--service-account-key-file={PathOf("tls.key")}",
             $"--service-account-signing-key-file={PathOf("tls.key")}"
         );
-        await Eventually.HoldsAsync(IsReadyAsync, "kube-apiserver to be ready", () => File.ReadAllText(PathOf($"{Program}.log")));
+        await Eventually.HoldsAsync(IsReadyAsync, "kube-apiserver to be ready", () =>
+            File.ReadAllText(PathOf($"{Program}.log"))
+        );
     }
 
     void Launch(string program, params string[] arguments) =>
         _programs.Add(
-            RunningProgram.StartLogged(PathOf($"{program}.log"), _network.Enter([CondaPrograms.PathOf(program), .. arguments]))
+            RunningProgram.StartLogged(
+                PathOf($"{program}.log"),
+                _network.Enter([CondaPrograms.PathOf(program), .. arguments])
+            )
         );
 
     async Task<bool> IsReadyAsync()
@@ -119,7 +129,10 @@ public sealed class ReferenceApiServer : IAsyncDisposable
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddHours(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
         File.WriteAllText(PathOf("tls.crt"), certificate.ExportCertificatePem());
         File.WriteAllText(PathOf("tls.key"), key.ExportRSAPrivateKeyPem());
         File.WriteAllText(PathOf("tokens.csv"), $"{_token},admin,admin,system:masters\n");
