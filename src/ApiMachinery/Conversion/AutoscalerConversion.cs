@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
@@ -16,6 +18,8 @@ static class AutoscalerConversion
     const string CurrentMetrics = "autoscaling.alpha.kubernetes.io/current-metrics";
     const string Behavior = "autoscaling.alpha.kubernetes.io/behavior";
     const string Conditions = "autoscaling.alpha.kubernetes.io/conditions";
+
+    static readonly JsonSerializerOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void ToV1(JsonObject autoscaler)
     {
@@ -40,7 +44,7 @@ static class AutoscalerConversion
             if (value is null or JsonArray { Count: 0 })
                 annotations.Remove(name);
             else
-                annotations[name] = value.ToJsonString();
+                annotations[name] = value.ToJsonString(Unescaped);
         }
     }
 

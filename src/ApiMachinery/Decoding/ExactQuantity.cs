@@ -61,7 +61,7 @@ readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation Notation
         if (isBinary)
             nanos = BigInteger.Min(nanos, (BigInteger)long.MaxValue * NanosPerUnit);
 
-        // Upstream's test for "already canonical" lets a few other spellings through, such as +1 and 1.500.
+        // Upstream's test for "already canonical" lets a few other spellings through, such as 01 and 1.500.
         var keepsSpelling = isBinary
             ? fraction.Length == 0 && whole.Length + exponent * 3 / 10 <= 14 && mantissa % 8 != 0
             : digits.Length <= 18
@@ -69,7 +69,8 @@ readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation Notation
                 && scale % 3 == 0
                 && digits[0] != '0'
                 && !digits.EndsWith("000", StringComparison.Ordinal);
-        return new(text[0] == '-' ? -nanos : nanos, notation, keepsSpelling ? text : null);
+        // Unlike upstream, drop a plus sign: JSON writers escape it by default, and Go's Quantity does not unescape.
+        return new(text[0] == '-' ? -nanos : nanos, notation, keepsSpelling && !text.Contains('+') ? text : null);
     }
 
     /// <summary>Rounds away from zero to thousandths.</summary>

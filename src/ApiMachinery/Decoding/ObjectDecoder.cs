@@ -13,6 +13,7 @@ public sealed class ObjectDecoder
     const int ManagedFieldsDepth = 5;
 
     const string FieldsV1 = "io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1";
+    const string RawExtension = "io.k8s.apimachinery.pkg.runtime.RawExtension";
 
     static readonly SearchValues<char> Base64Alphabet = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
@@ -70,7 +71,8 @@ public sealed class ObjectDecoder
             SchemaType.Quantity => DecodeQuantity(node),
             SchemaType.Time or SchemaType.MicroTime => DecodeTime(node, schema.Type == SchemaType.MicroTime),
             SchemaType.Any when schema.Alternatives.Count > 0 => DecodeUnion(node, schema),
-            SchemaType.Any => Copy(node, _path.Depth - (schema.Name == FieldsV1 ? ManagedFieldsDepth : 0), sort: false),
+            SchemaType.Any when schema.Name == FieldsV1 => Copy(node, _path.Depth - ManagedFieldsDepth, sort: false),
+            SchemaType.Any => Copy(node, _path.Depth, sort: schema.Name != RawExtension),
         };
     }
 
@@ -192,8 +194,10 @@ public sealed class ObjectDecoder
 
     string CanonicalBase64(string text)
     {
-        if (text.AsSpan().ContainsAny('\r', '\n'))
-            text = text.Replace("\r", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal);
+        // Go skips only line breaks, but `orch apply` has also stored base64 with spaces and tabs.
+        const string Whitespace = "\r\n \t";
+        if (text.AsSpan().ContainsAny(Whitespace))
+            text = string.Concat(text.Split(Whitespace.ToCharArray()));
         var data = text.AsSpan().TrimEnd('=');
         if (text.Length % 4 != 0 || text.Length - data.Length > 2 || data.ContainsAnyExcept(Base64Alphabet))
             throw ApiException.BadRequest($"{_path}: illegal base64 data"); // without the value, which may be a secret

@@ -17,6 +17,7 @@ static class WorkloadDefaults
             "api.apps.v1.ReplicaSetSpec" => spec => spec.Default("replicas", 1),
             "api.core.v1.ReplicationController" => ReplicationController,
             "api.batch.v1.Job" => Job,
+            "api.batch.v1.PodFailurePolicyOnPodConditionsPattern" => pattern => pattern.Default("status", "True"),
             "api.batch.v1.CronJobSpec" => spec =>
                 spec.Default("concurrencyPolicy", "Allow")
                     .Default("suspend", false)
@@ -49,13 +50,15 @@ static class WorkloadDefaults
         var strategy = spec.Ensure("strategy").Default("type", RollingUpdate);
         if (strategy.Text("type") == RollingUpdate)
             strategy.Ensure("rollingUpdate").Default("maxUnavailable", "25%").Default("maxSurge", "25%");
+        strategy.Find("rollingUpdate")?.Default("maxUnavailable", 0).Default("maxSurge", 0);
     }
 
     static void DaemonSet(TypedObject spec)
     {
         var strategy = spec.Default("revisionHistoryLimit", 10).Ensure("updateStrategy").Default("type", RollingUpdate);
         if (strategy.Text("type") == RollingUpdate)
-            strategy.Ensure("rollingUpdate").Default("maxUnavailable", 1).Default("maxSurge", 0);
+            strategy.Ensure("rollingUpdate").Default("maxUnavailable", 1);
+        strategy.Find("rollingUpdate")?.Default("maxUnavailable", 0).Default("maxSurge", 0);
     }
 
     static void StatefulSet(TypedObject spec)
@@ -67,8 +70,7 @@ static class WorkloadDefaults
         var strategy = spec.Ensure("updateStrategy");
         if (strategy.IsUnset("type"))
             strategy.Set("type", RollingUpdate).Ensure("rollingUpdate");
-        if (strategy.Text("type") == RollingUpdate)
-            strategy.Find("rollingUpdate")?.Default("partition", 0);
+        strategy.Find("rollingUpdate")?.Default("partition", 0);
         foreach (var claim in spec.Each("volumeClaimTemplates"))
             claim.Set("kind", "PersistentVolumeClaim").Set("apiVersion", "v1");
     }
@@ -92,9 +94,6 @@ static class WorkloadDefaults
             .Default("suspend", false)
             .Default("manualSelector", false)
             .Default("podReplacementPolicy", spec.Has("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
-        foreach (var rule in spec.Find("podFailurePolicy")?.Each("rules") ?? [])
-        foreach (var pattern in rule.Each("onPodConditions"))
-            pattern.Default("status", "True");
         job.Ensure("metadata").DefaultTo("labels", spec["template"]?["metadata"]?["labels"]);
     }
 

@@ -76,6 +76,7 @@ static class UpstreamStrategies
         kind
             is "CSIDriver"
                 or "CSINode"
+                or "CustomResourceDefinition"
                 or "DeviceClass"
                 or "Namespace"
                 or "PersistentVolume"

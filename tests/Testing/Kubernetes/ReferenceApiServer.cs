@@ -30,10 +30,14 @@ public sealed class ReferenceApiServer : IAsyncDisposable
             shown?.GetCertHashString() == certificate;
         Http = new HttpClient(handler) { BaseAddress = new Uri(Url) };
         Http.DefaultRequestHeaders.Authorization = new("Bearer", _token);
+        Etcd = new HttpClient(network.Handler()) { BaseAddress = new Uri(EtcdUrl) };
     }
 
     /// <summary>A client with all rights.</summary>
     public HttpClient Http { get; }
+
+    /// <summary>The JSON gateway of its etcd, to store objects that validation would reject.</summary>
+    public HttpClient Etcd { get; }
 
     public static async Task<ReferenceApiServer> StartAsync()
     {
@@ -64,6 +68,7 @@ public sealed class ReferenceApiServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
+        Etcd.Dispose();
         foreach (var program in _programs)
             await program.DisposeAsync();
         await _network.DeleteAsync();

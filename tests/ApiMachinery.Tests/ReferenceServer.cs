@@ -1,0 +1,27 @@
+using Orchestrator.Testing.Kubernetes;
+
+namespace Orchestrator.ApiMachinery.Tests;
+
+/// <summary>The one real API server of this assembly. It starts when a test first needs it.</summary>
+[CollectionDefinition(Collection)]
+public sealed class ReferenceServerUsers : ICollectionFixture<ReferenceServer>
+{
+    public const string Collection = nameof(ReferenceServer);
+}
+
+public sealed class ReferenceServer : IAsyncLifetime
+{
+    readonly Lazy<Task<ReferenceApiServer>> _server = new(ReferenceApiServer.StartAsync);
+
+    public Task<ReferenceApiServer> GetAsync() => _server.Value;
+
+    public async Task<HttpClient> HttpAsync() => (await _server.Value).Http;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (_server is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+            await (await _server.Value).DisposeAsync();
+    }
+}
