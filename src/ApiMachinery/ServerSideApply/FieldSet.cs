@@ -21,6 +21,8 @@ sealed class FieldSet
 
     public bool IsEmpty => !IsMember && _children.Count == 0;
 
+    public int Count => (IsMember ? 1 : 0) + _children.Values.Sum(child => child.Count);
+
     public bool HasChildren => _children.Count > 0;
 
     public FieldSet this[PathElement element] => _children.GetValueOrDefault(element, Empty);

@@ -219,6 +219,32 @@ public sealed class PatchPropertyTests
         Assert.EndsWith(".spec.list: element 1: omits all key fields (id)", error.Message);
     }
 
+    [Fact]
+    public void The_list_of_conflicts_is_bounded()
+    {
+        var live = FieldTracking.Apply(
+            null,
+            Configuration("a"),
+            Deployments,
+            Owner with
+            {
+                Manager = "a",
+            },
+            force: false
+        );
+        var error = Assert.Throws<ApiException>(() =>
+            FieldTracking.Apply(live, Configuration("b"), Deployments, Owner, force: false)
+        );
+        Assert.StartsWith("Apply failed with 100 conflicts: ", error.Message);
+        Assert.EndsWith("\nand 97 more", error.Message);
+        Assert.Equal(3, error.Causes.Count);
+
+        static JsonObject Configuration(string value) =>
+            Containers(
+                $"{{'name':'{new string('c', 100_000)}','env':[{Repeat(100, i => $"{{'name':'e{i}','value':'{value}'}}")}]}}"
+            );
+    }
+
     static JsonNode Damaged(JsonNode original, Random random)
     {
         var copy = original.DeepClone();
