@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiMachinery.Tests.ServerSideApply.ComparedObject;
@@ -184,7 +185,7 @@ public sealed class FieldTrackingTests(ReferenceServer server)
         const string Target = "'scaleTargetRef':{'apiVersion':'apps/v1','kind':'Deployment','name':'web'}";
         var autoscaler = new ComparedObject(
             await server.HttpAsync(),
-            Registry.BuiltInResources.Registry.FindByKind("autoscaling/v2", "HorizontalPodAutoscaler")!
+            BuiltInResources.Registry.FindByKind("autoscaling/v2", "HorizontalPodAutoscaler")!
         );
         await autoscaler.WriteAsync(Verb.Create, $"{{'spec':{{{Target},'maxReplicas':2}}}}");
         await autoscaler.WriteAsync(
