@@ -1,3 +1,4 @@
+using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
@@ -18,6 +19,19 @@ static class Owners
 
     public static bool IsControlledBy(this Resource resource, Resource owner) =>
         resource.Metadata.Controller()?.Uid is { } uid && uid == owner.Metadata.Uid;
+
+    /// <summary>The object that a reference names, in the dependent's namespace or in none; null if it is gone.</summary>
+    public static Resource? OwnerOf(this ClusterState state, Resource dependent, OwnerReference reference)
+    {
+        var key = new ResourceKey(Kinds.StorageName(reference.ApiVersion, reference.Kind), dependent.Namespace, reference.Name);
+        return (state.Find(key) ?? state.Find(key with { Namespace = "" })) is { } owner && owner.Metadata.Uid == reference.Uid ? owner : null;
+    }
+
+    public static Resource WithOwners(this Resource resource, IEnumerable<OwnerReference> owners) =>
+        resource with { Metadata = resource.Metadata with { OwnerReferences = [.. owners] } };
+
+    public static Resource WithFinalizers(this Resource resource, IEnumerable<string> finalizers) =>
+        resource with { Metadata = resource.Metadata with { Finalizers = [.. finalizers] } };
 
     /// <summary>The objects of a kind that an owner controls in its namespace, sorted by name.</summary>
     public static IEnumerable<T> ControlledBy<T>(this ClusterState state, string kind, Resource owner)

@@ -35,10 +35,14 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     static readonly Work Gateways = new(Controller.Gateways, "", "");
     static readonly Work Balanced = new(Controller.LoadBalancers, "", "");
     static readonly Work Volumes = new(Controller.Volumes, "", "");
-    static readonly Work Leavings = new(Controller.Garbage, "", "");
+
+    /// <summary>Set for <see cref="Controller.Garbage"/>.</summary>
+    GarbageTask? Garbage { get; init; }
 
     /// <summary>Everything there is to look at, for the start.</summary>
-    public static IEnumerable<Work> All(ClusterState state) =>
+    public static IEnumerable<Work> All(ClusterState state) => [.. AllButGarbage(state), .. GarbageTask.All(state).Select(Collecting)];
+
+    static IEnumerable<Work> AllButGarbage(ClusterState state) =>
     [
         .. state.All<Deployment>(Deployment.KindName).Select(each => new Work(Controller.Deployments, each.Namespace, each.Name)),
         .. state.All<ReplicaSet>(ReplicaSet.KindName).Select(each => new Work(Controller.ReplicaSets, each.Namespace, each.Name)),
@@ -57,19 +61,20 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Gateways,
         Balanced,
         Volumes,
-        Leavings,
     ];
 
     /// <summary>What a change of one object may have an effect on.</summary>
     public static IEnumerable<Work> Concerned(Change change, ClusterState state)
     {
         var resource = (change.After ?? change.Before)!; // a change has at least one side
-        if (change.After is null) yield return Leavings;
+        foreach (var task in GarbageTask.Concerned(change, state)) yield return Collecting(task);
+        if (change is { Before.Metadata: var earlier, After.Metadata: var later } && !ReferenceEquals(earlier.OwnerReferences, later.OwnerReferences)
+            && earlier.Controller() is { } former && former.Uid != later.Controller()?.Uid && ControllerOf(former.Kind) is { } bereft)
+            yield return new Work(bereft, resource.Namespace, former.Name); // it has one object less
         if (resource is Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or EndpointSlice or Pod) yield return Waiting(resource.Namespace); // pods may wait for it
         switch (resource)
         {
             case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):
-                yield return Leavings;
                 yield return Gateways; // its labels open gateways
                 foreach (var policy in Policies(state, static _ => true)) yield return policy; // its labels choose pods
                 break;
@@ -90,7 +95,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return new Work(controller, resource.Namespace, owning.Name);
                 break;
             case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been downgraded
-                foreach (var each in All(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets)) yield return each;
+                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets)) yield return each;
                 break;
             case Job:
                 yield return new Work(Controller.Jobs, resource.Namespace, resource.Name);
@@ -105,12 +110,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 if (pod.Spec.NodeName is { } on && state.Find<Node>(Node.KindName, "", on) is { } home && TaintReconciler.Expels(home)) yield return Taints;
                 if (pod.Spec.NodeName is not null)
                     foreach (var claim in pod.Spec.Claims(pod.Namespace)) yield return new Work(Controller.Claims, claim.Namespace, claim.Name);
-                if (resource.Metadata.Controller() is { Kind: ReplicaSet.KindName } set)
-                {
-                    yield return new Work(Controller.ReplicaSets, resource.Namespace, set.Name);
-                    foreach (var over in Over(state, pod)) yield return over; // whether pods crash is no part of their set's status
-                }
-
+                foreach (var over in Over(state, pod)) yield return over; // whether pods crash is no part of their set's status
                 if (IsElsewhere(change.Before as Pod, change.After as Pod))
                     foreach (var policy in Policies(state, each => NetworkPolicyReconciler.Concerns(state, each, pod) || (change.Before is Pod was && NetworkPolicyReconciler.Concerns(state, each, was)))) yield return policy;
                 foreach (var service in state.In<Service>(Service.KindName, resource.Namespace).Where(service => service.Chooses(pod) || (change.Before is Pod was && service.Chooses(was))))
@@ -160,7 +160,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 foreach (var each in Referring(state, resource).Concat(Over(state, resource))) yield return each;
                 break;
             case LimitRange:
-                foreach (var each in All(state).Where(each => each.Namespace == resource.Namespace && each.Controller is Controller.ReplicaSets or Controller.StatefulSets or Controller.DaemonSets or Controller.Jobs)) yield return each;
+                foreach (var each in AllButGarbage(state).Where(each => each.Namespace == resource.Namespace && each.Controller is Controller.ReplicaSets or Controller.StatefulSets or Controller.DaemonSets or Controller.Jobs)) yield return each;
                 break;
             case Node node:
                 yield return Cidrs;
@@ -190,13 +190,18 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
 
     static bool HasPools(ClusterState state) => state.All<IpAddressPool>(IpAddressPool.KindName).Any();
 
+    static Work Collecting(GarbageTask task) => new(Controller.Garbage, "", "") { Garbage = task };
+
     static Work Waiting(string @namespace) => new(Controller.Dependencies, @namespace, "");
 
     static Controller? ControllerOf(string? kind) => kind switch
     {
+        Deployment.KindName => Controller.Deployments,
+        ReplicaSet.KindName => Controller.ReplicaSets,
         StatefulSet.KindName => Controller.StatefulSets,
         DaemonSet.KindName => Controller.DaemonSets,
         Job.KindName => Controller.Jobs,
+        CronJob.KindName => Controller.CronJobs,
         _ => null,
     };
 
@@ -227,15 +232,18 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     /// <param name="nodeLease">How long a node may be silent.</param>
     /// <param name="pods">The cluster's range of pods' addresses.</param>
     /// <param name="ipv6">How those of IPv6 follow from them; null in a cluster of IPv4 alone.</param>
-    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6 = null) => Controller switch
+    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6 = null) =>
+        Reconcile(state, now, ids, nodeLease, pods, ipv6).WithoutRepeatedDeletes(state);
+
+    Plan Reconcile(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6) => Controller switch
     {
-        Controller.Deployments => state.Find<Deployment>(Deployment.KindName, Namespace, Name) is { } deployment ? DeploymentReconciler.Reconcile(state, deployment, now, ids) : Plan.Nothing,
-        Controller.ReplicaSets => state.Find<ReplicaSet>(ReplicaSet.KindName, Namespace, Name) is { } set ? ReplicaSetReconciler.Reconcile(state, set, now, ids) : Plan.Nothing,
-        Controller.StatefulSets => state.Find<StatefulSet>(StatefulSet.KindName, Namespace, Name) is { } set ? StatefulSetReconciler.Reconcile(state, set, now, ids) : Plan.Nothing,
-        Controller.DaemonSets => state.Find<DaemonSet>(DaemonSet.KindName, Namespace, Name) is { } set ? DaemonSetReconciler.Reconcile(state, set, now, ids) : Plan.Nothing,
-        Controller.Jobs => state.Find<Job>(Job.KindName, Namespace, Name) is { } job ? JobReconciler.Reconcile(state, job, now, ids) : Plan.Nothing,
-        Controller.CronJobs => state.Find<CronJob>(CronJob.KindName, Namespace, Name) is { } cron ? CronJobReconciler.Reconcile(state, cron, now, ids) : Plan.Nothing,
-        Controller.Endpoints => state.Find<Service>(Service.KindName, Namespace, Name) is { } service ? EndpointSliceReconciler.Reconcile(state, service, ids) : Plan.Nothing,
+        Controller.Deployments => OfOwner<Deployment>(state, Deployment.KindName, now, deployment => DeploymentReconciler.Reconcile(state, deployment, now, ids)),
+        Controller.ReplicaSets => OfOwner<ReplicaSet>(state, ReplicaSet.KindName, now, set => ReplicaSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.StatefulSets => OfOwner<StatefulSet>(state, StatefulSet.KindName, now, set => StatefulSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.DaemonSets => OfOwner<DaemonSet>(state, DaemonSet.KindName, now, set => DaemonSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, job => JobReconciler.Reconcile(state, job, now, ids)),
+        Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
+        Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
         Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name) is { } claim ? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
         Controller.Dependencies => DependencyReconciler.Reconcile(state, Namespace, now),
@@ -246,10 +254,18 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => TaintReconciler.Reconcile(state, now),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),
-        Controller.Garbage => GarbageReconciler.Reconcile(state, now, nodeLease),
+        Controller.Garbage => Garbage?.Reconcile(state, now, nodeLease) ?? Plan.Nothing,
     };
 
-    public override string ToString() => Name.Length == 0 ? $"{Controller} {Namespace}".TrimEnd() : $"{Controller} {Namespace}/{Name}";
+    Plan OfOwner<T>(ClusterState state, string kind, DateTimeOffset now, Func<T, Plan> reconcile)
+        where T : Resource => state.Find<T>(kind, Namespace, Name) switch
+        {
+            null => Plan.Nothing,
+            { Metadata.DeletionTimestamp: null } owner => reconcile(owner).AfterAdoption(state, owner, now),
+            var owner => reconcile(owner).ForDeleted(owner),
+        };
+
+    public override string ToString() => Garbage is { } task ? $"{Controller} {task.Subject}" : Name.Length == 0 ? $"{Controller} {Namespace}".TrimEnd() : $"{Controller} {Namespace}/{Name}";
 }
 
 public enum Controller

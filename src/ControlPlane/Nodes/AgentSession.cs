@@ -14,6 +14,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Reconcile.Pods;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
@@ -163,9 +164,9 @@ sealed partial class AgentSession(
     /// <summary>Pods that come together cost one command. One that has gone meanwhile would have the others refused: each is then written by itself.</summary>
     async Task TakeAsync(NodeSession session, PodReport[] reports, CancellationToken token)
     {
-        var read = reports.Select(report => OperationOfAsync(session, report, token)).ToList();
+        var read = reports.Select(report => OperationsOfAsync(session, report, token)).ToList();
         await Task.WhenAll(read.Cast<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var operations = read.Where(each => each.IsCompletedSuccessfully).Select(each => each.Result).OfType<Operation>().ToList();
+        var operations = read.Where(each => each.IsCompletedSuccessfully).SelectMany(each => each.Result).ToList();
         // Deletions by themselves: a disk that is almost full still takes them.
         var writes = operations.GroupBy(operation => operation is Delete).Select(kind => WriteAllAsync(session, [.. kind], token));
         await Task.WhenAll(writes.Concat(read)); // a report that says what it may not ends the session, but keeps no other from being heard
@@ -177,21 +178,15 @@ sealed partial class AgentSession(
             await Task.WhenAll(operations.Select(operation => WriteAsync(session, [operation], token)));
     }
 
-    /// <summary>What a report comes to; null for a pod that is gone, which needs no status.</summary>
-    async Task<Operation?> OperationOfAsync(NodeSession session, PodReport report, CancellationToken token)
+    /// <summary>What a report comes to; nothing for a pod that is gone, which needs no status.</summary>
+    async Task<IReadOnlyList<Operation>> OperationsOfAsync(NodeSession session, PodReport report, CancellationToken token)
     {
         var key = new ResourceKey(Pod.KindName, report.Namespace, report.Name);
         // What this server has not heard of yet is looked for where it must be.
         var pod = store.Current.Find(key) ?? (await store.ReadAsync(token)).Find(key);
-        if (pod is not Pod { } told || told.Metadata.Uid != report.Uid) return null;
+        if (pod is not Pod { } told || told.Metadata.Uid != report.Uid) return [];
         if (told.Spec.NodeName != session.Node) throw NotYours($"{key} is not a pod of node {session.Node}");
-        return report.Removed
-            ? new Delete(key, report.Uid, GraceSeconds: 0)
-            : new UpdateStatus(new Pod
-            {
-                Metadata = new ObjectMeta { Name = report.Name, Namespace = report.Namespace, Uid = report.Uid },
-                Status = StatusOf(report.Status.Span),
-            });
+        return PodReports.ToOperations(told, report.Removed, () => StatusOf(report.Status.Span));
     }
 
     /// <summary>False when a pod among them is gone: then nothing was written.</summary>

@@ -41,7 +41,7 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         try
         {
             var state = store.Current;
-            var placed = state.PodsOn(node).ToList();
+            var placed = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod)).ToList();
             var references = placed.SelectMany(pod => pod.Contents(state)).ToHashSet();
 
             // First, so that no pod begins without what it refers to.

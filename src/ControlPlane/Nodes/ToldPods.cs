@@ -34,7 +34,10 @@ sealed class ToldPods(bool takesChanges)
         return was is null ? now is not null : now is null || !IsSame(was, now);
     }
 
-    static Pod? On(string node, Resource? resource) => resource is Pod pod && pod.Spec.NodeName == node ? pod : null;
+    /// <summary>A pod that only its finalizers keep is gone for its agent, which would otherwise stop and report it again after each restart.</summary>
+    public static bool IsOn(string node, Pod pod) => pod.Spec.NodeName == node && !pod.AwaitsFinalizers();
+
+    static Pod? On(string node, Resource? resource) => resource is Pod pod && IsOn(node, pod) ? pod : null;
 
     /// <summary>Spec and metadata, and of the status the scheduler's word. Objects are never changed, so that one and the same says the same.</summary>
     static bool IsSame(Pod was, Pod pod) => ReferenceEquals(was, pod)

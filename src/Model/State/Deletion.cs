@@ -22,7 +22,7 @@ public static class Deletion
         if (IsInUse(state, stored, delete))
             return stored.Metadata.DeletionTimestamp is null ? Marked(stored, now, graceSeconds: null) : stored;
 
-        if (stored is Pod { Spec.NodeName: not null } pod && !pod.IsTerminal() && delete.GraceSeconds != 0)
+        if (stored is Pod pod && IsOnNode(pod) && delete.GraceSeconds != 0)
         {
             // Clamped, because no server may fail to apply a command.
             var grace = Math.Clamp(delete.GraceSeconds ?? pod.Spec.GraceSeconds(), 0, int.MaxValue);
@@ -32,16 +32,34 @@ public static class Deletion
 
         if (stored.Metadata.Finalizers.Count == 0)
             return null;
-        if (stored.Metadata.DeletionGracePeriodSeconds == 0 && stored.Metadata.DeletionTimestamp is not null)
+        if (stored.AwaitsFinalizers())
             return stored;
-        return Marked(stored, stored.Metadata.DeletionTimestamp is { } marked && marked < now ? marked : now, 0);
+        var held = Marked(stored, stored.Metadata.DeletionTimestamp is { } marked && marked < now ? marked : now, 0);
+        return held is Pod placed && IsOnNode(placed) ? Failed(placed, now) : held;
     }
+
+    /// <summary>
+    /// Whether only its finalizers keep a deleted object in the store. Such a pod has ended and holds nothing of its node
+    /// but its name.
+    /// </summary>
+    public static bool AwaitsFinalizers(this Resource resource) =>
+        resource.Metadata is { Finalizers.Count: > 0, DeletionTimestamp: not null, DeletionGracePeriodSeconds: 0 }
+        && !(resource is Pod pod && IsOnNode(pod)); // a grace period of 0 in its spec does not mean that it has stopped
 
     /// <summary>Whether an update took away the last thing that held a deleted object.</summary>
     public static bool IsFinalized(ClusterState state, Resource before, Resource after) =>
-        before.Metadata.Finalizers.Count > 0
-        && after.Metadata is { Finalizers.Count: 0, DeletionTimestamp: not null, DeletionGracePeriodSeconds: 0 }
+        before.AwaitsFinalizers()
+        && after.Metadata.Finalizers.Count == 0
         && !IsInUse(state, after, Delete.Asked(after.Key));
+
+    static bool IsOnNode(Pod pod) => pod.Spec.NodeName is not null && !pod.IsTerminal();
+
+    // Without finalizers it would be gone now. Its node may never report again, so its resources are released here.
+    static Pod Failed(Pod pod, DateTimeOffset now)
+    {
+        var unready = new Condition { Type = PodConditions.Ready, Status = ConditionStatus.False, Reason = "PodFailed", LastTransitionTime = now };
+        return pod with { Status = pod.Status with { Phase = PodPhase.Failed, Conditions = pod.Status.Conditions.With(unready) } };
+    }
 
     static bool IsInUse(ClusterState state, Resource stored, Delete delete) =>
         stored switch

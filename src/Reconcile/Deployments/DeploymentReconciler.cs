@@ -23,6 +23,7 @@ public static class DeploymentReconciler
         var trial = Trial.Of(deployment, revisions, now);
         var rollout = trial?.Rollout(deployment, revisions.Others) ?? Rollout.Next(deployment, revisions.Target, revisions.Others, set => Runs(state, set));
         var observed = DeploymentObservation.Of(deployment, revisions, trial, now);
+        if (deployment.Metadata.DeletionTimestamp is not null) return Counted(deployment, observed.Status with { Conditions = deployment.Status.Conditions });
         var operations = new List<Operation>();
         var because = new List<string>();
 
@@ -77,6 +78,9 @@ public static class DeploymentReconciler
         var nextCheck = new[] { trial?.Next, observed.NextCheck }.Where(time => time > now).Min();
         return operations.Count == 0 && nextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), nextCheck);
     }
+
+    // No rollout begins or progresses in a deleted Deployment, so only its numbers change.
+    static Plan Counted(Deployment deployment, DeploymentStatus status) => ModelJson.Same(status, deployment.Status) ? Plan.Nothing : new Plan([new UpdateStatus(deployment with { Status = status })]);
 
     /// <summary>Whether a pod of the set may still run, also one that was asked to go. Those of a lost node are not waited for.</summary>
     static bool Runs(ClusterState state, ReplicaSet set) => state.ControlledBy<Pod>(Pod.KindName, set)

@@ -30,7 +30,7 @@ public static class NodeDrain
         state.Find<Node>(Node.KindName, "", name) is { } node && node.Metadata.Annotations.ContainsKey(Annotation) ? [new Update(Uncordoned(node))] : [];
 
     // A deleted pod is reported as ended before its node has cleared it away. Only the node can do that, and a StatefulSet waits for the name.
-    static bool NeedsItsNode(Pod pod) => !pod.IsTerminal() || pod.IsBeingDeleted();
+    static bool NeedsItsNode(Pod pod) => !pod.IsTerminal() || (pod.IsBeingDeleted() && !pod.AwaitsFinalizers());
 
     static Node Cordoned(Node node) => node with
     {

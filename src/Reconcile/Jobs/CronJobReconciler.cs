@@ -24,7 +24,8 @@ public static class CronJobReconciler
             operations.Add(new Delete(job.Key, job.Metadata.Uid));
 
         var times = new CronTimes(cron);
-        if (!cron.Spec.Suspend && times.LastDue(now) is { } due)
+        var isStopped = cron.Spec.Suspend || cron.Metadata.DeletionTimestamp is not null;
+        if (!isStopped && times.LastDue(now) is { } due)
         {
             var late = cron.Spec.StartingDeadlineSeconds is { } deadline && due.AddSeconds(deadline) < now;
             var name = NameOf(cron, due);
@@ -40,7 +41,7 @@ public static class CronJobReconciler
             LastSuccessfulTime = jobs.Select(job => job.IsComplete() ? job.Status.CompletionTime : null).Append(status.LastSuccessfulTime).Max(),
         };
         if (!ModelJson.Same(status, cron.Status)) operations.Add(new UpdateStatus(cron with { Status = status }));
-        var next = cron.Spec.Suspend ? null : times.NextAfter(now);
+        var next = isStopped ? null : times.NextAfter(now);
         return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), next);
 
         void Skip(string why)

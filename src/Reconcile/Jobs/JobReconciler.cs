@@ -84,7 +84,7 @@ public static class JobReconciler
             foreach (var pod in active.OrderBy(pod => pod.IsReady()).ThenByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).Take(Math.Max(0, active.Count - most)))
                 operations.Add(new Delete(pod.Key, pod.Metadata.Uid));
             var missing = Math.Min(BatchSize, most - active.Count);
-            if (missing <= 0 || notBefore is not null) return;
+            if (missing <= 0 || notBefore is not null || job.Metadata.DeletionTimestamp is not null) return;
             if (NewPods.Refusal(job.Spec.Template, Limits.Of(state, job.Namespace)) is { } refusal)
             {
                 because.Add(refusal);
@@ -109,7 +109,7 @@ public static class JobReconciler
 
     /// <summary>The ended pods that are older than those that are kept.</summary>
     static List<Pod> Forgotten(List<Pod> pods) =>
-        [.. pods.Where(pod => pod.IsTerminal()).OrderByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).Skip(KeptPods).Take(BatchSize)];
+        [.. pods.Where(pod => pod.IsTerminal() && !pod.AwaitsFinalizers()).OrderByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).Skip(KeptPods).Take(BatchSize)];
 
     static (string Reason, string Message)? Failure(Job job, List<Pod> active, JobCount count, DateTimeOffset? deadline, DateTimeOffset now)
     {

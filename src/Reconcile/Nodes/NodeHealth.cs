@@ -64,7 +64,7 @@ public static class NodeHealth
 
     /// <summary>Only a StatefulSet waits for a name to be free: other pods are replaced under new ones already.</summary>
     static IEnumerable<Operation> Freed(ClusterState state, Node node) => state.PodsOn(node.Name)
-        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && IsStoppedByFence(node, pod))
+        .Where(pod => (pod.IsBeingDeleted() || pod.IsTerminal()) && !pod.AwaitsFinalizers() && IsStoppedByFence(node, pod))
         .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
 
     static bool IsStoppedByFence(Node node, Pod pod) => Fencing.RunsAtMostOnce(pod) && Fencing.Covers(node, pod);

@@ -33,5 +33,5 @@ public static class Succession
     static ResourceKey KeyOf(string name) => new(Node.KindName, "", name);
 
     static IEnumerable<Pod> AtMostOnce(ClusterState state, string name) =>
-        state.PodsOn(name).Where(Fencing.RunsAtMostOnce);
+        state.PodsOn(name).Where(pod => Fencing.RunsAtMostOnce(pod) && !pod.AwaitsFinalizers());
 }

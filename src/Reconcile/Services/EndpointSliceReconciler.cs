@@ -110,6 +110,7 @@ public static class EndpointSliceReconciler
             Uid = old?.Metadata.Uid ?? ids.Uid(),
             ResourceVersion = old?.Metadata.ResourceVersion,
             OwnerReferences = [Owners.ReferenceTo(service)],
+            Finalizers = old?.Metadata.Finalizers ?? [],
         },
         AddressType = family.ToString(),
         Ports = part.Ports,

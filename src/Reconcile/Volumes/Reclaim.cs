@@ -18,7 +18,7 @@ public static class Reclaim
     public static IReadOnlyList<ReclaimedVolume> Due(ClusterState state) =>
     [
         .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
-           where volume is { Status.Phase: VolumePhase.Released, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete } && !IsUsed(state, volume)
+           where volume is { Status.Phase: VolumePhase.Released, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete } && !volume.AwaitsFinalizers() && !IsUsed(state, volume)
            let node = volume.NodeName()
            select new ReclaimedVolume(volume, node is not null && state.Find<Node>(Node.KindName, "", node) is not null ? node : null),
     ];
@@ -38,6 +38,6 @@ public static class Reclaim
         if (state.In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, reference.Namespace).Any(each => each.Spec.VolumeName == volume.Name && each.NodeName() is not null)) return true;
         var claim = reference.Key;
         var next = state.Find<PersistentVolumeClaim>(claim.Kind, claim.Namespace, claim.Name)?.Metadata.CreationTimestamp;
-        return state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Spec.NodeName is not null && Uses(pod, claim, next));
+        return state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.AwaitsFinalizers() && Uses(pod, claim, next));
     }
 }

@@ -17,7 +17,7 @@ public sealed class RemovedNodeTests
     [InlineData(StatefulSet.KindName, -60, 0L)]
     public void Only_the_name_of_a_statefulsets_pod_is_kept_until_it_has_surely_stopped(string owner, int? deletedAt, long grace)
     {
-        var delete = Assert.IsType<Delete>(Assert.Single(GarbageReconciler.Reconcile(State(owner, deletedAt), Now, TimeSpan.FromSeconds(3)).Operations));
+        var delete = Assert.IsType<Delete>(Assert.Single(new RemovedNodePods("gone").Reconcile(State(owner, deletedAt), Now, TimeSpan.FromSeconds(3)).Operations));
         Assert.Equal(grace, delete.GraceSeconds ?? -1);
     }
 
@@ -26,7 +26,7 @@ public sealed class RemovedNodeTests
     [InlineData(60, 67)]
     public void It_is_looked_at_again_when_that_time_is_over_which_is_as_much_later_as_leases_are_longer(int lease, int after)
     {
-        var plan = GarbageReconciler.Reconcile(State(StatefulSet.KindName, deletedAt: -5), Now, TimeSpan.FromSeconds(lease));
+        var plan = new RemovedNodePods("gone").Reconcile(State(StatefulSet.KindName, deletedAt: -5), Now, TimeSpan.FromSeconds(lease));
         Assert.Empty(plan.Operations);
         Assert.Equal(Now.AddSeconds(after), plan.NextCheck);
     }
