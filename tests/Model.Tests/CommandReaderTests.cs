@@ -16,8 +16,8 @@ public sealed class CommandReaderTests
     static readonly Operation[] Puts = [new Create(Note), new Update(Note), new UpdateStatus(Note)];
 
     static readonly Gen<byte[]> Commands = Gen.Select(
-        Gen.Bool.Select(isNamed => isNamed ? "ü" : ""), Gen.DateTimeOffset, Gen.Bool, Gen.Int[0, Puts.Length].Select(i => Puts.ElementAtOrDefault(i) ?? new Delete(Note.Key)).Array[0, 3],
-        (author, time, isFenced, operations) => ModelJson.Encode(new Command("id", time, author) { Fence = isFenced ? new Fence { LeaderEpoch = 7 } : null, Operations = operations }));
+        Gen.Bool.Select(isNamed => isNamed ? "ü" : ""), Gen.DateTimeOffset, Gen.Bool, Gen.Bool, Gen.Int[0, Puts.Length].Select(i => Puts.ElementAtOrDefault(i) ?? new Delete(Note.Key)).Array[0, 3],
+        (author, time, isIndexed, isFenced, operations) => ModelJson.Encode(new Command("id", time, author) { Indexed = isIndexed, Fence = isFenced ? new Fence { LeaderEpoch = 7 } : null, Operations = operations }));
 
     [Fact]
     public void A_command_that_only_puts_is_read_the_quick_way() =>

@@ -56,10 +56,24 @@ public sealed class VocabularyTests
         Assert.Null(noStep);
     }
 
+    [Fact]
+    public void A_wildcard_accepts_any_field_and_any_kind_but_no_unknown_value_of_a_known_field()
+    {
+        var types = JsonNode.Parse(Vocabulary.Own.Text)!;
+        types["PodSpec"]!.AsObject().Remove("hostNetwork");
+        types["RestartPolicy"]!.AsObject().Remove("=Never");
+        var older = Vocabulary.Parse(types.ToJsonString());
+        var widget = StateFixture.Parse("""{"apiVersion":"example.com/v1","kind":"Widget","spec":{"any":[{"thing":1}]}}""");
+
+        Assert.Empty(older.Read(Of([new Create(Pod), new Create(widget)])).Unknown);
+        Assert.Equal(["operations[0].resource.spec.restartPolicy=Never"], older.Read(Of([new Create(Pod with { Spec = Pod.Spec with { RestartPolicy = RestartPolicy.Never } })])).Unknown);
+    }
+
     static Vocabulary Lacking(string type, string word)
     {
         var types = JsonNode.Parse(Vocabulary.Own.Text)!;
         Assert.True(types[type]!.AsObject().Remove(word));
+        types[type]!.AsObject().Remove(type == "Resource" ? "kind=*" : "*"); // as in a release that keeps only what it declares
         return Vocabulary.Parse(types.ToJsonString());
     }
 

@@ -113,7 +113,7 @@ public sealed class Vocabulary
                     for (var i = 0; i < list.Count; i++) good &= Take(list[i], type, $"{path}[{i}]");
                     return good;
                 case JsonObject map when Discriminator(words) is { } field:
-                    var member = $"{field}={map[field]}";
+                    var member = $"{field}={(type == nameof(Resource) ? Kinds.StorageName($"{map["apiVersion"]}", $"{map[field]}") : map[field])}"; // another group's kind is another kind
                     if (words.TryGetValue(member, out var of) || words.TryGetValue($"{field}={Any}", out of)) return Take(map, of, path);
                     IsUnsayable = true;
                     return No($"{path} with {member}");
