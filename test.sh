@@ -34,7 +34,7 @@ if $conformance; then
 elif [ ${#projects[@]} -eq 0 ] && [ ${#upgrades[@]} -eq 0 ]; then
   for file in tests/*/*.csproj; do
     project=$(basename "$file" .csproj)
-    [[ $project = Testing || $project = Conformance || $project = Load || $project = Backend || $project = Load.NBomber ]] || projects+=("$project")
+    [[ $project = Testing || $project = Conformance || $project = Load || $project = Backend || $project = StoreHost || $project = Load.NBomber ]] || projects+=("$project")
   done
 fi
 

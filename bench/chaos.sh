@@ -97,7 +97,11 @@ part() {
       use Faults
       if [ -n "${EARLIER:-}" ]; then
         tree=$(tree_of "$EARLIER")
-        ORCH_EARLIER_MEMBER=$(published "member-${tree##*/}" "$tree/tests/ControlPlane.Tests" -p:PublishReadyToRun=true)/ControlPlane.Tests
+        if [ -d "$tree/tests/StoreHost" ]; then
+          ORCH_EARLIER_MEMBER=$(published "member-${tree##*/}" "$tree/tests/StoreHost")/StoreHost
+        else # 8d8d701 has the member program in its tests
+          ORCH_EARLIER_MEMBER=$(published "member-${tree##*/}" "$tree/tests/ControlPlane.Tests" -p:PublishReadyToRun=true)/ControlPlane.Tests
+        fi
         export ORCH_EARLIER_MEMBER
       fi
       repeat 'histories under the nemesis' all_faults ;;

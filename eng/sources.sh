@@ -28,5 +28,5 @@ published() { # NAME PROJECT OPTION...
 # Prints the program of a store's member for the tests that kill them. Theirs live for seconds: most of the time would go into starting and compiling them.
 native_member() {
   local at
-  at=$(published "member-$(sources src/{Model,Contracts,Store,ControlPlane} tests/{Testing,ControlPlane.Tests})" tests/ControlPlane.Tests -p:NativeMember=true) && echo "$at/ControlPlane.Tests"
+  at=$(published "member-$(sources src/{Model,Contracts,Store} tests/{Testing,StoreHost})" tests/StoreHost) && echo "$at/StoreHost"
 }

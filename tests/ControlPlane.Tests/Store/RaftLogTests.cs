@@ -1,6 +1,7 @@
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
+using Orchestrator.StoreHost;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

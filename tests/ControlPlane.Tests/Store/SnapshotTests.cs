@@ -1,6 +1,7 @@
 using System.Globalization;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
@@ -16,20 +17,6 @@ sealed class StoreProcess : IAsyncDisposable
     const int SignalKill = 9;
     const int SignalContinue = 18;
     const int SignalStop = 19;
-
-    public const string FailpointVariable = "STORE_FAILPOINT";
-
-    /// <summary>Set for one of the first members that comes anew, as a later one does.</summary>
-    public const string JoinVariable = "STORE_JOINS";
-
-    /// <summary>The election timeout in milliseconds.</summary>
-    public const string ElectionVariable = "STORE_ELECTION_TIMEOUT";
-
-    /// <summary>Set for one that writes a snapshot after each interval, however large its state is beside the log.</summary>
-    public const string EagerSnapshotsVariable = "STORE_EAGER_SNAPSHOTS";
-
-    /// <summary>Ends each answer: one that a kill has cut off is none.</summary>
-    public const char EndOfAnswer = '\u0003';
 
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
     static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(90); // seven members start slowly on a busy machine
@@ -52,8 +39,8 @@ sealed class StoreProcess : IAsyncDisposable
     /// <summary>The command that the next start is run by, as one that enters a network namespace; empty for none.</summary>
     public IReadOnlyList<string> Inside { get; set; } = [];
 
-    /// <summary>This assembly as a program, for the next start. ORCH_MEMBER names a build of it that starts faster.</summary>
-    public IReadOnlyList<string> Program { get; set; } = Environment.GetEnvironmentVariable("ORCH_MEMBER") is { } built ? [built] : ["dotnet", typeof(StoreProcess).Assembly.Location];
+    /// <summary>The member program, for the next start. ORCH_MEMBER names a build of it that starts faster.</summary>
+    public IReadOnlyList<string> Program { get; set; } = Environment.GetEnvironmentVariable("ORCH_MEMBER") is { } built ? [built] : ["dotnet", typeof(StoreMemberProgram).Assembly.Location];
 
     /// <summary>How far its clock is off after the next start, see <see cref="WrongClock"/>; null for the machine's own.</summary>
     public string? Clock { get; set; }
@@ -89,7 +76,7 @@ sealed class StoreProcess : IAsyncDisposable
         start.Environment["DOTNET_TC_CallCountThreshold"] = "4000"; // hexadecimal; likewise
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0"; // likewise
         start.Environment["DOTNET_EnableDiagnostics_IPC"] = start.Environment["DOTNET_EnableDiagnostics_Debugger"] = "0"; // who is killed leaves their sockets behind
-        if (Failpoint is { } failpoint) start.Environment[FailpointVariable] = failpoint;
+        if (Failpoint is { } failpoint) start.Environment[StoreMemberProgram.FailpointVariable] = failpoint;
         if (Clock is { } offset)
         {
             foreach (var (name, value) in WrongClock.Variables(offset)) start.Environment[name] = value;
@@ -180,7 +167,7 @@ sealed class StoreProcess : IAsyncDisposable
     {
         while (await process.StandardOutput.ReadLineAsync() is { } said)
         {
-            if (!said.EndsWith(EndOfAnswer)) continue;
+            if (!said.EndsWith(StoreMemberProgram.EndOfAnswer)) continue;
             var line = said[..^1];
             var space = line.IndexOf(' ', StringComparison.Ordinal);
             if (_answers.TryGetValue(line[..space], out var answers)) answers.Writer.TryWrite(line[(space + 1)..]);

@@ -1,4 +1,5 @@
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.StoreHost;
 using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
@@ -11,7 +12,7 @@ public sealed class ClockTests(ITestOutputHelper output)
     public async Task No_clock_of_a_follower_causes_an_election_or_a_wrong_answer()
     {
         // So long that no stall of this machine is taken for what a clock has done. Heartbeats keep their share of it.
-        await using var cluster = await StoreProcesses.StartAsync(prepare: process => process.Variables[StoreProcess.ElectionVariable] = "3000");
+        await using var cluster = await StoreProcesses.StartAsync(prepare: process => process.Variables[StoreMemberProgram.ElectionVariable] = "3000");
         var trial = new Trial(cluster, output);
         await trial.RunAsync(async () =>
         {

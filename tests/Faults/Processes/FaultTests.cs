@@ -1,4 +1,5 @@
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 using Xunit.Abstractions;
@@ -51,7 +52,7 @@ public sealed class FaultTests(ITestOutputHelper output)
     {
         await using var lan = await Lan.MakeAsync(servers);
         await using var cluster = await StoreProcesses.StartAsync(
-            snapshotEvery: random.Next(50, 101), count: servers, lan: lan, prepare: process => process.Variables[StoreProcess.EagerSnapshotsVariable] = "1");
+            snapshotEvery: random.Next(50, 101), count: servers, lan: lan, prepare: process => process.Variables[StoreMemberProgram.EagerSnapshotsVariable] = "1");
         var trial = new Trial(cluster, output, random.Next()) { Rate = rate };
         await trial.RunAsync(() => harm(trial, new Nemesis(cluster, lan, trial)));
     }

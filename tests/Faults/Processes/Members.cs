@@ -1,5 +1,6 @@
 using System.Globalization;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Processes;
@@ -28,7 +29,7 @@ sealed class Members(StoreProcesses cluster, Trial trial)
         foreach (var directory in data.GetDirectories()) directory.Delete(recursive: true);
         foreach (var file in data.GetFiles()) file.Delete();
         await ChangeAsync("remove", cluster.All.Length - 1);
-        lost.Variables[StoreProcess.JoinVariable] = "1";
+        lost.Variables[StoreMemberProgram.JoinVariable] = "1";
         await lost.StartAsync();
         await ChangeAsync("add", cluster.All.Length);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Store;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Faults.Processes;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 using Xunit.Abstractions;
@@ -64,7 +65,7 @@ public sealed class SlowDiskTests(ITestOutputHelper output) : IDisposable
         {
             process.Variables["LD_PRELOAD"] = _temp["slow-disk.so"];
             process.Variables[Switch] = _temp[$"slow-{Guid.NewGuid():N}"];
-            process.Variables[StoreProcess.ElectionVariable] = electionTimeout;
+            process.Variables[StoreMemberProgram.ElectionVariable] = electionTimeout;
         });
     }
 }

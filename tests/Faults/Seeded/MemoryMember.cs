@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Faults.Traffic;
 using Orchestrator.Store;
+using Orchestrator.StoreHost;
 
 namespace Orchestrator.Faults.Seeded;
 

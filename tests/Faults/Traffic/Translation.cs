@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.StoreHost;
 using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.Faults.Traffic;

@@ -5,7 +5,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Store;
 using Record = Orchestrator.Model.Meta.Record;
 
-namespace Orchestrator.ControlPlane.Tests.Store;
+namespace Orchestrator.StoreHost;
 
 /// <summary>What a store of records shows, each in one line of text. Names and data have none of the signs that part them.</summary>
 static class StoreText

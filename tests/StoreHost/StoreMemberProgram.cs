@@ -17,7 +17,7 @@ using Orchestrator.Store.Raft;
 using Record = Orchestrator.Model.Meta.Record;
 using Orchestrator.Testing;
 
-namespace Orchestrator.ControlPlane.Tests.Store;
+namespace Orchestrator.StoreHost;
 
 /// <summary>
 /// One server's store as a process of its own. Reads commands from standard input, "NUMBER VERB ARGUMENT", and answers on
@@ -25,6 +25,20 @@ namespace Orchestrator.ControlPlane.Tests.Store;
 /// </summary>
 static class StoreMemberProgram
 {
+    public const string FailpointVariable = "STORE_FAILPOINT";
+
+    /// <summary>Set for one of the first members that comes anew, as a later one does.</summary>
+    public const string JoinVariable = "STORE_JOINS";
+
+    /// <summary>The election timeout in milliseconds.</summary>
+    public const string ElectionVariable = "STORE_ELECTION_TIMEOUT";
+
+    /// <summary>Set for one that writes a snapshot after each interval, however large its state is beside the log.</summary>
+    public const string EagerSnapshotsVariable = "STORE_EAGER_SNAPSHOTS";
+
+    /// <summary>Ends each answer: one that a kill has cut off is none.</summary>
+    public const char EndOfAnswer = '\u0003';
+
     /// <param name="args">
     /// data directory, which member this is, snapshot interval in entries, the bytes of a segment of the log, how many revisions are kept, how many of the following are
     /// members from the start, ADDRESS:RAFTPORT=PEERPORT... One that is no member from the start joins.
@@ -43,18 +57,18 @@ static class StoreMemberProgram
             HistoryRevisions = int.Parse(args[4]),
             HistoryAge = TimeSpan.MaxValue, // commands bear any time here, and watchers are to see all of them
             PeerAt = raft => members.First(each => each.Raft.Equals(raft)).Peer,
-            Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(StoreProcess.JoinVariable) is not null,
+            Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(JoinVariable) is not null,
         };
-        if (Environment.GetEnvironmentVariable(StoreProcess.ElectionVariable) is { } timeout) options = options.WithElectionTimeout(TimeSpan.FromMilliseconds(int.Parse(timeout)));
+        if (Environment.GetEnvironmentVariable(ElectionVariable) is { } timeout) options = options.WithElectionTimeout(TimeSpan.FromMilliseconds(int.Parse(timeout)));
 
         var channels = new ConcurrentDictionary<StoreMember, Peer.PeerClient>();
-        if (Environment.GetEnvironmentVariable(StoreProcess.FailpointVariable) is { } failpoint) ArmedFailpoint.Arm(failpoint);
+        if (Environment.GetEnvironmentVariable(FailpointVariable) is { } failpoint) ArmedFailpoint.Arm(failpoint);
         if (options.Join) await ClusterStore.FetchSnapshotAsync(options, members[..first].Select(Connect), minIndex: 0, CancellationToken.None);
         await using var store = await OpenOrRebuildAsync();
         await using var server = await ServeAsync(store, new IPEndPoint(self.Raft.Address, self.Peer.Port));
         _ = ClaimAlwaysAsync(store);
         _ = EndWhenFailedAsync(store);
-        if (Environment.GetEnvironmentVariable(StoreProcess.EagerSnapshotsVariable) is not null) _ = SnapshotAlwaysAsync(store.Log, options.SnapshotEveryEntries);
+        if (Environment.GetEnvironmentVariable(EagerSnapshotsVariable) is not null) _ = SnapshotAlwaysAsync(store.Log, options.SnapshotEveryEntries);
         Say("0 ready");
 
         while (await Console.In.ReadLineAsync() is { } line)
@@ -251,7 +265,7 @@ static class StoreMemberProgram
     {
         lock (Console.Out)
         {
-            Console.Out.WriteLine(line + StoreProcess.EndOfAnswer);
+            Console.Out.WriteLine(line + EndOfAnswer);
             Console.Out.Flush();
         }
     }

@@ -1,9 +1,7 @@
-using Orchestrator.ControlPlane.Tests.Store;
-
-namespace Orchestrator.ControlPlane.Tests;
+namespace Orchestrator.StoreHost;
 
 /// <summary>
-/// What this assembly does when it is started as a program: the processes that tests kill. The test runner does not come by here.
+/// The processes that tests kill.
 /// </summary>
 static class Program
 {

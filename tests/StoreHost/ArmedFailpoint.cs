@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Tests.Store;
+namespace Orchestrator.StoreHost;
 
 /// <summary>What a member does once when it comes to a place, as it was told: "PLACE:panic" ends the process as kill -9 does, "PLACE:sleep" holds the thread, "PLACE:error" is a failing disk.</summary>
 static class ArmedFailpoint
