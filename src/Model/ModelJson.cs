@@ -71,6 +71,8 @@ public static class ModelJson
 
     static void LeaveOutWhatSaysNothing(JsonTypeInfo type)
     {
+        // An ignored member, such as Resource.Name, would swallow an undeclared field of its name.
+        foreach (var ignored in type.Properties.Where(static property => property is { Get: null, Set: null }).ToList()) type.Properties.Remove(ignored);
         foreach (var property in type.Properties.Where(static property => !property.IsExtensionData))
         {
             if (typeof(System.Collections.IEnumerable).IsAssignableFrom(property.PropertyType) && property.PropertyType != typeof(string))

@@ -16,7 +16,10 @@ public sealed class FinalizerTests
     [Fact]
     public void An_object_goes_with_its_last_finalizer()
     {
-        var widget = new Unstructured("example.com/v1", "Widget") { Metadata = Meta("w") with { Finalizers = ["a", "b"] } };
+        var widget = new Unstructured("example.com/v1", "Widget")
+        {
+            Metadata = Meta("w") with { Finalizers = ["a", "b"] },
+        };
         _store.Apply(new Create(widget));
 
         _store.Apply(new Delete(widget.Key));
@@ -83,7 +86,12 @@ public sealed class FinalizerTests
     public void A_pod_that_is_deleted_at_once_has_failed_while_its_finalizers_keep_it()
     {
         var ready = new Condition { Type = PodConditions.Ready, Status = ConditionStatus.True };
-        var key = Create(Placed() with { Status = new PodStatus { Phase = PodPhase.Running, Conditions = [ready] } });
+        var key = Create(
+            Placed() with
+            {
+                Status = new PodStatus { Phase = PodPhase.Running, Conditions = [ready] },
+            }
+        );
 
         _store.Apply(new Delete(key, GraceSeconds: 0));
 
@@ -98,13 +106,25 @@ public sealed class FinalizerTests
         if (kind == Pod.KindName)
             return (Create(pod), [new Delete(pod.Key, GraceSeconds: 0)]);
 
-        var claim = new PersistentVolumeClaim { Metadata = Meta("data"), Spec = new() { VolumeName = "disk" } };
+        var claim = new PersistentVolumeClaim
+        {
+            Metadata = Meta("data"),
+            Spec = new() { VolumeName = "disk" },
+        };
         var volume = new PersistentVolume
         {
             Metadata = Meta("disk", ""),
-            Spec = new() { ClaimRef = new() { Namespace = "shop", Name = "data", Uid = "data" } },
+            Spec = new()
+            {
+                ClaimRef = new()
+                {
+                    Namespace = "shop",
+                    Name = "data",
+                    Uid = "data",
+                },
+            },
         };
-        (Resource held, Resource holder) = kind switch
+        var (held, holder) = kind switch
         {
             Namespace.KindName => (new Namespace { Metadata = Meta("shop", "") }, pod),
             PersistentVolumeClaim.KindName => (claim, pod),
@@ -118,14 +138,33 @@ public sealed class FinalizerTests
         new()
         {
             Metadata = Meta("p"),
-            Spec = new PodSpec { NodeName = "n1", Volumes = [new() { Name = "data", PersistentVolumeClaim = new() { ClaimName = "data" } }] },
+            Spec = new PodSpec
+            {
+                NodeName = "n1",
+                Volumes =
+                [
+                    new()
+                    {
+                        Name = "data",
+                        PersistentVolumeClaim = new() { ClaimName = "data" },
+                    },
+                ],
+            },
         };
 
-    static ObjectMeta Meta(string name, string @namespace = "shop") => new() { Name = name, Namespace = @namespace, Uid = name };
+    static ObjectMeta Meta(string name, string @namespace = "shop") =>
+        new()
+        {
+            Name = name,
+            Namespace = @namespace,
+            Uid = name,
+        };
 
     ResourceKey Create(Resource resource)
     {
-        _store.Apply(new Create(resource with { Metadata = resource.Metadata with { Finalizers = ["example.com/hold"] } }));
+        _store.Apply(
+            new Create(resource with { Metadata = resource.Metadata with { Finalizers = ["example.com/hold"] } })
+        );
         return resource.Key;
     }
 

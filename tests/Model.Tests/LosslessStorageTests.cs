@@ -40,18 +40,26 @@ public sealed class LosslessStorageTests
     [InlineData("otherFields")]
     public void A_field_named_like_a_member_of_the_record_survives(string field)
     {
-        var widget = StateFixture.Parse($$"""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w"},"{{field}}":"kept"}""");
+        var widget = StateFixture.Parse(
+            $$"""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w"},"{{field}}":"kept"}"""
+        );
 
         _store.Apply(new Create(widget));
 
-        Assert.Equal("kept", Assert.IsType<Unstructured>(_store.ThroughSnapshot().Find(widget.Key)).Field(field)?.GetString());
+        Assert.Equal(
+            "kept",
+            Assert.IsType<Unstructured>(_store.ThroughSnapshot().Find(widget.Key)).Field(field)?.GetString()
+        );
     }
 
     [Theory]
     [InlineData("v1", "ConfigMap")]
     [InlineData("apps/v1", "Deployment")]
     [InlineData("example.com/v1", "Widget")]
-    public void An_update_of_an_undeclared_field_alone_is_a_change_and_a_repeated_one_is_none(string apiVersion, string kind)
+    public void An_update_of_an_undeclared_field_alone_is_a_change_and_a_repeated_one_is_none(
+        string apiVersion,
+        string kind
+    )
     {
         _store.Apply(new Create(With(1)));
 
@@ -59,7 +67,9 @@ public sealed class LosslessStorageTests
         Assert.Empty(_store.Apply(new Update(With(2))).Changes);
 
         Resource With(int value) =>
-            StateFixture.Parse($$"""{"apiVersion":"{{apiVersion}}","kind":"{{kind}}","metadata":{"name":"x"},"extra":{{value}}}""");
+            StateFixture.Parse(
+                $$"""{"apiVersion":"{{apiVersion}}","kind":"{{kind}}","metadata":{"name":"x"},"extra":{{value}}}"""
+            );
     }
 
     [Fact]
@@ -67,7 +77,9 @@ public sealed class LosslessStorageTests
     {
         string[] versions = ["gateway.networking.k8s.io/v1", "networking.istio.io/v1", "v1"];
         var gateways = versions
-            .Select(version => StateFixture.Parse($$$"""{"apiVersion":"{{{version}}}","kind":"Gateway","metadata":{"name":"g"}}"""))
+            .Select(version =>
+                StateFixture.Parse($$$"""{"apiVersion":"{{{version}}}","kind":"Gateway","metadata":{"name":"g"}}""")
+            )
             .ToList();
 
         _store.Apply([.. gateways.Select(each => new Create(each))]);
@@ -88,10 +100,15 @@ public sealed class LosslessStorageTests
         _store.Apply(new UpdateStatus(Widget(spec: 3, status: 3)));
 
         var stored = Assert.IsType<Unstructured>(_store.State.Find(Widget(0, 0).Key));
-        Assert.Equal((2, 3, 2L), (stored.Field("spec")?.GetInt32(), stored.Field("status")?.GetInt32(), stored.Metadata.Generation));
+        Assert.Equal(
+            (2, 3, 2L),
+            (stored.Field("spec")?.GetInt32(), stored.Field("status")?.GetInt32(), stored.Metadata.Generation)
+        );
 
         static Resource Widget(int spec, int status) =>
-            StateFixture.Parse($$"""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w"},"spec":{{spec}},"status":{{status}}}""");
+            StateFixture.Parse(
+                $$"""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w"},"spec":{{spec}},"status":{{status}}}"""
+            );
     }
 
     [Theory]
@@ -102,7 +119,9 @@ public sealed class LosslessStorageTests
         _store.Apply(new Create(Named("same")));
         _store.Indexed = indexed;
 
-        var changes = _store.Apply(new Create(Named("a")), new Update(Named("same")), new Create(Named("b")), new Create(Named("c"))).Changes;
+        var changes = _store
+            .Apply(new Create(Named("a")), new Update(Named("same")), new Create(Named("b")), new Create(Named("c")))
+            .Changes;
 
         Assert.Equal([null, second, third], changes.Select(change => change.After!.Metadata.ChangeIndex));
         Assert.Empty(_store.Apply(new Update(Named("c"))).Changes);
@@ -124,7 +143,9 @@ public sealed class LosslessStorageTests
             case JsonTypeInfoKind.Object:
                 Assert.True(schema.Type.IsAssignableTo(typeof(Extensible)), $"{schema.Type.Name} is not Extensible");
                 var json = new JsonObject { [Undeclared] = JsonNode.Parse(Value) };
-                foreach (var property in schema.Properties.Where(each => each is { Set: not null, IsExtensionData: false }))
+                foreach (
+                    var property in schema.Properties.Where(each => each is { Set: not null, IsExtensionData: false })
+                )
                 {
                     if (property.IsRequired || HasRecords(SchemaOf(property.PropertyType)))
                         json[property.Name] = Sample(SchemaOf(property.PropertyType));
@@ -149,7 +170,9 @@ public sealed class LosslessStorageTests
             JsonArray list => [.. list.SelectMany(UndeclaredPaths)],
             JsonObject map =>
             [
-                .. map.SelectMany(field => field.Value?.ToJsonString() == Value ? [map.GetPath()] : UndeclaredPaths(field.Value))
+                .. map.SelectMany(field =>
+                        field.Value?.ToJsonString() == Value ? [map.GetPath()] : UndeclaredPaths(field.Value)
+                    )
                     .Order(StringComparer.Ordinal),
             ],
             _ => [],

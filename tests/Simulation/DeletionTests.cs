@@ -111,7 +111,10 @@ public sealed class DeletionTests
 
         _cluster.Advance(TimeSpan.FromMinutes(3));
 
-        Assert.Equal(["CronJob", "Service"], _cluster.State.Objects.Keys.Where(kind => _cluster.State.In<Resource>(kind, Namespace.Default).Any()));
+        Assert.Equal(
+            ["CronJob", "Service"],
+            _cluster.State.Objects.Keys.Where(kind => _cluster.State.In<Resource>(kind, Namespace.Default).Any())
+        );
     }
 
     [Fact]

@@ -57,8 +57,17 @@ public static class Deletion
     // Without finalizers it would be gone now. Its node may never report again, so its resources are released here.
     static Pod Failed(Pod pod, DateTimeOffset now)
     {
-        var unready = new Condition { Type = PodConditions.Ready, Status = ConditionStatus.False, Reason = "PodFailed", LastTransitionTime = now };
-        return pod with { Status = pod.Status with { Phase = PodPhase.Failed, Conditions = pod.Status.Conditions.With(unready) } };
+        var unready = new Condition
+        {
+            Type = PodConditions.Ready,
+            Status = ConditionStatus.False,
+            Reason = "PodFailed",
+            LastTransitionTime = now,
+        };
+        return pod with
+        {
+            Status = pod.Status with { Phase = PodPhase.Failed, Conditions = pod.Status.Conditions.With(unready) },
+        };
     }
 
     static bool IsInUse(ClusterState state, Resource stored, Delete delete) =>

@@ -29,7 +29,10 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
         if (staying.Count == references.Count)
             return Plan.Nothing;
         if (staying.Count > 0)
-            return new([new Update(dependent.WithOwners(staying))], $"{dependent.Key}: drops references to deleted owners");
+            return new(
+                [new Update(dependent.WithOwners(staying))],
+                $"{dependent.Key}: drops references to deleted owners"
+            );
 
         var delete = Delete.Asked(dependent.Key) with { Uid = dependent.Metadata.Uid };
         var waiting = references.FirstOrDefault(each => owners.Find(dependent, each) is not null);
@@ -50,9 +53,13 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
     {
         // A dependent that is already waiting may be waiting for this object, in a cycle that would never end.
         if (dependents.Any(OwnerFinalizers.WaitsForDependents))
-            owner = owner.WithOwners(owner.Metadata.OwnerReferences.Select(each => each with { BlockOwnerDeletion = false }));
+            owner = owner.WithOwners(
+                owner.Metadata.OwnerReferences.Select(each => each with { BlockOwnerDeletion = false })
+            );
         return owner.WithFinalizers(
-            owner.Metadata.Finalizers.Where(each => each != Deletion.OrphanFinalizer).Union([Deletion.ForegroundFinalizer])
+            owner
+                .Metadata.Finalizers.Where(each => each != Deletion.OrphanFinalizer)
+                .Union([Deletion.ForegroundFinalizer])
         );
     }
 

@@ -27,7 +27,10 @@ public abstract record GarbageTask
             .. objects.Where(OwnerFinalizers.AreDue).Select(owner => new OwnerFinalizers(owner.Key)),
             .. state.OwnerUids().Select(uid => new Dependents(uid)),
             .. namespaces.Where(name => NamespaceContent.IsDue(state, name)).Select(name => new NamespaceContent(name)),
-            .. state.NodesWithPods().Where(name => RemovedNodePods.AreDue(state, name)).Select(name => new RemovedNodePods(name)),
+            .. state
+                .NodesWithPods()
+                .Where(name => RemovedNodePods.AreDue(state, name))
+                .Select(name => new RemovedNodePods(name)),
         ];
     }
 

@@ -25,7 +25,8 @@ public sealed record OwnerFinalizers(ResourceKey Owner) : GarbageTask
         return orphaning.IsEmpty ? Release(owner, Deletion.OrphanFinalizer) : orphaning with { NextCheck = now };
     }
 
-    internal static bool AreDue(Resource owner) => IsHeldBy(owner, Deletion.OrphanFinalizer) || WaitsForDependents(owner);
+    internal static bool AreDue(Resource owner) =>
+        IsHeldBy(owner, Deletion.OrphanFinalizer) || WaitsForDependents(owner);
 
     // With both finalizers the dependents are orphaned, which destroys nothing.
     internal static bool WaitsForDependents(Resource owner) =>

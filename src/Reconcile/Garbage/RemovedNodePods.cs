@@ -23,7 +23,10 @@ public sealed record RemovedNodePods(string NodeName) : GarbageTask
     public override Plan Reconcile(ClusterState state, DateTimeOffset now, TimeSpan nodeLease) =>
         AreDue(state, NodeName)
             ? PlanBatch.Combine(
-                state.PodsOn(NodeName).Where(pod => !pod.AwaitsFinalizers()).Select(pod => Collect(pod, now, nodeLease)),
+                state
+                    .PodsOn(NodeName)
+                    .Where(pod => !pod.AwaitsFinalizers())
+                    .Select(pod => Collect(pod, now, nodeLease)),
                 now
             )
             : Plan.Nothing;
@@ -40,6 +43,8 @@ public sealed record RemovedNodePods(string NodeName) : GarbageTask
         var stopped = (pod.Metadata.DeletionTimestamp ?? now) + nodeLease + Fence;
         if (!Fencing.RunsAtMostOnce(pod) || stopped <= now)
             return new([new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0)], because);
-        return pod.IsBeingDeleted() ? new([], NextCheck: stopped) : new([new Delete(pod.Key, pod.Metadata.Uid)], because, stopped);
+        return pod.IsBeingDeleted()
+            ? new([], NextCheck: stopped)
+            : new([new Delete(pod.Key, pod.Metadata.Uid)], because, stopped);
     }
 }

@@ -59,6 +59,7 @@ public sealed class CommonWordsTests
     {
         var types = JsonNode.Parse(Vocabulary.Own.Text)!;
         Assert.True(types["PodSpec"]!.AsObject().Remove("hostNetwork"));
+        Assert.True(types["PodSpec"]!.AsObject().Remove("*")); // it keeps only what it declares
         return Vocabulary.Parse(types.ToJsonString());
     }
 

@@ -123,8 +123,19 @@ public sealed class CascadeTests
     [Fact]
     public void An_owner_is_found_in_its_own_group_and_without_a_namespace()
     {
-        var foreign = new Unstructured("example.com/v1", "ConfigMap") { Metadata = new() { Name = "x", Uid = "foreign" } };
-        var builtIn = new ConfigMap { Metadata = new() { Name = "x", Namespace = "default", Uid = "built-in" } };
+        var foreign = new Unstructured("example.com/v1", "ConfigMap")
+        {
+            Metadata = new() { Name = "x", Uid = "foreign" },
+        };
+        var builtIn = new ConfigMap
+        {
+            Metadata = new()
+            {
+                Name = "x",
+                Namespace = "default",
+                Uid = "built-in",
+            },
+        };
         var cluster = new Collector(foreign, builtIn, Widget("a", foreign), Widget("b", builtIn));
 
         cluster.Delete(foreign, Deletion.ForegroundFinalizer);
@@ -137,10 +148,34 @@ public sealed class CascadeTests
     [InlineData("apps/v1", "ConfigMap", "x")]
     [InlineData("v1", "configmap", "x")]
     [InlineData("v1", "ConfigMap", "misspelt")]
-    public void A_stored_reference_that_is_right_only_in_its_uid_still_holds(string apiVersion, string kind, string name)
+    public void A_stored_reference_that_is_right_only_in_its_uid_still_holds(
+        string apiVersion,
+        string kind,
+        string name
+    )
     {
-        var owner = new ConfigMap { Metadata = new() { Name = "x", Namespace = "default", Uid = "u" } };
-        var cluster = new Collector(owner, Widget("w").WithOwners([new() { ApiVersion = apiVersion, Kind = kind, Name = name, Uid = "u" }]));
+        var owner = new ConfigMap
+        {
+            Metadata = new()
+            {
+                Name = "x",
+                Namespace = "default",
+                Uid = "u",
+            },
+        };
+        var cluster = new Collector(
+            owner,
+            Widget("w")
+                .WithOwners([
+                    new()
+                    {
+                        ApiVersion = apiVersion,
+                        Kind = kind,
+                        Name = name,
+                        Uid = "u",
+                    },
+                ])
+        );
         Assert.Empty(cluster.Removed);
 
         cluster.Delete(owner);
@@ -184,7 +219,15 @@ public sealed class CascadeTests
     [Fact]
     public void A_terminating_namespace_waits_for_the_finalizers_of_its_content_and_then_for_its_own()
     {
-        var home = new Namespace { Metadata = new() { Name = "default", Uid = "default", Finalizers = [Hold] } };
+        var home = new Namespace
+        {
+            Metadata = new()
+            {
+                Name = "default",
+                Uid = "default",
+                Finalizers = [Hold],
+            },
+        };
         var cluster = new Collector(home, Top, Widget("held").WithFinalizers([Hold]));
 
         cluster.Delete(home);

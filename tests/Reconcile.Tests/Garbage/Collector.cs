@@ -14,7 +14,13 @@ sealed class Collector
 
     public Collector(params IEnumerable<Resource> resources)
     {
-        State = ClusterState.Of([new Namespace { Metadata = new() { Name = "default", Uid = "default" } }, .. resources]);
+        State = ClusterState.Of([
+            new Namespace
+            {
+                Metadata = new() { Name = "default", Uid = "default" },
+            },
+            .. resources,
+        ]);
         _woken.AddRange(Work.All(State));
         Settle();
     }
@@ -28,7 +34,13 @@ sealed class Collector
     public static Resource Widget(string name, params Resource[] owners) =>
         new Unstructured("example.com/v1", "Widget")
         {
-            Metadata = new() { Name = name, Namespace = "default", Uid = name, OwnerReferences = [.. owners.Select(Owners.ReferenceTo)] },
+            Metadata = new()
+            {
+                Name = name,
+                Namespace = "default",
+                Uid = name,
+                OwnerReferences = [.. owners.Select(Owners.ReferenceTo)],
+            },
         };
 
     public Resource this[Resource resource] => Assert.IsAssignableFrom<Resource>(State.Find(resource.Key));
@@ -38,7 +50,11 @@ sealed class Collector
         Write(
             finalizer is null
                 ? [new Delete(resource.Key)]
-                : [new Update(this[resource].WithFinalizers([.. this[resource].Metadata.Finalizers, finalizer])), new Delete(resource.Key)]
+                :
+                [
+                    new Update(this[resource].WithFinalizers([.. this[resource].Metadata.Finalizers, finalizer])),
+                    new Delete(resource.Key),
+                ]
         );
 
     public void Release(Resource resource) => Write(new Update(this[resource].WithFinalizers([])));
@@ -49,11 +65,15 @@ sealed class Collector
         Settle();
     }
 
-    Plan Decide(Work work) => work.Decide(State, Given.Now, new Ids(0), TimeSpan.FromSeconds(3), IPNetwork.Parse("10.244.0.0/16"));
+    Plan Decide(Work work) =>
+        work.Decide(State, Given.Now, new Ids(0), TimeSpan.FromSeconds(3), IPNetwork.Parse("10.244.0.0/16"));
 
     void Apply(IReadOnlyList<Operation> operations)
     {
-        var (next, result, changes) = StateMachine.Apply(State, new Command($"r{_requests++}", Given.Now, "test") { Operations = operations });
+        var (next, result, changes) = StateMachine.Apply(
+            State,
+            new Command($"r{_requests++}", Given.Now, "test") { Operations = operations }
+        );
         Assert.IsType<Applied>(result);
         Assert.NotEmpty(changes); // a command that changes nothing is a busy loop in the making
         State = next;

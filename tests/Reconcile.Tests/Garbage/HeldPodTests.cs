@@ -15,7 +15,10 @@ public sealed class HeldPodTests
 {
     static readonly Pod Running = (Pod)Given.Pod("db-0", (StatefulSet.KindName, "db")).WithFinalizers([Collector.Hold]);
     static readonly PodStatus Ended = new() { Phase = PodPhase.Succeeded };
-    static readonly Node Node = new() { Metadata = new ObjectMeta { Name = "n1", Uid = "n1" } };
+    static readonly Node Node = new()
+    {
+        Metadata = new ObjectMeta { Name = "n1", Uid = "n1" },
+    };
 
     [Theory]
     [InlineData(true)]
@@ -29,7 +32,9 @@ public sealed class HeldPodTests
             state = Given.After(state, new([operation]));
 
         Assert.Equal((PodPhase.Succeeded, true), (Stored(state).Status.Phase, Stored(state).AwaitsFinalizers()));
-        Assert.DoesNotContain(PodReports.ToOperations(Stored(state), isRemoved: true, () => Ended), each => each is Delete);
+        Assert.DoesNotContain(PodReports.ToOperations(Stored(state), isRemoved: true, () => Ended), each =>
+            each is Delete
+        );
     }
 
     [Fact]
@@ -63,7 +68,13 @@ public sealed class HeldPodTests
     [Fact]
     public void A_pod_that_names_a_node_which_has_not_joined_waits_for_it_for_a_while()
     {
-        var state = Given.State(Running with { Metadata = new() { Name = "p", CreationTimestamp = Given.Now }, Status = new() });
+        var state = Given.State(
+            Running with
+            {
+                Metadata = new() { Name = "p", CreationTimestamp = Given.Now },
+                Status = new(),
+            }
+        );
         var task = new RemovedNodePods("n1");
 
         var waiting = task.Reconcile(state, Given.Now, TimeSpan.Zero);
