@@ -11,7 +11,6 @@ using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Tests.Api;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;

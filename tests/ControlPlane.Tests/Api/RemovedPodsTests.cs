@@ -1,5 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
