@@ -115,7 +115,7 @@ public sealed class ManifestReader
     void Findings(MappingNode mapping, string path, JsonObject? json, ResourceDefinition kind, IReadOnlyList<string> said)
     {
         if (json is null || Decoded(json, kind) is not { } resource) return;
-        foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced))
+        foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced).All)
         {
             var full = Field.Below(path, below);
             if (!said.Any(each => FieldPath.Covers(each, full) || FieldPath.Covers(full, each)))
@@ -125,7 +125,7 @@ public sealed class ManifestReader
 
     bool Report(MappingNode mapping, string path, Resource resource, ResourceDefinition kind)
     {
-        var findings = ObjectValidation.Check(resource, kind.Namespaced);
+        var findings = ObjectValidation.Check(resource, kind.Namespaced).All;
         foreach (var (below, message) in findings) _problems.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
         return findings.Count == 0;
     }

@@ -17,11 +17,9 @@ public static class StoredForm
         Kinds.Find(kind.ApiVersion, kind.Kind)?.Schema ?? ModelJson.SchemaOf<Unstructured>();
 
     /// <summary>The JSON that the record can be deserialized from; null if there are problems.</summary>
-    /// <param name="fillDefaults">False keeps a spec exactly as it is stored already.</param>
     public static JsonObject? Check(
         JsonObject json,
         ResourceDefinition kind,
-        bool fillDefaults,
         out IReadOnlyList<Problem> problems
     )
     {
@@ -42,8 +40,7 @@ public static class StoredForm
         var read = new SchemaCheck(found, [], kind) { TakesSystemFields = true }.CheckDocument(document, "");
         if (found.Count > 0)
             return null;
-        if (fillDefaults)
-            Defaults.Fill(read, type);
+        Defaults.Fill(read, type);
         return read;
     }
 }

@@ -85,7 +85,7 @@ public sealed class AdmissionChain
             },
             _ => created,
         };
-        var invalid = ObjectRules.CheckCreate(created, IsNamespaced(created));
+        var invalid = RulesFor(step, created).CheckCreate(created);
         var limited = created is Pod admitted ? PodAdmission.Check(_policies, admitted).ToList() : [];
         // Where a LimitRange's default made the pod invalid, its message says so.
         Report(
@@ -110,7 +110,7 @@ public sealed class AdmissionChain
             return wanted; // the state machine rejects it
         Report(step, wanted.Key, Manifests.Merging.Apply.OfClaim(wanted, live));
         var updated = Allocate(step, SystemFields.ForUpdate(_draft, step, wanted, live));
-        Report(step, wanted.Key, ObjectRules.CheckUpdate(updated, live, IsNamespaced(updated)));
+        Report(step, wanted.Key, RulesFor(step, updated).CheckUpdate(updated, live));
         return updated;
     }
 
@@ -160,8 +160,7 @@ public sealed class AdmissionChain
         return allocated;
     }
 
-    bool IsNamespaced(Resource resource) =>
-        _draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0;
+    ObjectRules RulesFor(WriteStep step, Resource resource) => new(_draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0, AsUpstream: step.IsWhole);
 
     void Report(
         WriteStep step,

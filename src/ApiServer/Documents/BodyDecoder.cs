@@ -44,6 +44,8 @@ sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Sch
         List<string> unknown = [];
         var decoded = ObjectDecoder.Decode(body, schema, unknown);
         (decoded["apiVersion"], decoded["kind"]) = (apiVersion, kind);
+        if (body["metadata"]?["managedFields"] is JsonArray { Count: 0 })
+            decoded["metadata"]?["managedFields"] = new JsonArray(); // resets them, whereas absent ones stay
         List<string> findings =
         [
             .. target.DuplicateFields.Select(path => $"duplicate field \"{path}\""),

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -10,6 +12,8 @@ static class DerivedFields
 {
     public static void Add(Resource resource, JsonObject json)
     {
+        if (resource is Job { Status.StartTime: null })
+            At(json, "status").Remove("ready");
         switch (resource)
         {
             case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
@@ -24,12 +28,30 @@ static class DerivedFields
             case Namespace:
                 At(json, "spec").TryAdd("finalizers", new JsonArray("kubernetes"));
                 break;
+            case Service service:
+                AddToService(service.Spec, At(json, "spec"));
+                break;
             case Pod pod:
+                At(json, "spec").TryAdd("priority", 0);
+                At(json, "spec").TryAdd("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
                 At(json, "status").TryAdd("qosClass", Quality.Of(pod.Spec).ToString());
                 if (pod.Status.HostIp is { } address)
                     At(json, "status").TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
                 break;
         }
+    }
+
+    static void AddToService(ServiceSpec spec, JsonObject json)
+    {
+        if (!spec.IsOnNodes && json["externalIPs"] is null)
+            json.Remove("externalTrafficPolicy");
+        if (spec.Type == ServiceType.ExternalName)
+            json.Remove("internalTrafficPolicy");
+        if (spec.Type == ServiceType.ExternalName || spec.ClusterIp is not { } address)
+            return;
+        json.TryAdd("clusterIPs", new JsonArray(address));
+        json.TryAdd("ipFamilies", new JsonArray(nameof(IpFamily.IPv4)));
+        json.TryAdd("ipFamilyPolicy", nameof(IpFamilyPolicy.SingleStack));
     }
 
     static JsonObject At(JsonObject json, params string[] path) =>

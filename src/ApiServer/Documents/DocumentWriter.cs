@@ -8,6 +8,7 @@ using Orchestrator.Manifests;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -17,9 +18,6 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 {
     const string Modified =
         "the object has been modified; please apply your changes to the latest version and try again";
-
-    /// <summary>Upstream's limit for all annotations of an object.</summary>
-    const int MaxAnnotationBytes = 256 << 10;
 
     static readonly string[] ServerSet =
     [
@@ -114,7 +112,9 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
             return;
         }
 
-        var updated = Stored(after, (live, before));
+        if (live is Service)
+            ServiceTypeChange.DropStaleFields(before, after);
+        var updated = _codec.Store(after, (live, before));
         Add(new WriteStep(0, IsStatusWrite ? new UpdateStatus(updated) { WithMetadata = true } : new Update(updated)));
     }
 
@@ -145,34 +145,22 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         foreach (var name in ServerSet)
             document["metadata"]?.AsObject().Remove(name);
         // A node registers with its status. Of all others it is observed later.
-        if (HasStatus && Kind.StorageName != Node.KindName && document.Remove("status"))
-            document = ObjectCodec.Normalize(document, Kind);
-        Add(new WriteStep(0, new Create(Stored(document, null))));
+        if (HasStatus && Kind.StorageName != Node.KindName)
+            document.Remove("status");
+        Add(new WriteStep(0, new Create(_codec.Store(document, null))));
     }
 
     void Add(WriteStep step)
     {
         if (target.Subresource.Length == 0 && step.Resource is { } resource)
         {
-            _decoder.Warnings.AddRange(ObjectRules.Warnings(resource).Select(each => $"{each.Path}: {each.Message}"));
+            _decoder.Warnings.AddRange(new ObjectRules(Kind.Namespaced, AsUpstream: true).Warnings(resource).Select(each => $"{each.Path}: {each.Message}"));
             if (Kind.NoEffectWarning is { } warning)
                 _decoder.Warnings.Add(warning);
         }
 
         draft.Steps.Add(step with { Warnings = _decoder.Warnings, IsWhole = true });
     }
-
-    Resource Stored(JsonObject document, (Resource Resource, JsonObject Document)? live)
-    {
-        var resource = _codec.Store(document, live);
-        var (size, had) = (AnnotationSize(resource), live is { } stored ? AnnotationSize(stored.Resource) : 0);
-        if (size > MaxAnnotationBytes && size > had)
-            throw Invalid("metadata.annotations", $"Too long: may not be more than {MaxAnnotationBytes} bytes");
-        return resource;
-    }
-
-    static int AnnotationSize(Resource resource) =>
-        resource.Metadata.Annotations.Sum(each => each.Key.Length + each.Value.Length);
 
     /// <summary>Warns before the defaults are added, so only of what the client set.</summary>
     JsonObject Defaulted(JsonObject decoded, JsonObject? before)
@@ -196,6 +184,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         CheckVersion(live, sent);
         if ((string?)sent["metadata"]?["uid"] is { } uid && uid != live.Metadata.Uid)
             throw Invalid("metadata.uid", $"Invalid value: \"{uid}\": field is immutable");
+        if (!IsStatusWrite && sent["metadata"]?["deletionTimestamp"] is { } time && live.Metadata.DeletionTimestamp is null)
+            throw Invalid("metadata.deletionTimestamp", $"Invalid value: \"{time}\": field is immutable");
         if (!IsStatusWrite)
         {
             Copy(before["metadata"], sent["metadata"], ServerSet);

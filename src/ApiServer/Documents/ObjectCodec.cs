@@ -15,6 +15,8 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Converts between stored records and the objects that Kubernetes clients see, for one served version of a kind.</summary>
 public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition served)
 {
+    static readonly string[] Parts = ["spec", "status"];
+
     readonly ResourceDefinition _stored = registry.FindByStorageName(served.StorageName) ?? served;
 
     public ResourceDefinition Served => served;
@@ -29,6 +31,8 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
             metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
         if (!served.HasGeneration)
             metadata.Remove("generation");
+        else if (resource.Metadata is { DeletionTimestamp: not null, Generation: { } generation })
+            metadata["generation"] = generation + 1; // operators that watch the generation must notice a deletion
         return document;
     }
 
@@ -39,32 +43,27 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
     public Resource Store(JsonObject document, (Resource Resource, JsonObject Document)? live)
     {
         var wanted = Convert(document, _stored);
-        var (json, isSameSpec) = (wanted, false);
-        if (live is var (resource, presented))
-        {
-            var before = Convert(presented, _stored);
-            json = KeepUnchanged(wanted, before, Raw(resource), _stored.Schema);
-            isSameSpec = JsonNode.DeepEquals(wanted["spec"], before["spec"]);
-        }
-
-        var record = _stored.RecordOf();
+        var before = live is null ? null : Convert(live.Value.Document, _stored);
+        var json = live is null ? wanted : KeepUnchanged(wanted, before!, Raw(live.Value.Resource), _stored.Schema); // both or neither
         var name = (string?)document["metadata"]?["name"] ?? "";
-        var read = StoredForm.Check(json, _stored, fillDefaults: !isSameSpec, out var problems)
-            ?? throw ApiException.Invalid(
-                served.Group,
-                served.Kind,
-                name,
-                [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]
-            );
-        var typed = (Resource)read.Deserialize(record)!; // it is an object
-        if (typed is Unstructured)
-            return typed;
+        var read = StoredForm.Check(json, _stored, out var problems)
+            ?? throw ApiException.Invalid(served.Group, served.Kind, name, [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]);
+        var record = _stored.RecordOf();
+        if (record.Type == typeof(Unstructured))
+            return Deserialize(read);
 
-        var stored = Raw(typed);
-        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, "metadata")
-            ? (Resource)stored.Deserialize(record)! // as above
-            : typed;
+        // What is not written needs no notes, and a spec that is unchanged stays exactly as it is stored.
+        string[] untouched = [.. Parts.Where(part => wanted[part] is null || JsonNode.DeepEquals(wanted[part], before?[part]))];
+        if (live is not null && untouched.Contains("spec") && Encoded(live.Value.Resource).Remove("spec", out var spec))
+            read["spec"] = spec;
+        var typed = Deserialize(read);
+        var stored = Encoded(typed);
+        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, ["metadata", .. untouched]) ? Deserialize(stored) : typed;
+
+        Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(record)!; // it is an object
     }
+
+    static JsonObject Encoded(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(); // a record is an object
 
     /// <summary>Decodes and defaults, as upstream does with whatever it reads.</summary>
     public static JsonObject Normalize(JsonObject json, ResourceDefinition kind)

@@ -21,6 +21,7 @@ public sealed partial class ClusterService
         var state = start is null
             ? await StateAsync(request.At, request.Consistency, context.CancellationToken)
             : await StateAsync(new Moment { Revision = start.Revision }, request.Consistency, context.CancellationToken);
+        if (start is not null && request.At is null && TransientKinds.Has(start.After)) state = store.ExactStateAt(start.Revision); // history has none of these
         var reply = new ListReply { Revision = state.Revision };
         var bytes = 0;
         ResourceKey? last = null;

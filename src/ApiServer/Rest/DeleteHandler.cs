@@ -86,14 +86,18 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
         );
     }
 
-    // Kubernetes marks a pod before it removes it, and clients read the grace period from the response.
+    // Kubernetes marks these two before it removes them, and clients read the marks from the response.
     Resource AsDeleted(Resource live) =>
-        live is Pod
-            ? live with
+        live switch
+        {
+            Pod => live with { Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 } },
+            Namespace empty => empty with
             {
-                Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 },
-            }
-            : live;
+                Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow() },
+                Status = empty.Status with { Phase = Namespace.Terminating },
+            },
+            _ => live,
+        };
 
     static JsonObject Deleted(RestRequest request, Resource live)
     {

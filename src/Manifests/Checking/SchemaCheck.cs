@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
@@ -109,6 +110,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         }
 
         var parent = UndeclaredField.SchemaAt(kind.Schema, _fields);
+        if (kind.IsBuiltIn && parent?.Type == SchemaType.Any) return true;
         var upstream = Field.KnownUpstream(schema).Concat(parent?.Fields.Keys ?? []);
         if (!upstream.Contains(entry.Key))
         {

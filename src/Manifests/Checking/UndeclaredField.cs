@@ -15,6 +15,8 @@ static class UndeclaredField
         var schema = root;
         foreach (var name in fields)
         {
+            if (schema.Type == SchemaType.Any)
+                break;
             if (!schema.Fields.TryGetValue(name, out var field))
                 return null;
             for (schema = field.Schema; schema.Items is { } items; )

@@ -51,7 +51,7 @@ public static class Apply
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => Dated(taint, (Node)live))] } };
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
-        var problems = ObjectRules.CheckUpdate(resource, live, namespaced: live.Namespace.Length > 0);
+        var problems = new ObjectRules(Namespaced: live.Namespace.Length > 0).CheckUpdate(resource, live);
         if (problems.Count > 0) return new Impossible(problems);
         resource = WithOwn(resource, live);
         return ModelJson.Same(resource, live) ? new Unchanged(live) : new ToUpdate(resource);

@@ -33,6 +33,8 @@ sealed class YamlText
 
         List<Problem> own = [];
         var documents = new YamlText(file, own).Documents(text);
+        for (var repairs = 0; repairs < BlankFirstLines.MaxRepairs && own.Count > 0 && BlankFirstLines.Repair(text, own[^1]) is { } repaired; repairs++)
+            documents = new YamlText(file, own = []).Documents(text = repaired);
         // In a text block a tab is as good as anything; where it stands for an indent, the parser says so, but not where.
         var tabs = own.Count > 0 && own[0].Message.Contains("tab", StringComparison.Ordinal) ? Tabs(file, text) : [];
         problems.AddRange(tabs.Count > 0 ? tabs : own);

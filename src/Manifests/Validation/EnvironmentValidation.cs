@@ -25,7 +25,7 @@ static class EnvironmentValidation
         {
             findings.Require(PodFields.IsKnownResource(resource.Resource), $"{path}.resourceFieldRef.resource",
                 $"\"{resource.Resource}\" is none of limits or requests, a dot, and cpu, memory or ephemeral-storage");
-            findings.Require(resource.Divisor is null || resource.Divisor.Value.Value > 0, $"{path}.resourceFieldRef.divisor", "must be more than 0");
+            findings.Require(resource.Divisor is null || resource.Divisor.Value.Value >= 0, $"{path}.resourceFieldRef.divisor", "must not be negative"); // 0 is unset
         }
     }
 

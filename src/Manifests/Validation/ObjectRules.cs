@@ -3,37 +3,37 @@ using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Manifests.Validation;
 
-/// <summary>The rules that every write of an object has to keep, whichever API it comes through.</summary>
-public static class ObjectRules
+/// <summary>The rules that every write of an object has to keep.</summary>
+/// <param name="Namespaced">Whether the object's kind is.</param>
+/// <param name="AsUpstream">
+/// For a Kubernetes client: upstream's stricter rules for metadata hold, and what is valid there but unsupported here is
+/// a warning, so that a chart installs.
+/// </param>
+public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = false)
 {
-    public static IReadOnlyList<(string Path, string Message)> CheckCreate(Resource created, bool namespaced) =>
-        ObjectValidation.Check(created, namespaced);
+    public IReadOnlyList<(string Path, string Message)> CheckCreate(Resource created) =>
+        ObjectValidation.Check(created, Namespaced, AsUpstream).All;
 
     /// <summary>A rule that the stored object breaks already does not block an update: it may predate the rule.</summary>
-    public static IReadOnlyList<(string Path, string Message)> CheckUpdate(
-        Resource updated,
-        Resource live,
-        bool namespaced
-    )
+    public IReadOnlyList<(string Path, string Message)> CheckUpdate(Resource updated, Resource live)
     {
-        var broken = ObjectValidation.Check(updated, namespaced);
+        var broken = CheckCreate(updated);
         return
         [
             .. Apply.Fixed(updated, live),
             .. Apply.OfPod(updated, live),
             .. Apply.OfClaim(updated, live),
             .. NewFinalizers(updated, live),
-            .. broken.Count == 0 ? [] : broken.Except(ObjectValidation.Check(live, namespaced)),
+            .. broken.Count == 0 ? [] : broken.Except(CheckCreate(live)),
         ];
     }
 
-    /// <summary>Of annotations that are meant for other ingress controllers.</summary>
-    public static IEnumerable<(string Path, string Message)> Warnings(Resource resource) =>
-        AnnotationWarnings.Of(resource);
+    /// <summary>Of what is unsupported, and of annotations that are meant for other ingress controllers.</summary>
+    public IEnumerable<(string Path, string Message)> Warnings(Resource resource) =>
+        ObjectValidation.Check(resource, Namespaced, AsUpstream).Warnings.Concat(AnnotationWarnings.Of(resource));
 
     static IEnumerable<(string, string)> NewFinalizers(Resource updated, Resource live) =>
-        live.Metadata.DeletionTimestamp is not null
-        && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
+        live.Metadata.DeletionTimestamp is not null && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
             ? [("metadata.finalizers", "no new finalizers can be added while the object is being deleted")]
             : [];
 }

@@ -16,9 +16,10 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>The rules that a schema can't say: what must hold between the fields of an object.</summary>
 static class ObjectValidation
 {
-    public static IReadOnlyList<(string Path, string Message)> Check(Resource resource, bool namespaced)
+    public static Findings Check(Resource resource, bool namespaced, bool asUpstream = false)
     {
-        var findings = new Findings();
+        var findings = new Findings(asUpstream);
+        if (asUpstream) KubernetesMetadata.Check(findings, resource.Metadata);
         Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);
         switch (resource)
@@ -97,7 +98,7 @@ static class ObjectValidation
                 throw new System.Diagnostics.UnreachableException($"no rules for {resource.Kind}");
         }
 
-        return findings.All;
+        return findings;
     }
 
     static void Metadata(Findings findings, Resource resource, bool namespaced)

@@ -66,7 +66,8 @@ static class PodValidation
         {
             var mount = container.VolumeMounts[i];
             findings.Require(volumes.Any(volume => volume.Name == mount.Name), $"{path}.volumeMounts[{i}].name", $"there is no volume {mount.Name} in this pod");
-            findings.Require(IsAbsolute(mount.MountPath), $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..");
+            if (IsRelative(mount.MountPath)) findings.Supported(false, $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..", "is taken as relative to /");
+            else findings.Require(IsAbsolute(mount.MountPath), $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..");
             if (mount.SubPath is { } sub) findings.Require(IsRelative(sub), $"{path}.volumeMounts[{i}].subPath", "must be a path inside the volume, without ..");
             if (mount.SubPathExpr is { } named) findings.Require(IsRelative(named), $"{path}.volumeMounts[{i}].subPathExpr", "must be a path inside the volume, without ..");
             findings.Require(mount.SubPath is null || mount.SubPathExpr is null, $"{path}.volumeMounts[{i}]", "has a subPath and a subPathExpr; keep one");

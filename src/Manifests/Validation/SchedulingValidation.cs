@@ -45,7 +45,8 @@ static class SchedulingValidation
         switch (resource)
         {
             case PodDisruptionBudget budget:
-                findings.Require(budget.Spec.MinAvailable is null != budget.Spec.MaxUnavailable is null, "spec", "needs either minAvailable or maxUnavailable, and not both");
+                findings.Require(budget.Spec.MinAvailable is null || budget.Spec.MaxUnavailable is null, "spec", "needs either minAvailable or maxUnavailable, and not both");
+                findings.Supported((budget.Spec.MinAvailable ?? budget.Spec.MaxUnavailable) is not null, "spec", "needs either minAvailable or maxUnavailable, and not both", "protects no pod without minAvailable or maxUnavailable");
                 Count(findings, "spec.minAvailable", budget.Spec.MinAvailable);
                 Count(findings, "spec.maxUnavailable", budget.Spec.MaxUnavailable);
                 break;
@@ -56,7 +57,7 @@ static class SchedulingValidation
                 foreach (var (name, amount) in quota.Spec.Hard)
                 {
                     findings.Require(amount.Value >= 0, $"spec.hard.{name}", "must not be negative");
-                    findings.Require(IsCounted(name), $"spec.hard.{name}", "is not limited here; pods, cpu, memory, ephemeral-storage and extended resources are");
+                    findings.Supported(IsCounted(name), $"spec.hard.{name}", "is not limited here; pods, cpu, memory, ephemeral-storage and extended resources are", "is stored but not enforced");
                 }
 
                 break;
@@ -154,7 +155,8 @@ static class SchedulingValidation
         }
 
         foreach (var (name, ratio) in item.MaxLimitRequestRatio) findings.Require(ratio.Value >= 1, $"{path}.maxLimitRequestRatio.{name}", $"{ratio} is less than 1");
-        if (item.Type == LimitType.Container) return;
+        findings.Supported(item.Type != LimitType.PersistentVolumeClaim, $"{path}.type", "must be Container or Pod: the size of claims is not limited here", "is stored but not enforced");
+        if (item.Type != LimitType.Pod) return;
         findings.Require(item.Default.Count == 0, $"{path}.default", "goes only with type: Container");
         findings.Require(item.DefaultRequest.Count == 0, $"{path}.defaultRequest", "goes only with type: Container");
     }

@@ -42,7 +42,7 @@ static class ServiceValidation
 
     public static void EndpointSlice(Findings findings, EndpointSlice slice)
     {
-        findings.Require(slice.Service is not null, "metadata.labels", $"needs {Model.Services.EndpointSlice.ServiceLabel} with the service's name");
+        findings.Supported(slice.Service is not null, "metadata.labels", $"needs {Model.Services.EndpointSlice.ServiceLabel} with the service's name", $"belongs to no Service without {Model.Services.EndpointSlice.ServiceLabel}");
         findings.Require(slice.AddressType is nameof(IpFamily.IPv4) or nameof(IpFamily.IPv6), "addressType", $"is {slice.AddressType}, but only IPv4 and IPv6 addresses are served");
         for (var i = 0; i < slice.Endpoints.Count; i++)
         {
@@ -144,6 +144,13 @@ static class ServiceValidation
 
     static void Backend(Findings findings, string path, IngressBackend backend)
     {
+        if (backend is { Service.Name: "" })
+        {
+            if (backend.OtherFields?.ContainsKey("resource") == true) findings.Supported(false, $"{path}.service", "is required", "is not set, and other backends are not supported: requests get 503");
+            else findings.Add($"{path}.service", "is required");
+            return;
+        }
+
         var port = backend.Service.Port;
         Names.Label(findings, $"{path}.service.name", backend.Service.Name);
         findings.Require(port.Number is null != port.Name is null, $"{path}.service.port", "needs a number or a name, and not both");

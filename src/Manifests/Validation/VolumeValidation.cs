@@ -11,7 +11,8 @@ static class VolumeValidation
         Names.Label(findings, $"{path}.name", volume.Name);
         var sources = new object?[] { volume.EmptyDir, volume.HostPath, volume.ConfigMap, volume.Secret, volume.DownwardApi, volume.Projected, volume.PersistentVolumeClaim }.Count(each => each is not null);
         findings.Require(sources <= 1, path, "has more than one source; keep one");
-        if (volume.HostPath is { } host) findings.Require(PodValidation.IsAbsolute(host.Path), $"{path}.hostPath.path", "must be an absolute path without ..");
+        if (volume.HostPath is { } relative && PodValidation.IsRelative(relative.Path)) findings.Supported(false, $"{path}.hostPath.path", "must be an absolute path without ..", "is not an absolute path, so no node starts the pod");
+        else if (volume.HostPath is { } host) findings.Require(PodValidation.IsAbsolute(host.Path), $"{path}.hostPath.path", "must be an absolute path without ..");
         if (volume.EmptyDir is { } empty) findings.Require(empty.Medium is null or "" or "Memory", $"{path}.emptyDir.medium", "must be empty or Memory");
         if (volume.PersistentVolumeClaim is { } claim) Names.Subdomain(findings, $"{path}.persistentVolumeClaim.claimName", claim.ClaimName);
         if (volume.ConfigMap is { } map)
@@ -51,11 +52,12 @@ static class VolumeValidation
         var spec = volume.Spec;
         findings.Require(spec.AccessModes.Count > 0, "spec.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
-        findings.Require(volume.NodeName() is not null, "spec.nodeAffinity",
-            $"must name the one node that has the directory: required: {{nodeSelectorTerms: [{{matchExpressions: [{{key: {PersistentVolume.Hostname}, operator: In, values: [NODE]}}]}}]}}");
+        const string Unused = "no claim is bound to this volume: only a local volume with the node affinity of one node is supported";
+        findings.Supported(volume.NodeName() is not null, "spec.nodeAffinity",
+            $"must name the one node that has the directory: required: {{nodeSelectorTerms: [{{matchExpressions: [{{key: {PersistentVolume.Hostname}, operator: In, values: [NODE]}}]}}]}}", Unused);
         if (spec.Local is not { Path: var directory })
         {
-            findings.Require(PersistentVolume.IsProvisioned(volume.Name), "spec.local", "is required: a volume is a directory of a node here, such as local: {path: /mnt/disk1}");
+            findings.Supported(PersistentVolume.IsProvisioned(volume.Name) && !volume.HasOtherSource(), "spec.local", "is required: a volume is a directory of a node here, such as local: {path: /mnt/disk1}", Unused);
             return;
         }
 
@@ -67,11 +69,13 @@ static class VolumeValidation
     public static void Class(Findings findings, StorageClass storageClass)
     {
         findings.Require(storageClass.Provisioner.Length > 0, "provisioner", "is required; all volumes are directories of a node here, so any word will do, such as orchestrator/local");
-        findings.Require(storageClass.VolumeBindingMode == VolumeBindingMode.WaitForFirstConsumer, "volumeBindingMode", "must be WaitForFirstConsumer: a volume is a directory of the node of the first pod that uses it");
+        findings.Supported(storageClass.VolumeBindingMode == VolumeBindingMode.WaitForFirstConsumer, "volumeBindingMode", "must be WaitForFirstConsumer: a volume is a directory of the node of the first pod that uses it",
+            "claims of this class are bound when their first pod is scheduled, as with WaitForFirstConsumer");
     }
 
     static void Projection(Findings findings, string path, VolumeProjection source)
     {
+        if (source is { ConfigMap: null, Secret: null, DownwardApi: null, OtherFields.Count: > 0 }) return; // one that has no effect, which is warned of
         PodActionValidation.OneOf(findings, path, ("configMap", source.ConfigMap), ("secret", source.Secret), ("downwardAPI", source.DownwardApi));
         if (source.ConfigMap is { } map) Items(findings, $"{path}.configMap", map.Items);
         if (source.Secret is { } secret) Items(findings, $"{path}.secret", secret.Items);

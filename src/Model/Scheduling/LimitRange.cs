@@ -40,4 +40,5 @@ public enum LimitType
 {
     Container,
     Pod,
+    PersistentVolumeClaim,
 }

@@ -45,7 +45,7 @@ public static class Limits
 
         foreach (var range in ranges)
         {
-            foreach (var item in range.Spec.Limits)
+            foreach (var item in range.Spec.Limits.Where(each => each.Type != LimitType.PersistentVolumeClaim))
             {
                 if (item.Type == LimitType.Pod)
                 {

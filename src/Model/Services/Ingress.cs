@@ -76,7 +76,10 @@ public enum IngressPathType
 [KnownUpstream("resource")]
 public sealed record IngressBackend : Extensible
 {
-    public required IngressServiceBackend Service { get; init; }
+    static readonly IngressServiceBackend NoService = new() { Name = "", Port = new() };
+
+    /// <summary>Without a name if the backend is another resource: its routes have no pods.</summary>
+    public IngressServiceBackend Service { get; init => field = value ?? NoService; } = NoService;
 }
 
 public sealed record IngressServiceBackend : Extensible

@@ -27,6 +27,12 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
         Spec.NodeAffinity?.Required?.NodeSelectorTerms is [{ MatchExpressions: [{ Key: Hostname, Operator: NodeSelectorOperator.In, Values: [var node] }] }] ? node : null;
 
     /// <summary>Whether it was deleted while a claim had it, and goes after that.</summary>
+    /// <summary>Whether it is a directory of one node. The Kubernetes API stores other volumes too, which are never bound.</summary>
+    public bool IsUsable() => NodeName() is not null && (Spec.Local is not null || (IsProvisioned(Name) && !HasOtherSource()));
+
+    /// <summary>Such as nfs or csi: of the fields that the spec does not declare, only sources are objects.</summary>
+    public bool HasOtherSource() => Spec.OtherFields?.Any(field => field.Value.ValueKind == System.Text.Json.JsonValueKind.Object && field.Key[0] != '$') == true;
+
     public bool IsBeingDeleted() => Metadata.DeletionTimestamp is not null;
 
     /// <summary>Whether it is this very claim's, and not that of an earlier one of the name.</summary>

@@ -9,7 +9,7 @@ public static class VolumeChoice
     /// <summary>For a claim that names none: those that are reserved for it, or else the free ones of its class; the smallest first.</summary>
     public static IReadOnlyList<PersistentVolume> Offered(ClusterState state, PersistentVolumeClaim claim)
     {
-        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && Fits(volume, claim))
+        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && volume.IsUsable() && Fits(volume, claim))
             .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
         if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
         return fitting.FindAll(volume => volume.Spec.ClaimRef is null && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
@@ -31,6 +31,7 @@ public static class VolumeChoice
     public static string? Refusal(ClusterState state, PersistentVolumeClaim claim, string name)
     {
         if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"there is no volume {name}";
+        if (!volume.IsUsable()) return $"volume {name} is not a local volume of one node, and no other is supported";
         if (volume.IsBoundTo(claim)) return null;
         return volume.Spec.ClaimRef switch
         {

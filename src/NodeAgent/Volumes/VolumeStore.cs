@@ -77,7 +77,7 @@ sealed class VolumeStore(string directory, string claims)
                 ContentDirectory.MakeMountPoint(around.Source, inside[(Inside(around.Destination).Length + 1)..], Directory.Exists(source));
             if (isContent && string.IsNullOrEmpty(mount.SubPath))
                 shown.Add(source);
-            mounts.Add(new ContainerMount(source, mount.MountPath, isReadOnly));
+            mounts.Add(new ContainerMount(source, Path.Combine("/", mount.MountPath), isReadOnly));
         }
 
         return mounts;

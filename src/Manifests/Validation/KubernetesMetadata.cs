@@ -1,0 +1,33 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.Manifests.Validation;
+
+/// <summary>Upstream's rules for metadata that released manifests did not have to keep.</summary>
+static class KubernetesMetadata
+{
+    const int MaxAnnotationBytes = 256 << 10;
+
+    public static void Check(Findings findings, ObjectMeta metadata)
+    {
+        foreach (var key in metadata.Annotations.Keys)
+            Names.LabelName(findings, "metadata.annotations", key.ToLowerInvariant());
+        findings.Require(
+            metadata.Annotations.Sum(each => each.Key.Length + each.Value.Length) <= MaxAnnotationBytes,
+            "metadata.annotations",
+            $"may not be more than {MaxAnnotationBytes} bytes"
+        );
+        foreach (var finalizer in metadata.Finalizers.Where(each => !each.Contains('/', StringComparison.Ordinal)))
+            findings.Require(
+                finalizer is "kubernetes" or Deletion.ForegroundFinalizer or Deletion.OrphanFinalizer,
+                "metadata.finalizers",
+                $"\"{finalizer}\" needs a domain, such as example.com/{finalizer}"
+            );
+        foreach (var owner in metadata.OwnerReferences)
+            findings.Require(
+                owner is { ApiVersion.Length: > 0, Kind.Length: > 0, Name.Length: > 0, Uid.Length: > 0 },
+                "metadata.ownerReferences",
+                "each needs an apiVersion, a kind, a name and a uid"
+            );
+    }
+}

@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+
+namespace Orchestrator.ApiServer.Tests.Differential;
+
+/// <summary>Where our responses differ from kube-apiserver's on purpose. docs/kubernetes.md lists the same.</summary>
+static class KnownDifferences
+{
+    static readonly (string Kind, string Difference)[] All =
+    [
+        // Lost nodes are handled by the node monitor, within seconds, and not by these taints.
+        ("Pod", @"\.spec\.tolerations: "),
+        ("Node", @"\.spec\.taints: only upstream"),
+        // Volumes in use are protected without finalizers, and a free one is Available at once.
+        ("PersistentVolume|PersistentVolumeClaim|VolumeAttributesClass", @"\.metadata\.(finalizers|deletion\w+): only upstream"),
+        ("PersistentVolume", @"\.status\.(phase|lastPhaseTransitionTime): "),
+        // Only a change of the spec is a new generation.
+        ("Deployment|EndpointSlice", @"\.metadata\.generation: "),
+        // The annotation deprecated.daemonset.template.generation is not set.
+        ("DaemonSet", @"metadata(\.(f:)?annotations)?: only upstream, .*deprecated\.daemonset|\.(f:)?deprecated\.daemonset"),
+        // Field ownership is not translated between autoscaling/v1 and v2.
+        ("HorizontalPodAutoscaler", @"f:targetCPUUtilizationPercentage"),
+        // A headless Service without a selector has the cluster's IP families, not both.
+        ("Service", @"\.spec\.ipFamil\w+: upstream (""RequireDualStack""|\[""IPv4"",""IPv6""\])"),
+        // Load balancers get no health check port, and deprecated AppArmor annotations are not copied to fields.
+        ("Service", @"\.spec\.healthCheckNodePort: only upstream"),
+        ("Pod", @"securityContext(\.appArmorProfile)?: only upstream, .*(appArmorProfile|localhostProfile)"),
+        // The scheduler sets this condition, a moment later.
+        ("Pod", @"\.status\.conditions: only upstream, .*SchedulingGated"),
+        // What upstream's server adds to kinds that have no effect here.
+        ("APIService", @"\.status\.conditions: only upstream"),
+        ("CertificateSigningRequest", @"\.spec\.(username|uid|groups): only upstream"),
+    ];
+
+    public static bool Cover(string kind, string difference) =>
+        All.Any(known => Regex.IsMatch(kind, $"^({known.Kind})(List)?$") && Regex.IsMatch(difference, known.Difference));
+}
