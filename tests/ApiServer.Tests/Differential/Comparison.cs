@@ -63,6 +63,8 @@ sealed partial class Comparison : IAsyncDisposable
         List<string> found =
             upstream.Code != ours.Code ? [$"upstream {upstream.Code} {upstream.Body["message"]}, ours {ours.Code} {ours.Body["message"]}"]
             : [.. JsonDifferences.Between(Comparable(upstream), Comparable(ours), ordered: false)];
+        if (found.Count == 0 && _upstream.IsNewVersion != _ours.IsNewVersion)
+            found.Add($"only {(_ours.IsNewVersion ? "ours" : "upstream")} has a new resourceVersion");
         found.RemoveAll(difference => KnownDifferences.Cover($"{upstream.Body["kind"]}", difference));
         if (found.Count > 0)
             _differences.Add($"{Spaces().Replace(request, " ")[..Math.Min(Spaces().Replace(request, " ").Length, 200)]}\n    {string.Join("\n    ", found.Take(8))}");
@@ -109,12 +111,17 @@ sealed partial class Comparison : IAsyncDisposable
 
     sealed class Side(ApiClient api)
     {
+        readonly HashSet<string> _versions = [];
         string _uid = "", _version = "", _oldVersion = "";
+
+        /// <summary>Whether the latest response to a PUT or PATCH shows that it was no no-op.</summary>
+        public bool IsNewVersion { get; private set; }
 
         public async Task<ApiResponse> SendAsync(string method, string path, string? body, string type, string accept)
         {
             body = body?.Replace("$OLDRV", _oldVersion, StringComparison.Ordinal).Replace("$RV", _version, StringComparison.Ordinal).Replace("$UID", _uid, StringComparison.Ordinal);
             var response = await api.SendAsync(method, path, body, type, accept);
+            IsNewVersion = response.Body.At("metadata.resourceVersion") is { } shown && _versions.Add(shown) && method is "PUT" or "PATCH";
             if (response.Body.At("metadata.uid") is { } uid && response.Body.At("metadata.resourceVersion") is { } version && version != _version)
                 (_uid, _version, _oldVersion) = (uid, version, _version);
             return response;

@@ -144,6 +144,8 @@ public sealed class ScriptedTests(ReferenceServer reference)
         await both.SendAsync("GET", $"{Maps}/yaml", accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1");
         await both.SendAsync("GET", Maps, accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1");
         await both.SendAsync("DELETE", $"{Maps}?fieldSelector=metadata.name!=yaml");
+        for (var again = 0; again < 3; again++)
+            await both.SendAsync("PATCH", "/api/v1/~?fieldManager=helm", """{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"$NS"}}""", ApplyPatch);
         await both.SendAsync("DELETE", "/api/v1/~");
         await both.SendAsync("POST", Maps, ConfigMap("late"));
         both.AssertSame();
