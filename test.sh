@@ -9,7 +9,7 @@ usage: ./test.sh [--golden] [--full | --conformance | --upgrade=COMMIT | --vm] [
   --golden          rewrite the expected outputs; their diff is the review
   --full            repeat the fault and property tests more often, and upgrade a live cluster from each release
   --conformance     other projects' suites and engines on our runtime, and the long soaks: about half an hour
-  --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree and back
+  --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
   --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about half an hour
   PROJECT           only these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
@@ -47,8 +47,9 @@ if $full; then
 fi
 
 need_dotnet || exit 1
-need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 || exit 1
-need_conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd kubernetes-helm=4 k9s stern || exit 1
+need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux || exit 1
+need_conda conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4 kubernetes-helm=4.2 k9s=0.50 stern=1.34 || exit 1
+need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
 eng/vm-kernel.sh || exit 1
 if $conformance; then
   need docker.io podman containerd || exit 1
@@ -75,7 +76,7 @@ dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMo
 # it fills the gaps and delays no election or probe.
 niceness=19 start_lane run_projects Simulation Architecture
 start_lane run_projects NodeAgent.Tests
-start_lane run_projects Ingress.Tests Runtime.Tests Compatibility
+start_lane run_projects Ingress.Tests Runtime.Tests Compatibility ApiServer.Tests ApiMachinery.Tests
 nice -n 5 ./build.sh || build_failed
 DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster # no recompiling either
 if selected ControlPlane.Tests || selected Faults; then

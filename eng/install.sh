@@ -29,10 +29,11 @@ need_dotnet() {
   return 1
 }
 
-# Installs programs from conda-forge into artifacts/conda, where tests look for them. Without micromamba those tests are
+# Installs programs from conda-forge into a folder of artifacts, where tests look for them. Without micromamba those tests are
 # skipped and say so; with CI=true that is a failure.
-need_conda() { # PACKAGE=VERSION...
-  local prefix=$PWD/artifacts/conda
+need_conda() { # FOLDER PACKAGE=VERSION...
+  local prefix=$PWD/artifacts/$1
+  shift
   [ "$(cat "$prefix/.packages" 2>/dev/null)" != "$*" ] || return 0
   if ! command -v micromamba >/dev/null; then
     echo "missing conda-forge packages: $* (install micromamba to have them installed: https://mamba.readthedocs.io)" >&2

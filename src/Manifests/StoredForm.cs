@@ -17,11 +17,7 @@ public static class StoredForm
         Kinds.Find(kind.ApiVersion, kind.Kind)?.Schema ?? ModelJson.SchemaOf<Unstructured>();
 
     /// <summary>The JSON that the record can be deserialized from; null if there are problems.</summary>
-    public static JsonObject? Check(
-        JsonObject json,
-        ResourceDefinition kind,
-        out IReadOnlyList<Problem> problems
-    )
+    public static JsonObject? Check(JsonObject json, ResourceDefinition kind, out IReadOnlyList<Problem> problems)
     {
         List<Problem> found = [];
         problems = found;

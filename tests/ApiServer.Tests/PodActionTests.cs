@@ -1,5 +1,4 @@
 using Orchestrator.Model.Meta;
-using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Samples;
 
 namespace Orchestrator.ApiServer.Tests;

@@ -10,6 +10,8 @@ public sealed class UpgradeTests
 {
     static string Earlier => Environment.GetEnvironmentVariable("ORCH_EARLIER") ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");
 
+    static string EarlierOrch => Path.Combine(Path.GetDirectoryName(Earlier)!, "orch"); // a program is in a directory
+
     [Fact]
     public async Task Servers_are_upgraded_and_taken_back_one_by_one_with_either_release_leading_and_no_write_request_or_container_is_lost()
     {
@@ -24,18 +26,21 @@ public sealed class UpgradeTests
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
 
+        // There is a way back for as long as one server is of the earlier release.
         for (var left = Cases.Or(1); left > 0; left--)
         {
-            foreach (var release in (string[])[Programs.Orchd, Earlier])
-            {
-                // The leader last: so the release that goes leads the other one, each of them in its turn.
-                var leader = await cluster.SomeLeaderAsync();
-                foreach (var host in cluster.Hosts.OrderBy(host => host == leader)) await UnderLoadAsync(ReplaceAsync(host, release), [.. cluster.Hosts.Except([host])]);
-                if (release == Programs.Orchd) await new EarlierClient(cluster, Path.Combine(Path.GetDirectoryName(Earlier)!, "orch")).ManageAWorkloadAsync();
-            }
-
-            Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");
+            var staying = await cluster.SomeLeaderAsync();
+            var followers = cluster.Hosts.Where(host => host != staying).ToList();
+            await ReplaceEachAsync(followers, Programs.Orchd);
+            await ReplaceEachAsync([staying], Earlier); // so that this release leads the earlier one, too
+            await new EarlierClient(cluster, EarlierOrch).ManageAWorkloadAsync();
+            await ReplaceEachAsync(followers, Earlier);
         }
+
+        var leader = await cluster.SomeLeaderAsync();
+        await ReplaceEachAsync([.. cluster.Hosts.OrderBy(host => host == leader)], Programs.Orchd);
+        await new EarlierClient(cluster, EarlierOrch).ManageAWorkloadAsync();
+        Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");
 
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
 
@@ -43,6 +48,11 @@ public sealed class UpgradeTests
         var said = cluster.Hosts.SelectMany(host => host.LogText().Split('\n')).Where(line => !line.Contains("/log/truncated at offset 0", StringComparison.Ordinal));
         Assert.DoesNotContain(said, line => line.Contains("damaged", StringComparison.Ordinal));
         Figures.Note("upgrades and back", Cases.Or(1));
+
+        async Task ReplaceEachAsync(List<LanHost> hosts, string release)
+        {
+            foreach (var host in hosts) await UnderLoadAsync(ReplaceAsync(host, release), [.. cluster.Hosts.Except([host])]);
+        }
 
         async Task ReplaceAsync(LanHost host, string release)
         {

@@ -3,7 +3,13 @@ namespace Orchestrator.Testing;
 /// <summary>Programs from conda-forge, which <c>./test.sh</c> installs with micromamba.</summary>
 public static class CondaPrograms
 {
-    public static string PathOf(string program) => RepoRoot.Below("artifacts", "conda", "bin", program);
+    /// <summary>Helm's previous major version. Both programs are called helm, so it has a folder of its own.</summary>
+    public const string Helm3 = "helm3";
+
+    public static string PathOf(string program) =>
+        program == Helm3
+            ? RepoRoot.Below("artifacts", "conda-helm3", "bin", "helm")
+            : RepoRoot.Below("artifacts", "conda", "bin", program);
 
     /// <summary>Why a test that needs the program is skipped; null if it runs. With CI=true it runs, and fails.</summary>
     public static string? SkipReason(string program) =>

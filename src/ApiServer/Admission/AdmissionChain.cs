@@ -160,7 +160,11 @@ public sealed class AdmissionChain
         return allocated;
     }
 
-    ObjectRules RulesFor(WriteStep step, Resource resource) => new(_draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0, AsUpstream: step.IsWhole);
+    ObjectRules RulesFor(WriteStep step, Resource resource) =>
+        new(
+            _draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0,
+            AsUpstream: step.IsWhole
+        );
 
     void Report(
         WriteStep step,

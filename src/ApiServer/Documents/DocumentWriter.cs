@@ -154,7 +154,11 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
     {
         if (target.Subresource.Length == 0 && step.Resource is { } resource)
         {
-            _decoder.Warnings.AddRange(new ObjectRules(Kind.Namespaced, AsUpstream: true).Warnings(resource).Select(each => $"{each.Path}: {each.Message}"));
+            _decoder.Warnings.AddRange(
+                new ObjectRules(Kind.Namespaced, AsUpstream: true)
+                    .Warnings(resource)
+                    .Select(each => $"{each.Path}: {each.Message}")
+            );
             if (Kind.NoEffectWarning is { } warning)
                 _decoder.Warnings.Add(warning);
         }
@@ -184,7 +188,11 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         CheckVersion(live, sent);
         if ((string?)sent["metadata"]?["uid"] is { } uid && uid != live.Metadata.Uid)
             throw Invalid("metadata.uid", $"Invalid value: \"{uid}\": field is immutable");
-        if (!IsStatusWrite && sent["metadata"]?["deletionTimestamp"] is { } time && live.Metadata.DeletionTimestamp is null)
+        if (
+            !IsStatusWrite
+            && sent["metadata"]?["deletionTimestamp"] is { } time
+            && live.Metadata.DeletionTimestamp is null
+        )
             throw Invalid("metadata.deletionTimestamp", $"Invalid value: \"{time}\": field is immutable");
         if (!IsStatusWrite)
         {

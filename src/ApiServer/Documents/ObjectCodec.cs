@@ -47,18 +47,28 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
         var json = live is null ? wanted : KeepUnchanged(wanted, before!, Raw(live.Value.Resource), _stored.Schema); // both or neither
         var name = (string?)document["metadata"]?["name"] ?? "";
         var read = StoredForm.Check(json, _stored, out var problems)
-            ?? throw ApiException.Invalid(served.Group, served.Kind, name, [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]);
+            ?? throw ApiException.Invalid(
+                served.Group,
+                served.Kind,
+                name,
+                [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]
+            );
         var record = _stored.RecordOf();
         if (record.Type == typeof(Unstructured))
             return Deserialize(read);
 
         // What is not written needs no notes, and a spec that is unchanged stays exactly as it is stored.
-        string[] untouched = [.. Parts.Where(part => wanted[part] is null || JsonNode.DeepEquals(wanted[part], before?[part]))];
+        string[] untouched =
+        [
+            .. Parts.Where(part => wanted[part] is null || JsonNode.DeepEquals(wanted[part], before?[part])),
+        ];
         if (live is not null && untouched.Contains("spec") && Encoded(live.Value.Resource).Remove("spec", out var spec))
             read["spec"] = spec;
         var typed = Deserialize(read);
         var stored = Encoded(typed);
-        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, ["metadata", .. untouched]) ? Deserialize(stored) : typed;
+        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, ["metadata", .. untouched])
+            ? Deserialize(stored)
+            : typed;
 
         Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(record)!; // it is an object
     }

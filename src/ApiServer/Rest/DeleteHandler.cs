@@ -90,7 +90,10 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
     Resource AsDeleted(Resource live) =>
         live switch
         {
-            Pod => live with { Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 } },
+            Pod => live with
+            {
+                Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow(), DeletionGracePeriodSeconds = 0 },
+            },
             Namespace empty => empty with
             {
                 Metadata = live.Metadata with { DeletionTimestamp = clock.GetUtcNow() },

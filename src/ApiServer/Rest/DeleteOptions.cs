@@ -61,13 +61,19 @@ sealed record DeleteOptions(
     {
         if (Uid is not null && Uid != live.Metadata.Uid)
             throw ApiException.Conflict(
-                request.Kind with { Plural = request.Kind.Kind },
+                request.Kind with
+                {
+                    Plural = request.Kind.Kind,
+                },
                 live.Name,
                 $"Precondition failed: UID in precondition: {Uid}, UID in object meta: {live.Metadata.Uid}"
             );
         if (Version is not null && ResourceVersion.Parse(Version)?.Revision != live.Metadata.Revision())
             throw ApiException.Conflict(
-                request.Kind with { Plural = request.Kind.Kind },
+                request.Kind with
+                {
+                    Plural = request.Kind.Kind,
+                },
                 live.Name,
                 $"Precondition failed: ResourceVersion in precondition: {Version}, ResourceVersion in object meta: {ResourceVersion.Of(live)}"
             );

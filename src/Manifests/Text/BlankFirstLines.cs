@@ -20,7 +20,11 @@ static partial class BlankFirstLines
         for (var line = 0; line <= problem.Place.Line && end < text.Length; line++)
             end = text.IndexOf('\n', end) is >= 0 and var found ? found + 1 : text.Length;
         return Header().Matches(text[..end]).Select(match => match.Groups["blank"]).LastOrDefault() is { } blank
-            ? string.Concat(text.AsSpan(..blank.Index), blank.Value.Replace(" ", "", StringComparison.Ordinal), text.AsSpan((blank.Index + blank.Length)..))
+            ? string.Concat(
+                text.AsSpan(..blank.Index),
+                blank.Value.Replace(" ", "", StringComparison.Ordinal),
+                text.AsSpan((blank.Index + blank.Length)..)
+            )
             : null;
     }
 

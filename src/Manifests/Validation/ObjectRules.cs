@@ -33,7 +33,8 @@ public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = fal
         ObjectValidation.Check(resource, Namespaced, AsUpstream).Warnings.Concat(AnnotationWarnings.Of(resource));
 
     static IEnumerable<(string, string)> NewFinalizers(Resource updated, Resource live) =>
-        live.Metadata.DeletionTimestamp is not null && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
+        live.Metadata.DeletionTimestamp is not null
+        && updated.Metadata.Finalizers.Except(live.Metadata.Finalizers).Any()
             ? [("metadata.finalizers", "no new finalizers can be added while the object is being deleted")]
             : [];
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Schemas;
-using Orchestrator.ApiMachinery.Tests.Upstream;
 using Orchestrator.Model;
 using Orchestrator.Model.Values;
+using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.ApiMachinery.Tests.Decoding;
 

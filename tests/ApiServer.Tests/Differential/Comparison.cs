@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Orchestrator.ApiMachinery.Tests;
-using Orchestrator.ApiMachinery.Tests.Upstream;
 using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.ApiServer.Tests.Differential;
@@ -36,22 +34,39 @@ sealed partial class Comparison : IAsyncDisposable
 
     /// <param name="body"><c>$RV</c>, <c>$OLDRV</c> and <c>$UID</c> stand for those of each server's latest objects.</param>
     /// <returns>The real server's response.</returns>
-    public Task<ApiResponse> SendAsync(string method, string path, string? body = null, string type = ApiClient.Json, string accept = ApiClient.Json) =>
-        CompareAsync($"{method} {path} {body}", side => side.SendAsync(method, Placed(path), body?.Replace("$NS", Namespace, StringComparison.Ordinal), type, accept));
+    public Task<ApiResponse> SendAsync(
+        string method,
+        string path,
+        string? body = null,
+        string type = ApiClient.Json,
+        string accept = ApiClient.Json
+    ) =>
+        CompareAsync($"{method} {path} {body}", side =>
+            side.SendAsync(
+                method,
+                Placed(path),
+                body?.Replace("$NS", Namespace, StringComparison.Ordinal),
+                type,
+                accept
+            )
+        );
 
     /// <summary>Reads an object from each server, changes it and puts it back, as a typed client does.</summary>
     public Task<ApiResponse> ReplaceAsync(string path, string mergePatch) =>
-        CompareAsync(
-            $"GET and PUT {path} with {mergePatch}",
-            async side =>
-            {
-                var read = await side.SendAsync("GET", Placed(path), null, "", ApiClient.Json);
-                var changed = ApiMachinery.Patching.MergePatch.Apply(read.Body, JsonNode.Parse(mergePatch));
-                return read.Code == 200 ? await side.SendAsync("PUT", Placed(path), changed.ToJsonString(), ApiClient.Json, ApiClient.Json) : read;
-            }
-        );
+        CompareAsync($"GET and PUT {path} with {mergePatch}", async side =>
+        {
+            var read = await side.SendAsync("GET", Placed(path), null, "", ApiClient.Json);
+            var changed = ApiMachinery.Patching.MergePatch.Apply(read.Body, JsonNode.Parse(mergePatch));
+            return read.Code == 200
+                ? await side.SendAsync("PUT", Placed(path), changed.ToJsonString(), ApiClient.Json, ApiClient.Json)
+                : read;
+        });
 
-    public void AssertSame(string context = "") => Assert.True(_differences.Count == 0, $"{_differences.Count} differences {context}\n{string.Join('\n', _differences.Take(200))}");
+    public void AssertSame(string context = "") =>
+        Assert.True(
+            _differences.Count == 0,
+            $"{_differences.Count} differences {context}\n{string.Join('\n', _differences.Take(200))}"
+        );
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -61,13 +76,16 @@ sealed partial class Comparison : IAsyncDisposable
     {
         var (upstream, ours) = (await send(_upstream), await send(_ours));
         List<string> found =
-            upstream.Code != ours.Code ? [$"upstream {upstream.Code} {upstream.Body["message"]}, ours {ours.Code} {ours.Body["message"]}"]
-            : [.. JsonDifferences.Between(Comparable(upstream), Comparable(ours), ordered: false)];
+            upstream.Code != ours.Code
+                ? [$"upstream {upstream.Code} {upstream.Body["message"]}, ours {ours.Code} {ours.Body["message"]}"]
+                : [.. JsonDifferences.Between(Comparable(upstream), Comparable(ours), ordered: false)];
         if (found.Count == 0 && _upstream.IsNewVersion != _ours.IsNewVersion)
             found.Add($"only {(_ours.IsNewVersion ? "ours" : "upstream")} has a new resourceVersion");
         found.RemoveAll(difference => KnownDifferences.Cover($"{upstream.Body["kind"]}", difference));
         if (found.Count > 0)
-            _differences.Add($"{Spaces().Replace(request, " ")[..Math.Min(Spaces().Replace(request, " ").Length, 200)]}\n    {string.Join("\n    ", found.Take(8))}");
+            _differences.Add(
+                $"{Spaces().Replace(request, " ")[..Math.Min(Spaces().Replace(request, " ").Length, 200)]}\n    {string.Join("\n    ", found.Take(8))}"
+            );
         return upstream;
     }
 
@@ -75,7 +93,11 @@ sealed partial class Comparison : IAsyncDisposable
     static JsonNode Comparable(ApiResponse response)
     {
         if (response.Code >= 400)
-            return new JsonObject { ["reason"] = response.Body.At("reason"), ["kind"] = response.Code == 422 ? null : response.Body.At("details.kind") };
+            return new JsonObject
+            {
+                ["reason"] = response.Body.At("reason"),
+                ["kind"] = response.Code == 422 ? null : response.Body.At("details.kind"),
+            };
         var body = JsonNode.Parse(Uid().Replace(response.Text, "UID"))!; // it is an object
         Mask(body);
         return body;
@@ -90,7 +112,15 @@ sealed partial class Comparison : IAsyncDisposable
         foreach (var (name, value) in map.ToList())
         {
             var isMadeUp =
-                name is "resourceVersion" or "continue" or "creationTimestamp" or "deletionTimestamp" or "time" or "clusterIP" or "clusterIPs" or "nodePort"
+                name
+                    is "resourceVersion"
+                        or "continue"
+                        or "creationTimestamp"
+                        or "deletionTimestamp"
+                        or "time"
+                        or "clusterIP"
+                        or "clusterIPs"
+                        or "nodePort"
                 || (name == "name" && map.ContainsKey("generateName"));
             if (isMadeUp && value is not null)
                 map[name] = value.ToString() == "None" ? "None" : "set";
@@ -100,7 +130,14 @@ sealed partial class Comparison : IAsyncDisposable
 
         // They are sorted by time, and the two servers do not see a second end between the same requests.
         if (map["managedFields"] is JsonArray entries)
-            map["managedFields"] = new JsonObject(entries.Select(each => KeyValuePair.Create($"{each?["manager"]}/{each?["operation"]}/{each?["subresource"]}/{each?["apiVersion"]}", each?.DeepClone())));
+            map["managedFields"] = new JsonObject(
+                entries.Select(each =>
+                    KeyValuePair.Create(
+                        $"{each?["manager"]}/{each?["operation"]}/{each?["subresource"]}/{each?["apiVersion"]}",
+                        each?.DeepClone()
+                    )
+                )
+            );
     }
 
     [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")]
@@ -112,17 +149,29 @@ sealed partial class Comparison : IAsyncDisposable
     sealed class Side(ApiClient api)
     {
         readonly HashSet<string> _versions = [];
-        string _uid = "", _version = "", _oldVersion = "";
+        string _uid = "",
+            _version = "",
+            _oldVersion = "";
 
         /// <summary>Whether the latest response to a PUT or PATCH shows that it was no no-op.</summary>
         public bool IsNewVersion { get; private set; }
 
         public async Task<ApiResponse> SendAsync(string method, string path, string? body, string type, string accept)
         {
-            body = body?.Replace("$OLDRV", _oldVersion, StringComparison.Ordinal).Replace("$RV", _version, StringComparison.Ordinal).Replace("$UID", _uid, StringComparison.Ordinal);
+            body = body
+                ?.Replace("$OLDRV", _oldVersion, StringComparison.Ordinal)
+                .Replace("$RV", _version, StringComparison.Ordinal)
+                .Replace("$UID", _uid, StringComparison.Ordinal);
             var response = await api.SendAsync(method, path, body, type, accept);
-            IsNewVersion = response.Body.At("metadata.resourceVersion") is { } shown && _versions.Add(shown) && method is "PUT" or "PATCH";
-            if (response.Body.At("metadata.uid") is { } uid && response.Body.At("metadata.resourceVersion") is { } version && version != _version)
+            IsNewVersion =
+                response.Body.At("metadata.resourceVersion") is { } shown
+                && _versions.Add(shown)
+                && method is "PUT" or "PATCH";
+            if (
+                response.Body.At("metadata.uid") is { } uid
+                && response.Body.At("metadata.resourceVersion") is { } version
+                && version != _version
+            )
                 (_uid, _version, _oldVersion) = (uid, version, _version);
             return response;
         }

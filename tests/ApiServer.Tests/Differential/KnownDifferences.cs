@@ -11,12 +11,18 @@ static class KnownDifferences
         ("Pod", @"\.spec\.tolerations: "),
         ("Node", @"\.spec\.taints: only upstream"),
         // Volumes in use are protected without finalizers, and a free one is Available at once.
-        ("PersistentVolume|PersistentVolumeClaim|VolumeAttributesClass", @"\.metadata\.(finalizers|deletion\w+): only upstream"),
+        (
+            "PersistentVolume|PersistentVolumeClaim|VolumeAttributesClass",
+            @"\.metadata\.(finalizers|deletion\w+): only upstream"
+        ),
         ("PersistentVolume", @"\.status\.(phase|lastPhaseTransitionTime): "),
         // Only a change of the spec is a new generation.
         ("Deployment|EndpointSlice", @"\.metadata\.generation: "),
         // The annotation deprecated.daemonset.template.generation is not set.
-        ("DaemonSet", @"metadata(\.(f:)?annotations)?: only upstream, .*deprecated\.daemonset|\.(f:)?deprecated\.daemonset"),
+        (
+            "DaemonSet",
+            @"metadata(\.(f:)?annotations)?: only upstream, .*deprecated\.daemonset|\.(f:)?deprecated\.daemonset"
+        ),
         // Field ownership is not translated between autoscaling/v1 and v2.
         ("HorizontalPodAutoscaler", @"f:targetCPUUtilizationPercentage"),
         // A headless Service without a selector has the cluster's IP families, not both.
@@ -32,5 +38,7 @@ static class KnownDifferences
     ];
 
     public static bool Cover(string kind, string difference) =>
-        All.Any(known => Regex.IsMatch(kind, $"^({known.Kind})(List)?$") && Regex.IsMatch(difference, known.Difference));
+        All.Any(known =>
+            Regex.IsMatch(kind, $"^({known.Kind})(List)?$") && Regex.IsMatch(difference, known.Difference)
+        );
 }

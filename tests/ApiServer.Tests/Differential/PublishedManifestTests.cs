@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Orchestrator.ApiMachinery.Tests;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
@@ -14,7 +13,11 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
     static readonly Lazy<List<(string File, List<JsonObject> Objects)>> Manifests = new(() =>
         [
             .. Directory
-                .EnumerateFiles(Environment.GetEnvironmentVariable("ORCH_MANIFESTS") ?? RepoRoot.Below("manifests"), "*", SearchOption.AllDirectories)
+                .EnumerateFiles(
+                    Environment.GetEnvironmentVariable("ORCH_MANIFESTS") ?? RepoRoot.Below("manifests"),
+                    "*",
+                    SearchOption.AllDirectories
+                )
                 .Where(file => Path.GetExtension(file) is ".yaml" or ".yml" or ".json")
                 .Order(StringComparer.Ordinal)
                 .Select(file => (file, ObjectsIn(File.ReadAllText(file)))),
@@ -30,7 +33,8 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
             var kind = both.Server.Pipeline.Registry.FindByKind($"{manifest["apiVersion"]}", $"{manifest["kind"]}");
             Assert.NotNull(kind);
             manifest["metadata"]?.AsObject().Remove("namespace");
-            var collection = $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/~" : "")}/{kind.Plural}";
+            var collection =
+                $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/~" : "")}/{kind.Plural}";
             await both.SendAsync("POST", $"{collection}?dryRun=All", manifest.ToJsonString());
         }
 
@@ -46,7 +50,13 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
         foreach (var batch in Batches())
         {
             await using var server = await TestApiServer.StartAsync();
-            foreach (var name in batch.SelectMany(each => each.Objects).Select(each => each.At("metadata.namespace")).OfType<string>().Distinct())
+            foreach (
+                var name in batch
+                    .SelectMany(each => each.Objects)
+                    .Select(each => each.At("metadata.namespace"))
+                    .OfType<string>()
+                    .Distinct()
+            )
                 await server.Api.SendAsync("POST", "/api/v1/namespaces", $$$"""{"metadata":{"name":"{{{name}}}"}}""");
             string[] apply = ["apply", mode, .. batch.Select(each => $"--filename={each.File}")];
 
@@ -54,7 +64,13 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
             var revision = server.Store.Current.Revision;
             await server.KubectlAsync(apply);
 
-            failures.AddRange(first.Error.Split('\n').Where(line => first.ExitCode != 0 && line.Length > 0 && !line.StartsWith("Warning", StringComparison.Ordinal)));
+            failures.AddRange(
+                first
+                    .Error.Split('\n')
+                    .Where(line =>
+                        first.ExitCode != 0 && line.Length > 0 && !line.StartsWith("Warning", StringComparison.Ordinal)
+                    )
+            );
             failures.AddRange(
                 from changed in server.Store.RevisionsBetween(revision, long.MaxValue)
                 from change in changed.Changes
@@ -73,7 +89,9 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
         foreach (var manifest in Manifests.Value)
         {
             var claims = manifest.Objects.SelectMany(ClaimsOf).ToHashSet();
-            var at = batches.FindIndex(batch => !batch.Claims.Overlaps(claims) && !batch.Claims.Union(claims).Contains("alone"));
+            var at = batches.FindIndex(batch =>
+                !batch.Claims.Overlaps(claims) && !batch.Claims.Union(claims).Contains("alone")
+            );
             if (at < 0)
                 batches.Add(([], []));
             batches[at < 0 ? ^1 : at].Files.Add(manifest);

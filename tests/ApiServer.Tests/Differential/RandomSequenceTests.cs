@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Orchestrator.ApiMachinery.Tests;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 
@@ -15,7 +14,11 @@ public sealed class RandomSequenceTests(ReferenceServer reference)
     [InlineData("v1", "Service", "services")]
     [InlineData("v1", "ConfigMap", "configmaps")]
     [InlineData("rbac.authorization.k8s.io/v1", "Role", "roles")]
-    public async Task Creates_patches_applies_and_deletes_in_any_order_agree(string apiVersion, string kind, string plural)
+    public async Task Creates_patches_applies_and_deletes_in_any_order_agree(
+        string apiVersion,
+        string kind,
+        string plural
+    )
     {
         await using var both = await Comparison.StartAsync(reference);
         var collection = $"{(apiVersion == "v1" ? "/api" : "/apis")}/{apiVersion}/~/{plural}";
@@ -34,7 +37,12 @@ public sealed class RandomSequenceTests(ReferenceServer reference)
                     1 => both.SendAsync("PUT", path, body),
                     2 => both.SendAsync("PATCH", path, body, ApiClient.MergePatch),
                     3 => both.SendAsync("PATCH", path, body, ApiClient.StrategicPatch),
-                    4 => both.SendAsync("PATCH", path, $$"""[{"op":"{{Pick("add", "remove", "replace")}}","path":"/metadata/labels/{{Pick("x", "y")}}","value":"3"}]""", ApiClient.JsonPatch),
+                    4 => both.SendAsync(
+                        "PATCH",
+                        path,
+                        $$"""[{"op":"{{Pick("add", "remove", "replace")}}","path":"/metadata/labels/{{Pick("x", "y")}}","value":"3"}]""",
+                        ApiClient.JsonPatch
+                    ),
                     5 => both.SendAsync("DELETE", $"{collection}/{name}"),
                     _ => both.SendAsync("PATCH", $"{path}&force={Pick("true", "false")}", body, ApiClient.ApplyPatch),
                 }
@@ -45,17 +53,32 @@ public sealed class RandomSequenceTests(ReferenceServer reference)
 
     JsonObject Generate(string kind, string name)
     {
-        var metadata = Some($"\"labels\":{Map()}", $"\"annotations\":{Map()}", Pick("\"finalizers\":[\"example.com/a\"]", "\"finalizers\":[]", "\"finalizers\":[]"));
+        var metadata = Some(
+            $"\"labels\":{Map()}",
+            $"\"annotations\":{Map()}",
+            Pick("\"finalizers\":[\"example.com/a\"]", "\"finalizers\":[]", "\"finalizers\":[]")
+        );
         var rest = kind switch
         {
             "Deployment" => $$"""
                 "spec":{"selector":{"matchLabels":{"app":"web"} },"template":{"metadata":{"labels":{"app":"web"} },"spec":{{PodSpec()}} }
-                {{Some($"\"replicas\":{_random.Next(3)}", $"\"paused\":{Pick("true", "false")}", "\"minReadySeconds\":5")}} }
+                {{Some(
+                    $"\"replicas\":{_random.Next(3)}",
+                    $"\"paused\":{Pick("true", "false")}",
+                    "\"minReadySeconds\":5"
+                )}} }
                 """,
             "Service" => $$"""
-                "spec":{"ports":[{"name":"http","port":80{{Some($"\"targetPort\":{Pick("8080", "\"web\"")}", "\"appProtocol\":\"http\"")}} }
+                "spec":{"ports":[{"name":"http","port":80{{Some(
+                    $"\"targetPort\":{Pick("8080", "\"web\"")}",
+                    "\"appProtocol\":\"http\""
+                )}} }
                 {{Some("""{"name":"dns","port":53,"protocol":"UDP"}""")}}]
-                {{Some($"\"selector\":{Map()}", $"\"type\":\"{Pick("ClusterIP", "NodePort")}\"", $"\"publishNotReadyAddresses\":{Pick("true", "false")}")}} }
+                {{Some(
+                    $"\"selector\":{Map()}",
+                    $"\"type\":\"{Pick("ClusterIP", "NodePort")}\"",
+                    $"\"publishNotReadyAddresses\":{Pick("true", "false")}"
+                )}} }
                 """,
             "ConfigMap" => $"\"data\":{Map()}{Some("\"immutable\":false", "\"binaryData\":{\"z\":\"AAE=\"}")}",
             _ => $$""" "rules":[{"apiGroups":[""],"resources":["{{Pick("pods", "secrets")}}"],"verbs":["get"]}]""",
@@ -88,5 +111,6 @@ public sealed class RandomSequenceTests(ReferenceServer reference)
     string Pick(params string[] choices) => choices[_random.Next(choices.Length)];
 
     /// <summary>About half of these, each after a comma.</summary>
-    string Some(params string[] parts) => string.Concat(parts.Where(_ => _random.Next(2) == 0).Select(part => $",{part}"));
+    string Some(params string[] parts) =>
+        string.Concat(parts.Where(_ => _random.Next(2) == 0).Select(part => $",{part}"));
 }

@@ -1,5 +1,3 @@
-using Orchestrator.ApiMachinery.Tests;
-using Orchestrator.ApiMachinery.Tests.Upstream;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Samples;
@@ -19,9 +17,12 @@ public sealed class ScriptedTests(ReferenceServer reference)
         await using var both = await Comparison.StartAsync(reference);
         // The real server has controllers of its own for these, which write to them meanwhile.
         string[] written = ["APIService", "CustomResourceDefinition", "FlowSchema", "ServiceCIDR"];
-        foreach (var kind in both.Server.Pipeline.Registry.All.Where(kind => kind.IsBuiltIn && kind.Verbs.Contains("update")))
+        foreach (
+            var kind in both.Server.Pipeline.Registry.All.Where(kind => kind.IsBuiltIn && kind.Verbs.Contains("update"))
+        )
         {
-            var collection = $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/~" : "")}/{kind.Plural}";
+            var collection =
+                $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/~" : "")}/{kind.Plural}";
             var minimal = MinimalObjects.Of(kind, $"minimal-{kind.Version}");
             if (kind is { Kind: "Event" })
                 minimal[kind.Group.Length == 0 ? "involvedObject" : "regarding"]!["namespace"] = both.Namespace; // it has one
@@ -31,11 +32,17 @@ public sealed class ScriptedTests(ReferenceServer reference)
             await both.SendAsync("POST", $"{collection}?dryRun=All", minimal.ToJsonString());
             if (written.Contains(kind.Kind))
                 continue;
-            Assert.Equal((kind.Kind, 201), (kind.Kind, (await both.SendAsync("POST", collection, minimal.ToJsonString())).Code));
+            Assert.Equal(
+                (kind.Kind, 201),
+                (kind.Kind, (await both.SendAsync("POST", collection, minimal.ToJsonString())).Code)
+            );
             await both.SendAsync("POST", collection, minimal.ToJsonString());
             await both.SendAsync("PATCH", path, """{"metadata":{"labels":{"patched":"yes"}}}""", StrategicPatch);
             await both.ReplaceAsync(path, """{"metadata":{"labels":{"replaced":"yes"}}}""");
-            await both.SendAsync("GET", $"{collection}?labelSelector=replaced&fieldSelector=metadata.name={minimal.At("metadata.name")}");
+            await both.SendAsync(
+                "GET",
+                $"{collection}?labelSelector=replaced&fieldSelector=metadata.name={minimal.At("metadata.name")}"
+            );
             await both.SendAsync("DELETE", path, """{"propagationPolicy":"Background"}""");
         }
 
@@ -83,7 +90,12 @@ public sealed class ScriptedTests(ReferenceServer reference)
             ("POST", "/api/v1/~/pods", """{"metadata":{"name":"b"},"spec":{"containers":[{"name":"c"}]}}""", Json),
             ("POST", "/api/v1/~/pods", """{"metadata":{"name":"b"},"spec":{"containers":[]}}""", Json),
             ("POST", "/api/v1/~/pods", Pod("b", ""","restartPolicy":"Sometimes" """), Json),
-            ("POST", "/api/v1/~/pods/none/eviction", """{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"none"}}""", Json),
+            (
+                "POST",
+                "/api/v1/~/pods/none/eviction",
+                """{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"none"}}""",
+                Json
+            ),
             ("POST", "/api/v1/~/secrets", """{"metadata":{"name":"b"},"data":{"key":"not base64"}}""", Json),
             ("POST", "/api/v1/~/services", """{"metadata":{"name":"b"},"spec":{"ports":[{"port":70000}]}}""", Json),
             ("PUT", $"{Maps}/none", ConfigMap("none"), Json),
@@ -113,7 +125,10 @@ public sealed class ScriptedTests(ReferenceServer reference)
             ("DELETE", "/api/v1/namespaces", null, Json),
         ];
         foreach (var (method, path, body, type) in requests)
-            Assert.True((await both.SendAsync(method, path, body, type)).Code >= 400, $"{method} {path} {body} is no wrong request");
+            Assert.True(
+                (await both.SendAsync(method, path, body, type)).Code >= 400,
+                $"{method} {path} {body} is no wrong request"
+            );
         await both.SendAsync("GET", Maps, accept: "text/html");
         await both.SendAsync("GET", Maps);
         both.AssertSame();
@@ -127,7 +142,12 @@ public sealed class ScriptedTests(ReferenceServer reference)
         await both.SendAsync("DELETE", $"{Maps}/held", """{"dryRun":["All"]}""");
         await both.SendAsync("DELETE", $"{Maps}/held", """{"preconditions":{"uid":"$UID"}}""");
         await both.SendAsync("DELETE", $"{Maps}/held");
-        await both.SendAsync("PATCH", $"{Maps}/held", """{"metadata":{"finalizers":["example.com/b"]}}""", StrategicPatch);
+        await both.SendAsync(
+            "PATCH",
+            $"{Maps}/held",
+            """{"metadata":{"finalizers":["example.com/b"]}}""",
+            StrategicPatch
+        );
         await both.SendAsync("PATCH", $"{Maps}/held", """{"metadata":{"finalizers":null}}""", MergePatch);
         await both.SendAsync("GET", $"{Maps}/held");
         foreach (var policy in (string[])["Foreground", "Orphan"])
@@ -141,11 +161,20 @@ public sealed class ScriptedTests(ReferenceServer reference)
         await both.SendAsync("POST", Maps, """{"metadata":{"generateName":"made-"}}""");
         await both.SendAsync("POST", Maps, "metadata:\n  name: yaml\ndata:\n  key: \"1\"\n", "application/yaml");
         await both.SendAsync("GET", $"{Maps}?limit=1");
-        await both.SendAsync("GET", $"{Maps}/yaml", accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1");
+        await both.SendAsync(
+            "GET",
+            $"{Maps}/yaml",
+            accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
+        );
         await both.SendAsync("GET", Maps, accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1");
         await both.SendAsync("DELETE", $"{Maps}?fieldSelector=metadata.name!=yaml");
         for (var again = 0; again < 3; again++)
-            await both.SendAsync("PATCH", "/api/v1/~?fieldManager=helm", """{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"$NS"}}""", ApplyPatch);
+            await both.SendAsync(
+                "PATCH",
+                "/api/v1/~?fieldManager=helm",
+                """{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"$NS"}}""",
+                ApplyPatch
+            );
         await both.SendAsync("DELETE", "/api/v1/~");
         await both.SendAsync("POST", Maps, ConfigMap("late"));
         both.AssertSame();
@@ -160,11 +189,26 @@ public sealed class ScriptedTests(ReferenceServer reference)
         await both.SendAsync("PATCH", $"{Web}/scale?fieldManager=scaler", """{"spec":{"replicas":3}}""", MergePatch);
         await both.ReplaceAsync($"{Web}/scale", """{"spec":{"replicas":0}}""");
         await both.SendAsync("PATCH", $"{Web}/scale", """{"spec":{"replicas":-1}}""", MergePatch);
-        await both.SendAsync("PATCH", $"{Web}/status?fieldManager=controller", """{"spec":{"replicas":9},"status":{"replicas":2,"collisionCount":1}}""", MergePatch);
+        await both.SendAsync(
+            "PATCH",
+            $"{Web}/status?fieldManager=controller",
+            """{"spec":{"replicas":9},"status":{"replicas":2,"collisionCount":1}}""",
+            MergePatch
+        );
         await both.SendAsync("PATCH", Web, """{"spec":{"paused":true},"status":{"replicas":7}}""", MergePatch);
-        await both.SendAsync("PATCH", Web, """{"spec":{"selector":{"matchLabels":{"more":"x"}},"template":{"metadata":{"labels":{"more":"x"}}}}}""", MergePatch);
+        await both.SendAsync(
+            "PATCH",
+            Web,
+            """{"spec":{"selector":{"matchLabels":{"more":"x"}},"template":{"metadata":{"labels":{"more":"x"}}}}}""",
+            MergePatch
+        );
         await both.SendAsync("PATCH", Web, """{"spec":{"strategy":{"type":"Recreate"}}}""", MergePatch);
-        await both.SendAsync("PATCH", Web, """{"spec":{"strategy":{"$retainKeys":["type"],"type":"Recreate"}}}""", StrategicPatch);
+        await both.SendAsync(
+            "PATCH",
+            Web,
+            """{"spec":{"strategy":{"$retainKeys":["type"],"type":"Recreate"}}}""",
+            StrategicPatch
+        );
         await both.SendAsync("GET", Web);
         both.AssertSame();
     }
@@ -174,14 +218,29 @@ public sealed class ScriptedTests(ReferenceServer reference)
     {
         await using var both = await Comparison.StartAsync(reference);
         const string Service = "/api/v1/~/services/web";
-        const string Manifest = """{"apiVersion":"v1","kind":"Service","metadata":{"name":"web"},"spec":{"selector":{"a":"b"},"ports":[{"port":80}]}}""";
+        const string Manifest =
+            """{"apiVersion":"v1","kind":"Service","metadata":{"name":"web"},"spec":{"selector":{"a":"b"},"ports":[{"port":80}]}}""";
         await both.SendAsync("PATCH", $"{Service}?fieldManager=helm", Manifest, ApplyPatch);
         await both.SendAsync("PUT", Service, Manifest);
-        await both.SendAsync("PATCH", Service, """{"spec":{"clusterIP":"10.96.9.9","clusterIPs":["10.96.9.9"]}}""", MergePatch);
+        await both.SendAsync(
+            "PATCH",
+            Service,
+            """{"spec":{"clusterIP":"10.96.9.9","clusterIPs":["10.96.9.9"]}}""",
+            MergePatch
+        );
         foreach (var type in (string[])["NodePort", "LoadBalancer", "ClusterIP"])
             await both.SendAsync("PATCH", Service, $$$"""{"spec":{"type":"{{{type}}}"}}""", MergePatch);
-        await both.SendAsync("PATCH", Service, """{"spec":{"type":"ExternalName","externalName":"example.com"}}""", MergePatch);
-        await both.SendAsync("POST", "/api/v1/~/services", """{"metadata":{"name":"headless"},"spec":{"clusterIP":"None"}}""");
+        await both.SendAsync(
+            "PATCH",
+            Service,
+            """{"spec":{"type":"ExternalName","externalName":"example.com"}}""",
+            MergePatch
+        );
+        await both.SendAsync(
+            "POST",
+            "/api/v1/~/services",
+            """{"metadata":{"name":"headless"},"spec":{"clusterIP":"None"}}"""
+        );
         both.AssertSame();
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Orchestrator.ApiMachinery.Tests.Upstream;
+namespace Orchestrator.Testing.Kubernetes;
 
 static class JsonDifferences
 {

@@ -1,6 +1,4 @@
-using Orchestrator.Testing.Kubernetes;
-
-namespace Orchestrator.ApiMachinery.Tests;
+namespace Orchestrator.Testing.Kubernetes;
 
 /// <summary>The one real API server of this assembly. It starts when a test first needs it.</summary>
 [CollectionDefinition(Collection)]

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
 
-namespace Orchestrator.ApiMachinery.Tests.Upstream;
+namespace Orchestrator.Testing.Kubernetes;
 
 /// <summary>A small valid object of every stored kind.</summary>
 static class MinimalObjects
