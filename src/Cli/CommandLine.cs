@@ -49,6 +49,7 @@ static class CommandLine
             ImageCommand.Create(shared),
             SimCommand.Create(),
             ConfigCommand.Create(),
+            KubeconfigCommand.Create(shared),
             VersionCommand.Create(shared),
             CompletionCommand.Create(),
         };

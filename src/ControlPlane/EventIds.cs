@@ -51,4 +51,6 @@ static class EventIds
     public const int AdminNotWritten = 1078;
     public const int AuthorityNotCopied = 1079;
     public const int NodeNotJudged = 1080;
+    public const int SansUpdated = 1090;
+    public const int SansNotUpdated = 1091;
 }

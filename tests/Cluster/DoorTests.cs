@@ -61,6 +61,28 @@ public sealed class DoorTests(JoiningServer cluster) : IClassFixture<JoiningServ
         }
     }
 
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task The_Kubernetes_API_is_open_to_users_only(string http)
+    {
+        const string Secrets = "/api/v1/secrets";
+        var version = System.Version.Parse(http);
+        foreach (var (name, caller) in await CallersAsync())
+        {
+            Assert.Equal((name, name switch { User => 200, NoCertificate => 401, _ => 403 }), (name, await caller.StatusAsync(Api, Secrets, version)));
+            Assert.Equal(200, await caller.StatusAsync(Api, "/version", version));
+        }
+
+        Assert.Null(await Intruder.WithForgery(cluster.Lan.Outer, "a user of another CA", new Identity(Purpose.User, "admin", "")).StatusAsync(Api, Secrets, version));
+    }
+
+    [Theory]
+    [InlineData("application/json")]
+    [InlineData("application/grpc")]
+    public async Task Metrics_are_not_served_on_the_API_port(string contentType) =>
+        Assert.Equal(404, await Intruder.WithContext(cluster.Lan.Outer, "a user", cluster.Config).StatusAsync(Api, "/metrics", HttpVersion.Version11, "localhost:6443", contentType));
+
     [Fact]
     public async Task The_ports_between_servers_keep_nobody_but_servers()
     {

@@ -75,6 +75,29 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
         }
     }
 
+    /// <summary>The status of a GET at the API port; null if the connection is refused.</summary>
+    /// <param name="host">The Host header, if it is not the address.</param>
+    public async Task<int?> StatusAsync(IPEndPoint api, string path, Version version, string? host = null, string contentType = "application/json")
+    {
+        using var client = new HttpClient(Handler());
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"https://{api}{path}")
+        {
+            Version = version,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { Host = host },
+            Content = new ByteArrayContent([]) { Headers = { ContentType = new MediaTypeHeaderValue(contentType) } },
+        };
+        try
+        {
+            using var response = await client.SendAsync(request);
+            return (int)response.StatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
+    }
+
     const string PermissionDenied = "7", Unauthenticated = "16"; // https://grpc.io/docs/guides/status-codes
 
     /// <summary>Whether a port that speaks TLS keeps the connection.</summary>

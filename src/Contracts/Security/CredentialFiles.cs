@@ -50,6 +50,14 @@ public sealed class CredentialFiles
         _current = fresh;
     }
 
+    /// <summary>Keeps another certificate for the current key.</summary>
+    public void ReplaceCertificate(string certificatePem)
+    {
+        using var key = NewKey();
+        key.ImportFromPem(File.ReadAllText(NodePath));
+        Replace(certificatePem, key, File.ReadAllText(RootsPath));
+    }
+
     /// <summary>Trusts other roots from now on, with the certificate as it is.</summary>
     public void Trust(string rootsPem)
     {

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
@@ -51,6 +52,15 @@ public sealed partial class ClusterAuthority(
         using var key = CredentialFiles.NewKey();
         files.Replace(record.Signing(Convert.FromBase64String(clusterKey)).Sign(CredentialFiles.RequestFor(key), present.Identity, now, life), key, record.RootsPem);
         return true;
+    }
+
+    /// <summary>The root that signed a certificate, with its key, from this server's files. Null if they lack it, or the certificate is not valid now.</summary>
+    internal static RootAuthority? IssuerOf(X509Certificate2 certificate, CredentialFiles files)
+    {
+        if (files.ReadSecret(KeyFile) is not { } clusterKey || (files.ReadSecret(NewFile) ?? files.ReadSecret(CopyFile)) is not { } record) return null;
+        return AuthorityRecord.Parse(record).Roots.FirstOrDefault(root => Credential.Judge(certificate, [X509Certificate2.CreateFromPem(root.Certificate)], out _) is not null) is { } issuer
+            ? RootAuthority.FromPem(issuer.Certificate, ClusterKey.Open(Convert.FromBase64String(clusterKey), issuer.SealedKey))
+            : null;
     }
 
     /// <summary>Whether a server has made a cluster whose store may never have been there.</summary>

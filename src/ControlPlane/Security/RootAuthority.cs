@@ -50,7 +50,16 @@ public sealed class RootAuthority(X509Certificate2 certificate, ECDsa key)
         Sign(CertificateRequest.LoadSigningRequest(signingRequest, HashAlgorithmName.SHA256).PublicKey, identity, now, life);
 
     /// <summary>Signs for a public key.</summary>
-    public string Sign(PublicKey publicKey, Identity identity, DateTimeOffset now, TimeSpan life)
+    public string Sign(PublicKey publicKey, Identity identity, DateTimeOffset now, TimeSpan life) =>
+        Issue(publicKey, identity, now - Backdating, now + life < certificate.NotAfter ? now + life : certificate.NotAfter, names: null);
+
+    /// <summary>A server's certificate with these SANs, and the same key, identity and validity.</summary>
+    /// <exception cref="CryptographicException">It is not a server's.</exception>
+    public string Reissue(X509Certificate2 issued, SubjectAltNames names) => Identity.Of(issued) is { Purpose: Purpose.Server } server
+        ? Issue(issued.PublicKey, server, issued.NotBefore, issued.NotAfter, names)
+        : throw new CryptographicException($"only servers get SANs, and {issued.Subject} is not one");
+
+    string Issue(PublicKey publicKey, Identity identity, DateTimeOffset start, DateTimeOffset end, SubjectAltNames? names)
     {
         ArgumentNullException.ThrowIfNull(identity);
         var request = new CertificateRequest(identity.ToSubject(), publicKey, HashAlgorithmName.SHA256);
@@ -61,10 +70,10 @@ public sealed class RootAuthority(X509Certificate2 certificate, ECDsa key)
         if (identity.Purpose == Purpose.Server) uses.Add(new Oid(ServerUse));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(uses, critical: true));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
-        var end = now + life < certificate.NotAfter ? now + life : certificate.NotAfter;
+        if (names is not null) request.CertificateExtensions.Add(names.ToExtension());
         var serial = RandomNumberGenerator.GetBytes(SerialBytes);
         serial[0] &= 0x7f; // a positive number, RFC 5280, 4.1.2.2
-        using var signed = request.Create(certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(key), now - Backdating, end, serial);
+        using var signed = request.Create(certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(key), start, end, serial);
         return signed.ExportCertificatePem();
     }
 }

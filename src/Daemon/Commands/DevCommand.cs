@@ -17,6 +17,8 @@ static class DevCommand
         history.AddTo(command);
         var addresses = new AddressOptions();
         addresses.AddTo(command);
+        var sans = TlsSanOption.Create();
+        command.Options.Add(sans);
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) =>
         {
@@ -26,6 +28,7 @@ static class DevCommand
                 Server = true,
                 IsDev = true,
                 History = history.Read(parsed),
+                TlsSans = parsed.GetValue(sans) ?? [],
                 Agent = true,
                 Ingress = new IPEndPoint(settings.Advertise, IngressPort),
                 IngressTls = new IPEndPoint(settings.Advertise, IngressTlsPort),

@@ -29,7 +29,8 @@ static class ServerCommand
         // By the words that Calico has for it, "vxlanMode".
         var vxlan = new Option<string>("--vxlan-mode") { Description = "cross-subnet: pods reach those of nodes on the same link by plain routes, and others by VXLAN; always: all by VXLAN, for clouds that drop packets with pods' addresses; the same on all servers", DefaultValueFactory = _ => "cross-subnet" };
         vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
-        var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, grace, election, vxlan };
+        var sans = TlsSanOption.Create();
+        var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, grace, election, vxlan, sans };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var history = new HistoryOptions();
@@ -48,7 +49,7 @@ static class ServerCommand
             var milliseconds = parsed.GetValue(election);
             if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds)) throw new StartException($"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds");
             settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer) };
-            settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours) };
+            settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours), TlsSans = parsed.GetValue(sans) ?? [] };
             if (parsed.GetValue(ingress)) settings = shared.WithIngress(parsed, settings);
             return OrchdHost.RunAsync(settings, token);
         });

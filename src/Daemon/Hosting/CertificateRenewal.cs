@@ -12,7 +12,8 @@ namespace Orchestrator.Daemon.Hosting;
 /// new certificate.
 /// </summary>
 /// <param name="life">Of a certificate that a server signs itself, when the clock was set and its own is not good by the right time: nobody would take it for asking another server.</param>
-sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvider clock, Serilog.ILogger log) : BackgroundService
+/// <param name="serverCertificate">Null on a machine that is not a server.</param>
+sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCertificate? serverCertificate, TimeProvider clock, Serilog.ILogger log) : BackgroundService
 {
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
 
@@ -28,11 +29,14 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
     /// <summary>Of a silent connection, and again as long for the answer: a server that is gone has no news.</summary>
     static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(5);
 
+    /// <summary>A check compares two references, unless the certificate is new or still lacks its SANs.</summary>
+    static readonly TimeSpan SanCheckInterval = TimeSpan.FromMilliseconds(500);
+
     // Each machine at a moment of its own.
     readonly double _share = Renewal.Earliest + (Random.Shared.NextDouble() * (Renewal.Latest - Renewal.Earliest));
     readonly SemaphoreSlim _replacing = new(1);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(RenewInTimeAsync(stoppingToken), FollowAuthorityAsync(stoppingToken));
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(RenewInTimeAsync(stoppingToken), FollowAuthorityAsync(stoppingToken), KeepSansAsync(stoppingToken));
 
     public override void Dispose()
     {
@@ -49,6 +53,24 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
             if (left <= TimeSpan.Zero) await RenewAsync(stopping);
             var wait = left < Pause ? Pause : left < LongestWait ? left : LongestWait;
             await Task.Delay(wait, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    async Task KeepSansAsync(CancellationToken stopping)
+    {
+        while (serverCertificate is not null && !stopping.IsCancellationRequested)
+        {
+            await _replacing.WaitAsync(stopping);
+            try
+            {
+                serverCertificate.Update();
+            }
+            finally
+            {
+                _replacing.Release();
+            }
+
+            await Task.Delay(SanCheckInterval, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -103,7 +125,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, TimeProvid
         try
         {
             var reply = await new Certificates.CertificatesClient(channel).RenewAsync(request, deadline: DateTime.UtcNow + AskTimeout, cancellationToken: token);
-            membership.Files.Replace(reply.Certificate, key, reply.Roots);
+            membership.Files.Replace(serverCertificate?.WithNames(reply.Certificate) ?? reply.Certificate, key, reply.Roots);
             membership.Servers.Heard(reply.Servers);
         }
         finally

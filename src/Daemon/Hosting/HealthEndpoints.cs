@@ -8,9 +8,8 @@ static class HealthEndpoints
 {
     public static void MapHealth(this WebApplication app, ServerSettings settings, EdgeSupervisor edge)
     {
-        var host = $"*:{settings.Ports.Http}";
-        app.MapGet("/healthz", () => "ok").RequireHost(host);
-        app.MapGet("/livez", () => "ok").RequireHost(host);
+        app.MapGet("/healthz", () => "ok").OnHealthPort(settings);
+        app.MapGet("/livez", () => "ok").OnHealthPort(settings);
         app.MapGet("/readyz", (IServiceProvider services) =>
         {
             if (!edge.IsReady) return Results.Text("the edge process (ingress and DNS) is not running; see the log\n", statusCode: StatusCodes.Status503ServiceUnavailable);
@@ -18,7 +17,14 @@ static class HealthEndpoints
             return store is not null && store.Leader is null
                 ? Results.Text("no leader is known here\n", statusCode: StatusCodes.Status503ServiceUnavailable)
                 : Results.Text("ok\n");
-        }).RequireHost(host);
-        app.MapPrometheusMetrics(settings).RequireHost(host);
+        }).OnHealthPort(settings);
+        app.MapPrometheusMetrics(settings).OnHealthPort(settings);
     }
+
+    // The client chooses the Host header, so it alone would not keep these off the API port.
+    static void OnHealthPort(this IEndpointConventionBuilder endpoints, ServerSettings settings) => endpoints.RequireHost($"*:{settings.Ports.Http}").Add(endpoint =>
+    {
+        if (endpoint.RequestDelegate is not { } serve) return;
+        endpoint.RequestDelegate = http => http.Connection.LocalPort == settings.Ports.Http ? serve(http) : Results.NotFound().ExecuteAsync(http);
+    });
 }

@@ -28,13 +28,15 @@ static partial class OrchdHost
         using var logs = new SerilogLoggerFactory(log);
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
+        var certificate = settings.Server ? new ServerCertificate(membership.Files, SubjectAltNames.ForServer(settings.Name, settings.Advertise, settings.TlsSans), logs.CreateLogger<ServerCertificate>()) : null;
+        certificate?.Update();
         await using var edge = new EdgeSupervisor(settings, log);
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         using var peers = new PeerClients(membership.Files);
         var gate = new Gate(membership.Files, logs);
         var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, agent, logs, token) : null;
         Announce(log, settings);
-        await using var app = Build(settings, membership, gate, store, peers, agent, log);
+        await using var app = Build(settings, membership, certificate, gate, store, peers, agent, log);
         app.MapHealth(settings, edge);
         await edge.Started.WaitAsync(token);
         await app.StartAsync(token);
@@ -66,7 +68,7 @@ static partial class OrchdHost
         await app.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    static WebApplication Build(ServerSettings settings, Membership membership, Gate gate, ClusterStore? store, PeerClients peers, AgentHost? agent, Serilog.ILogger log)
+    static WebApplication Build(ServerSettings settings, Membership membership, ServerCertificate? certificate, Gate gate, ClusterStore? store, PeerClients peers, AgentHost? agent, Serilog.ILogger log)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
@@ -83,7 +85,8 @@ static partial class OrchdHost
             kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
             if (store is not null) kestrel.Listen(settings.Advertise, settings.Ports.Api, listen =>
             {
-                listen.Protocols = HttpProtocols.Http2;
+                listen.Protocols = HttpProtocols.Http1AndHttp2; // exec and port-forward upgrade an HTTP/1.1 connection
+                listen.UseTcpKeepAlive();
                 listen.UseHttps(Doors.Tls(gate));
             });
             kestrel.Listen(settings.Health, listen => listen.Protocols = HttpProtocols.Http1);
@@ -105,7 +108,7 @@ static partial class OrchdHost
             builder.Services.AddControlPlane(store, peers, gate, membership.Servers, options, new SiloEndpoint(new IPEndPoint(settings.Advertise, settings.Ports.Silo)));
         }
 
-        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, settings.CertificateLife, TimeProvider.System, log));
+        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, settings.CertificateLife, certificate, TimeProvider.System, log));
         builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, store));
         if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
 

@@ -30,6 +30,9 @@ sealed record ServerSettings
     /// <summary>How long the certificates are good that this server signs.</summary>
     public TimeSpan CertificateLife { get; init; } = TimeSpan.FromDays(90);
 
+    /// <summary>DNS names and addresses for this server's certificate, beyond those that every server has.</summary>
+    public IReadOnlyList<string> TlsSans { get; init; } = [];
+
     /// <summary>Whether the control plane runs here.</summary>
     public bool Server { get; init; }
 

@@ -12,6 +12,7 @@ public sealed class TestCluster : IAsyncDisposable
     readonly IReadOnlyList<string> _options;
     readonly Joined _joined;
     string? _lastFailure;
+    string? _kubeconfig;
 
     TestCluster(Lan lan, IReadOnlyList<string> options) => (_lan, _options, _joined) = (lan, options, new Joined(lan));
 
@@ -88,6 +89,19 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Runs orch with one server only.</summary>
     public Task<ShellResult> TryOrchAtAsync(LanHost server, params IReadOnlyList<string> arguments) => Shell.TryAsync(OrchCommand(arguments, server));
+
+    /// <summary>Writes a kubeconfig for this server, or for the first, with <c>orch kubeconfig</c>.</summary>
+    /// <returns>Its path. It works in the namespace <see cref="Lan.Outer"/>.</returns>
+    public async Task<string> KubeconfigAsync(LanHost? server = null)
+    {
+        var path = $"{_lan.Directory}/kubeconfig-{Guid.NewGuid():N}";
+        await File.WriteAllTextAsync(path, (await TryOrchAtAsync(server ?? Hosts[0], "kubeconfig")).Succeeded().Output);
+        return path;
+    }
+
+    /// <summary>Runs the real kubectl against the first server. The result may be a failure.</summary>
+    public async Task<ShellResult> KubectlAsync(params IReadOnlyList<string> arguments) => await _lan.Outer.TryAsync(
+        [CondaPrograms.PathOf("kubectl"), $"--kubeconfig={_kubeconfig ??= await KubeconfigAsync()}", $"--cache-dir={_lan.Directory}/kubectl-cache", .. arguments]);
 
     /// <summary>Applies a manifest through all servers, or through one alone.</summary>
     public Task<ShellResult> TryApplyAsync(string manifest, params IReadOnlyList<LanHost> servers) =>
