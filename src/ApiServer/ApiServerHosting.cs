@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Metrics;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rest;
+using Orchestrator.ApiServer.Streams;
 
 namespace Orchestrator.ApiServer;
 
@@ -21,6 +23,11 @@ public static class ApiServerHosting
             // The first that takes a request serves it, so the handlers of stored objects come last.
             .AddSingleton<IRestHandler, ReviewHandler>()
             .AddSingleton<IRestHandler, PodActionHandler>()
+            .AddSingleton<IRestHandler, LogHandler>()
+            .AddSingleton<IRestHandler, ExecHandler>()
+            .AddSingleton<IRestHandler, PortForwardHandler>()
+            .AddSingleton<IRestHandler, ProxyHandler>()
+            .AddSingleton<IRestHandler, MetricsHandler>()
             .AddSingleton<IRestHandler, WatchHandler>()
             .AddSingleton<IRestHandler, ReadHandler>()
             .AddSingleton<IRestHandler, WriteHandler>()

@@ -10,7 +10,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Tests.Streams;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -23,7 +25,7 @@ namespace Orchestrator.ApiServer.Tests;
 /// <summary>Our API server in this process, over a store without Raft. No controller runs.</summary>
 sealed class TestApiServer : IAsyncDisposable
 {
-    static readonly Lazy<X509Certificate2> Certificate = new(NewCertificate);
+    public static readonly Lazy<X509Certificate2> Certificate = new(NewCertificate);
 
     readonly WebApplication _app;
     readonly ErrorLog _errors;
@@ -44,6 +46,8 @@ sealed class TestApiServer : IAsyncDisposable
 
     public RequestPipeline Pipeline => _app.Services.GetRequiredService<RequestPipeline>();
 
+    public FakeNode Node => _app.Services.GetRequiredService<FakeNode>();
+
     /// <param name="configure">Adds or replaces services, such as the gateway to nodes.</param>
     public static async Task<TestApiServer> StartAsync(
         int historyRevisions = 1000,
@@ -62,6 +66,9 @@ sealed class TestApiServer : IAsyncDisposable
             .Services.AddSingleton(store)
             .AddSingleton(TimeProvider.System)
             .AddSingleton<IAuthenticator, TokenNamesPurpose>()
+            .AddSingleton<FakeNode>()
+            .AddSingleton<INodeGateway>(services => services.GetRequiredService<FakeNode>())
+            .AddSingleton<IClusterMetrics>(services => services.GetRequiredService<FakeNode>())
             .AddApiServer(new ApiServerOptions("s1", "0.0.0"));
         configure?.Invoke(builder.Services);
         var app = builder.Build();
@@ -104,14 +111,19 @@ sealed class TestApiServer : IAsyncDisposable
         );
 
     public Task<ShellResult> KubectlAsync(params IReadOnlyList<string> arguments) =>
-        Shell.TryAsync([
+        Shell.TryAsync([.. KubectlCommand(), .. arguments]);
+
+    public IReadOnlyList<string> KubectlCommand() =>
+        [
             CondaPrograms.PathOf("kubectl"),
             $"--server={Url}",
             "--token=user",
             "--insecure-skip-tls-verify",
             $"--cache-dir={_cache.Value.FullName}",
-            .. arguments,
-        ]);
+        ];
+
+    /// <summary>As a signal does.</summary>
+    public void BeginStop() => _app.Lifetime.StopApplication();
 
     /// <summary>Fails if the server logged an error.</summary>
     public async ValueTask DisposeAsync()

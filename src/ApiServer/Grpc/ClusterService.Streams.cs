@@ -45,37 +45,19 @@ public sealed partial class ClusterService
     /// Tells the user that the node has ended the call. A request that is still open when its answer is over is listened to for some seconds more, and two hundred of them on a
     /// connection count as a flood.
     /// </param>
-    static async Task CarryAsync<T>(
+    static Task CarryAsync<T>(
         NodeCall call, IAsyncStreamReader<T> from, Func<T, ByteString> frame, Func<ByteString, Task> answer, CancellationToken token, Func<Task>? goodbye = null)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        var asking = AskAsync();
-        try
+        return call.RelayAsync(SendAsync, answer, token, goodbye is null ? null : async sending =>
         {
-            await foreach (var data in call.ReadAsync(token)) await answer(data);
-            if (goodbye is not null)
-            {
-                await goodbye();
-                await asking.WaitAsync(Goodbye, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // one that stays is ended below
-            }
-        }
-        finally
-        {
-            await over.CancelAsync();
-            await asking;
-        }
+            await goodbye();
+            await sending.WaitAsync(Goodbye, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // one that stays is cancelled
+        });
 
-        async Task AskAsync()
+        async Task SendAsync(CancellationToken over)
         {
-            try
-            {
-                while (await from.MoveNext(over.Token)) await call.WriteAsync(frame(from.Current), over.Token);
-                await call.FinishAsync(over.Token);
-            }
-            catch (Exception ended) when (ended is OperationCanceledException or RpcException or IOException)
-            {
-                // The answer's direction tells how the call ended.
-            }
+            while (await from.MoveNext(over)) await call.WriteAsync(frame(from.Current), over);
+            await call.FinishAsync(over);
         }
     }
 

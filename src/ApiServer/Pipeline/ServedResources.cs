@@ -6,7 +6,13 @@ namespace Orchestrator.ApiServer.Pipeline;
 public sealed class ServedResources
 {
     /// <summary>Upstream's subresources that have no implementation here. Discovery does not list them.</summary>
-    static readonly string[] Unserved = ["ephemeralcontainers", "resize", "token"];
+    static readonly string[] Unserved =
+    [
+        "nodes/proxy",
+        "pods/ephemeralcontainers",
+        "pods/resize",
+        "serviceaccounts/token",
+    ];
 
     readonly Lock _changing = new();
 
@@ -14,7 +20,7 @@ public sealed class ServedResources
         .. BuiltInResources.Registry.All.Select(kind =>
             kind with
             {
-                Subresources = [.. kind.Subresources.Where(each => !Unserved.Contains(each.Name))],
+                Subresources = [.. kind.Subresources.Where(each => !Unserved.Contains($"{kind.Plural}/{each.Name}"))],
             }
         ),
     ]);

@@ -68,8 +68,8 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
 
     Task ServeAsync(Asker asker, Call call, CancellationToken cancel) => call.RequestCase switch
     {
-        Call.RequestOneofCase.Logs => LogsAsync(asker, gone => logs.ReadAsync(Find(call.Logs.Namespace, call.Logs.Pod), call.Logs, gone), cancel),
-        Call.RequestOneofCase.RemovedPodLogs => LogsAsync(asker, gone => removed.ReadAsync(call.RemovedPodLogs, gone), cancel),
+        Call.RequestOneofCase.Logs => LogsAsync(asker, call.Logs, gone => logs.ReadAsync(Find(call.Logs.Namespace, call.Logs.Pod), call.Logs, gone), cancel),
+        Call.RequestOneofCase.RemovedPodLogs => LogsAsync(asker, call.RemovedPodLogs, gone => removed.ReadAsync(call.RemovedPodLogs, gone), cancel),
         Call.RequestOneofCase.RemovedPodStatuses => StatusesAsync(asker, call.RemovedPodStatuses, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
@@ -86,14 +86,14 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
             await asker.SendAsync(new Frame { Data = pod.ToMessage().ToByteString() }, cancel);
     }
 
-    static async Task LogsAsync(Asker asker, Func<CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> read, CancellationToken cancel)
+    static async Task LogsAsync(Asker asker, LogsRequest request, Func<CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> read, CancellationToken cancel)
     {
         // A log that is followed ends when nobody looks on any more.
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var listening = CancelWhenAsync(asker.HungUpAsync(), gone);
         try
         {
-            await foreach (var text in Gather(read(gone.Token)))
+            await foreach (var text in Gather(read(gone.Token), request.ConfirmOpen))
                 await asker.SendAsync(new Frame { Data = UnsafeByteOperations.UnsafeWrap(text) }, cancel);
         }
         finally
@@ -109,7 +109,8 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         await gone.CancelAsync();
     }
 
-    static async IAsyncEnumerable<ReadOnlyMemory<byte>> Gather(IAsyncEnumerable<ReadOnlyMemory<byte>> pieces)
+    /// <param name="owesFrame">Whether the first pause yields a frame even if it is empty. A log is open by then.</param>
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> Gather(IAsyncEnumerable<ReadOnlyMemory<byte>> pieces, bool owesFrame)
     {
         using MemoryStream gathered = new();
         var next = pieces.GetAsyncEnumerator();
@@ -119,10 +120,11 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
             while (true)
             {
                 // Send what is there as soon as the log pauses, or a frame is full.
-                if (gathered.Length > 0 && (!more.IsCompleted || gathered.Length >= FrameBytes))
+                if ((gathered.Length > 0 || owesFrame) && (!more.IsCompleted || gathered.Length >= FrameBytes))
                 {
                     yield return gathered.ToArray();
                     gathered.SetLength(0);
+                    owesFrame = false;
                 }
 
                 if (!await more)

@@ -1,0 +1,133 @@
+using System.Globalization;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Rest;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Streams;
+
+/// <summary><c>pods/log</c>.</summary>
+sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clock) : IRestHandler
+{
+    /// <summary>An agent of an earlier release does not confirm that a quiet log is open. After this long the headers are sent anyway.</summary>
+    static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Older than any log, and within the range of a date.</summary>
+    const long MaxSinceSeconds = 100L * 365 * 24 * 3600;
+
+    public bool IsLongRunning => true;
+
+    public bool Handles(RestRequest request) => request.IsForPod() && request.Subresource == "log";
+
+    public async Task HandleAsync(RestRequest request)
+    {
+        var (options, limit) = (OptionsOf(request), AtLeast(request, "limitBytes", 1) ?? long.MaxValue);
+        var pod = await request.PodAsync(store);
+        options.Container = request.ContainerOf(pod);
+        if (pod.Spec.NodeName is not { Length: > 0 } node)
+        {
+            request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+
+        await using var call = await nodes.StartAsync(node, new Call { Logs = options }, request.Token);
+        try
+        {
+            await CopyAsync(call, request, options.Follow, limit);
+        }
+        catch (RpcException failure)
+            when (failure.StatusCode == StatusCode.FailedPrecondition && WhyNoLog(pod, options) is { } why)
+        {
+            throw ApiException.BadRequest(why);
+        }
+    }
+
+    async Task CopyAsync(NodeCall call, RestRequest request, bool follows, long limit)
+    {
+        var (response, token) = (request.Http.Response, request.Token);
+        request.Http.AllowSlowClient();
+        response.ContentType = "text/plain";
+        var next = call.ReceiveAsync(token).AsTask();
+        if (follows && await Task.WhenAny(next, Task.Delay(ConfirmationTimeout, clock, token)) != next)
+            await response.BodyWriter.FlushAsync(token);
+        for (var data = await next; data is not null; data = await call.ReceiveAsync(token))
+        {
+            var text = data.Memory[..(int)Math.Min(data.Length, limit)];
+            await response.BodyWriter.WriteAsync(text, token);
+            if ((limit -= text.Length) == 0)
+                return;
+        }
+    }
+
+    LogsRequest OptionsOf(RestRequest request)
+    {
+        var options = new LogsRequest
+        {
+            Namespace = request.Namespace,
+            Pod = request.Name,
+            Follow = request.Flag("follow"),
+            Previous = request.Flag("previous"),
+            Timestamps = request.Flag("timestamps"),
+            ConfirmOpen = true,
+        };
+        if (request.Query("stream") is not ("" or "All"))
+            throw Invalid(request, "stream", "Forbidden: stdout and stderr can't be read separately");
+        if (AtLeast(request, "tailLines", 0) is { } lines)
+            options.TailLines = lines;
+        if (AtLeast(request, "sinceSeconds", 1) is { } seconds)
+            options.SinceSeconds = Math.Min(seconds, MaxSinceSeconds);
+        if (request.Query("sinceTime") is not { Length: > 0 } text)
+            return options;
+        if (options.HasSinceSeconds)
+            throw Invalid(
+                request,
+                "sinceTime",
+                "Forbidden: at most one of `sinceTime` or `sinceSeconds` may be specified"
+            );
+        if (
+            !text.Contains('T', StringComparison.Ordinal)
+            || !DateTimeOffset.TryParse(
+                text,
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.AssumeUniversal,
+                out var since
+            )
+        )
+            throw ApiException.BadRequest($"sinceTime must be a time such as 2026-01-02T15:04:05Z, not \"{text}\"");
+        options.SinceUnixSeconds = since.ToUnixTimeSeconds();
+        // For an agent of an earlier release, which knows only this field.
+        options.SinceSeconds = Math.Min(
+            clock.GetUtcNow().ToUnixTimeSeconds() - options.SinceUnixSeconds + 1,
+            MaxSinceSeconds
+        );
+        return options;
+    }
+
+    static long? AtLeast(RestRequest request, string name, int least) =>
+        request.Number(name) is var number && number < least
+            ? throw Invalid(request, name, $"Invalid value: {number}: must be at least {least}")
+            : number;
+
+    static ApiException Invalid(RestRequest request, string field, string message) =>
+        ApiException.Invalid("", "PodLogOptions", request.Name, [FieldError.Invalid(field, message)]);
+
+    /// <summary>The kubelet's words for a container without that log, which tools and scripts look for.</summary>
+    static string? WhyNoLog(Pod pod, LogsRequest options)
+    {
+        var status = pod
+            .Status.ContainerStatuses.Concat(pod.Status.InitContainerStatuses)
+            .FirstOrDefault(each => each.Name == options.Container);
+        var container = $"container \"{options.Container}\" in pod \"{pod.Name}\"";
+        if (status?.LastState.Terminated is not null)
+            return null;
+        if (options.Previous)
+            return $"previous terminated {container} not found";
+        return (status is null ? pod.Status.Phase == PodPhase.Pending : status.State.Waiting is not null)
+            ? $"{container} is waiting to start: {status?.State.Waiting?.Reason ?? "ContainerCreating"}"
+            : null;
+    }
+}

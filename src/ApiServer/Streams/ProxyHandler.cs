@@ -1,0 +1,104 @@
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Rest;
+using Orchestrator.Contracts.Security;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Streams;
+
+/// <summary>
+/// <c>pods/proxy</c> and <c>services/proxy</c>. A request travels in a Forward call of its own, because a server without
+/// an agent has no route to pods.
+/// </summary>
+sealed class ProxyHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
+{
+    public bool IsLongRunning => true;
+
+    public bool Handles(RestRequest request) => request is { Subresource: "proxy", Kind.Group: "" };
+
+    public async Task HandleAsync(RestRequest request)
+    {
+        var (http, token) = (request.Http, request.Token);
+        var target = ProxyTarget.Of(request, await store.ReadAsync(token));
+        // Relative links need the slash.
+        if (request is { Tail: "", Http.Request.Method: "GET" or "HEAD" } && !http.IsUpgrade())
+        {
+            http.Response.Redirect($"{http.Request.Path}/{http.Request.QueryString}", permanent: true);
+            return;
+        }
+
+        http.AllowSlowClient();
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null; // it is streamed, never held
+        await using var call = await nodes.StartAsync(target.Pod.Node(), target.Pod.ForwardCall(target.Port), token);
+        using var client = new HttpMessageInvoker(HandlerOver(call));
+        using var message = ProxyMessages.RequestFor(request, target);
+        try
+        {
+            using var response = await client.SendAsync(message, token);
+            await RespondAsync(request, response);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        {
+            if (!http.Response.HasStarted)
+                http.Response.Clear();
+            throw ApiException.Unavailable($"error trying to reach service: {failure.GetBaseException().Message}");
+        }
+    }
+
+    static async Task RespondAsync(RestRequest request, HttpResponseMessage response)
+    {
+        var (http, token) = (request.Http, request.Token);
+        var isUpgraded = response.StatusCode == HttpStatusCode.SwitchingProtocols;
+        if (isUpgraded && !http.IsUpgrade())
+            throw new HttpRequestException("the pod switched protocols without being asked to");
+        ProxyMessages.CopyHeaders(response, request);
+        await using var body = await response.Content.ReadAsStreamAsync(token);
+        if (isUpgraded)
+        {
+            await using var client = await http.UpgradeAsync();
+            using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
+            Task[] directions = [client.CopyToAsync(body, over.Token), body.CopyToAsync(client, over.Token)];
+            await Task.WhenAny(directions);
+            await over.CancelAsync();
+            // However one side ends, the other learns of it by the close.
+            await Task.WhenAll(directions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
+        }
+
+        http.Response.StatusCode = (int)response.StatusCode;
+        if (HttpMethods.IsHead(http.Request.Method) || http.Response.StatusCode is 204 or 205 or 304)
+            return;
+        await http.Response.Body.FlushAsync(token);
+        await body.CopyToAsync(http.Response.Body, token);
+    }
+
+    static SocketsHttpHandler HandlerOver(NodeCall call)
+    {
+        var connections = 0;
+        return new SocketsHttpHandler
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ActivityHeadersPropagator = null,
+            MaxResponseDrainSize = 0,
+            RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
+            // The client retries a request that got no response, and the pod may have acted on it.
+            ConnectCallback = (_, _) =>
+                Interlocked.Increment(ref connections) == 1
+                    ? ValueTask.FromResult<Stream>(new NodeCallStream(call))
+                    : throw new IOException("the pod closed the connection without a response"),
+            SslOptions =
+            {
+                // As upstream: no CA is known for pods. The call's own TLS already leads to the right one.
+                CertificateChainPolicy = OfflineChain.Policy(),
+                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+            },
+        };
+    }
+}
