@@ -63,6 +63,7 @@ public static class ControlPlaneHosting
             .AddSingleton<Withdrawal>()
             .AddSingleton<NodeMonitor>()
             .AddSingleton<ControllerLoop>()
+            .AddSingleton<EventLoop>()
             .AddSingleton<SchedulingLoop>()
             .AddSingleton<AutoscalingLoop>()
             .AddSingleton<RotationLoop>()

@@ -53,7 +53,9 @@ public sealed record CausedRollout(ResourceKey Workload, bool TemplateChanged, I
                 && !Covers(Pending(before, old), pending)
             select new CausedRollout(
                 old.Key,
-                !ModelJson.Same(TemplateOf(old), TemplateOf(workload)),
+                workload.FollowsKubernetes()
+                    ? !CanonicalTemplate.Same(TemplateOf(old), TemplateOf(workload))
+                    : !ModelJson.Same(TemplateOf(old), TemplateOf(workload)),
                 ChangedSources(before, after, workload)
             ),
         ];

@@ -12,6 +12,7 @@ namespace Orchestrator.Reconcile;
 /// Decides which revision a workload asks for, given its ConfigMaps and Secrets. A new revision is named by its template
 /// and the versions (uid and generation) of those objects, as in every release. It then stays the wanted one while the
 /// keys that its pods read keep their values, which the <see cref="RolloutAnnotations.ConfigDigest"/> annotation tracks.
+/// A workload that follows Kubernetes finds its revision by <see cref="CanonicalTemplate"/> equality instead of by name.
 /// </summary>
 sealed class ContentRevision
 {
@@ -30,6 +31,14 @@ sealed class ContentRevision
 
         // Without a required key new pods could not start, and those that run have what they need.
         var ignoresConfig = !RolloutAnnotations.RollsOnConfigChange(owner) || LacksRequired(template);
+        if (owner.FollowsKubernetes())
+        {
+            ignoresConfig |= !ConfigUse.In(template.Spec, owner.Namespace).Any();
+            _kept = newestFirst.Find(each => HashOf(each) is not null && (ignoresConfig || DigestOf(each) is not null) && CanonicalTemplate.Same(template, TemplateOf(each)));
+            (Template, Hash) = (template, _kept is null ? FreeHash(newestFirst) : HashOf(_kept)!); // it was found with one
+            return;
+        }
+
         _kept = newestFirst.Find(each => (ignoresConfig || DigestOf(each) is not null) && HasOwnTemplate(each));
         Template = _kept is null ? Versioned() : With(template, VersionsIn(_kept));
         Hash = TemplateHash.Of(Template);
@@ -47,7 +56,7 @@ sealed class ContentRevision
     /// </summary>
     public string? HashForOlderServers()
     {
-        if (_kept is null || VersionsIn(Versioned()) == VersionsIn(_kept))
+        if (_kept is null || _owner.FollowsKubernetes() || VersionsIn(Versioned()) == VersionsIn(_kept))
             return null;
         return ServerFeatures.AllHave(_state, ServerFeatures.ConfigDigests) ? null : TemplateHash.Of(Versioned());
     }
@@ -113,6 +122,16 @@ sealed class ContentRevision
 
     bool LacksRequired(PodTemplate template) =>
         ConfigUse.In(template.Spec, _owner.Namespace).Any(use => use.IsMissingIn(_state.Find(use.Source)));
+
+    string? HashOf(Resource revision) => revision is ReplicaSet set ? TemplateHash.On(set)
+        : revision.Name.StartsWith($"{_owner.Name}-", StringComparison.Ordinal) ? revision.Name[(_owner.Name.Length + 1)..] : null;
+
+    string FreeHash(List<Resource> revisions)
+    {
+        var kind = _owner is Deployment ? ReplicaSet.KindName : ControllerRevision.KindName;
+        return Enumerable.Range(0, int.MaxValue).Select(collisions => CanonicalTemplate.Hash(_ownTemplate, collisions))
+            .First(hash => _state.Find(new ResourceKey(kind, _owner.Namespace, $"{_owner.Name}-{hash}")) is null && !revisions.Exists(each => HashOf(each) == hash));
+    }
 
     bool HasOwnTemplate(Resource revision)
     {

@@ -16,6 +16,8 @@ static class NewPods
             Namespace = owner.Namespace,
             Uid = ids.Uid(),
             OwnerReferences = [Owners.ReferenceTo(owner)],
+            Behavior = owner.Metadata.Behavior,
+            ManagedFields = [],
         },
         Spec = template.Spec,
     });

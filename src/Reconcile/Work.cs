@@ -94,8 +94,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             case ControllerRevision when resource.Metadata.Controller() is { } owning && ControllerOf(owning.Kind) is { } controller:
                 yield return new Work(controller, resource.Namespace, owning.Name);
                 break;
-            case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been downgraded
-                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets)) yield return each;
+            case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been upgraded or downgraded
+                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints)) yield return each;
                 break;
             case Job:
                 yield return new Work(Controller.Jobs, resource.Namespace, resource.Name);
@@ -138,6 +138,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             case EndpointSlice { Service: { } owner }:
                 if (HasPools(state)) yield return Balanced;
                 yield return new Work(Controller.Endpoints, resource.Namespace, owner);
+                break;
+            case Unstructured when change.Key.Kind == EndpointsReconciler.KindName && change.Author != nameof(Controller.Endpoints):
+                yield return new Work(Controller.Endpoints, resource.Namespace, resource.Name);
                 break;
             case PersistentVolumeClaim:
                 yield return new Work(Controller.Claims, resource.Namespace, resource.Name);
@@ -243,7 +246,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.DaemonSets => OfOwner<DaemonSet>(state, DaemonSet.KindName, now, set => DaemonSetReconciler.Reconcile(state, set, now, ids)),
         Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, job => JobReconciler.Reconcile(state, job, now, ids)),
         Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
-        Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, ids)),
+        Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
         Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name) is { } claim ? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
         Controller.Dependencies => DependencyReconciler.Reconcile(state, Namespace, now),

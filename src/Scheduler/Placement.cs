@@ -1,5 +1,6 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Scheduler;
 
@@ -13,11 +14,14 @@ public static class Placement
     public static IReadOnlyList<Pod> Pending(ClusterState state) =>
     [
         .. state.All<Pod>(Pod.KindName)
-            .Where(pod => pod.Spec.NodeName is null && pod.Spec.SchedulingGates.Count == 0 && !pod.IsTerminal() && !pod.IsBeingDeleted())
+            .Where(pod => pod.Spec.NodeName is null && pod.Spec.SchedulingGates.Count == 0 && !pod.IsTerminal() && !pod.IsBeingDeleted() && !HasOtherScheduler(pod))
             .OrderBy(pod => pod.Metadata.CreationTimestamp)
             .ThenBy(pod => pod.Metadata.Revision())
             .ThenBy(pod => pod.Key),
     ];
+
+    /// <summary>Whether it is left to another scheduler, which binds it through the Kubernetes API.</summary>
+    public static bool HasOtherScheduler(Pod pod) => pod.FollowsKubernetes() && Fleet.ProfileNameOf(pod) is { Length: > 0 } name && !Policies.Profiles.Names.Contains(name);
 
     /// <summary>Decides for each pod in order; a pod that is placed takes its room before the next one is looked at.</summary>
     public static IReadOnlyList<Decision> Decide(ClusterState state, IReadOnlyList<Pod> pending, int seed = 0) => new Batch(Cluster.Of(state, seed), pending).Decide();

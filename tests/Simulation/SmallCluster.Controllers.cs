@@ -25,7 +25,7 @@ sealed partial class SmallCluster
             _due.Remove(work);
             var plan = work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), Lease, PodRange);
             if (plan.NextCheck is { } next) _due[work] = next;
-            if (!CarryOut(plan)) _due[work] = Now;
+            if (!CarryOut(plan, work.Controller.ToString())) _due[work] = Now;
         }
     }
 

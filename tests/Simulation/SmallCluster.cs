@@ -6,6 +6,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Events;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Scheduler;
 
@@ -38,6 +39,9 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
 
     /// <summary>Called after every command that was applied.</summary>
     public Action<ClusterState>? Watched { get; set; }
+
+    /// <summary>Called with every change, after its command was applied.</summary>
+    public Action<Change>? Changed { get; set; }
 
     /// <summary>Called with what the reconcilers say of what they do.</summary>
     public Action<string>? Told { get; set; }
@@ -90,13 +94,16 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
 
     bool IsFenced(string node) => _dead.TryGetValue(node, out var since) && FenceSeconds is { } fence && Now - since >= Lease + TimeSpan.FromSeconds(fence);
 
-    public ApplyResult Write(params IReadOnlyList<Operation> operations)
+    public ApplyResult Write(params IReadOnlyList<Operation> operations) => WriteAs("simulation", operations);
+
+    ApplyResult WriteAs(string author, params IReadOnlyList<Operation> operations)
     {
-        var command = new Command($"r{_requests++}", Now, "simulation") { Operations = operations };
+        var command = new Command($"r{_requests++}", Now, author) { Operations = operations };
         var (next, result, changes) = StateMachine.Apply(State, command);
         State = next;
         Wake(changes);
         Watched?.Invoke(next);
+        foreach (var change in changes) Changed?.Invoke(change);
         return result;
     }
 
@@ -132,7 +139,7 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
     void Nodes()
     {
         foreach (var node in State.All<Node>(Node.KindName).ToList())
-            CarryOut(NodeHealth.Judge(State, node, new LeaseObservation(node.Status.SessionEpoch, _dead.TryGetValue(node.Name, out var since) && Now - since >= Lease, Now - since - Lease), Now));
+            CarryOut(NodeHealth.Judge(State, node, new LeaseObservation(node.Status.SessionEpoch, _dead.TryGetValue(node.Name, out var since) && Now - since >= Lease, Now - since - Lease), Now), ChangeEvents.NodeMonitorAuthor);
     }
 
     void Schedule()
@@ -142,10 +149,10 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
         if (Placement.Pending(State) is not [_, ..] pending) return;
         var decisions = Placement.Decide(State, pending);
         foreach (var placed in decisions.OfType<Placed>())
-            Write(new Bind(placed.Pod.Key, placed.Pod.Metadata.Uid!, placed.Node)); // stored objects have a uid
+            WriteAs(ChangeEvents.SchedulerAuthor, new Bind(placed.Pod.Key, placed.Pod.Metadata.Uid!, placed.Node)); // stored objects have a uid
         if (!PreemptsAndExplains) return;
-        foreach (var preempting in decisions.OfType<Preempting>()) Write(Bindings.Of(preempting, Now));
-        foreach (var unplaced in decisions.OfType<Unplaced>()) Write(new UpdateStatus(unplaced.Pod with { Status = Bindings.Waiting(unplaced.Pod.Status, unplaced.Summary(), Now) }));
+        foreach (var preempting in decisions.OfType<Preempting>()) WriteAs(ChangeEvents.SchedulerAuthor, Bindings.Of(preempting, Now));
+        foreach (var unplaced in decisions.OfType<Unplaced>()) WriteAs(ChangeEvents.SchedulerAuthor, new UpdateStatus(unplaced.Pod with { Status = Bindings.Waiting(unplaced.Pod.Status, unplaced.Summary(), Now) }));
     }
 
     T[] InSomeOrder<T>(IEnumerable<T> all)
@@ -156,10 +163,10 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
     }
 
     /// <summary>False when it was refused.</summary>
-    bool CarryOut(Plan plan)
+    bool CarryOut(Plan plan, string author = "simulation")
     {
         if (plan.IsEmpty) return true;
-        if (Write([.. plan.Operations]) is not Applied) return false;
+        if (WriteAs(author, plan.Operations) is not Applied) return false;
         if (plan.Because.Length > 0) Told?.Invoke(plan.Because);
         return true;
     }

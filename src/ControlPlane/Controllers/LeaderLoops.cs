@@ -6,15 +6,15 @@ using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;
 
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(
-    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor, TimeProvider clock, ILogger<LeaderLoops> log)
+    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor, TimeProvider clock, ILogger<LeaderLoops> log)
     : BackgroundService
 {
     /// <summary>The pause after a loop has failed: what failed may fail again.</summary>
@@ -43,7 +43,7 @@ sealed partial class LeaderLoops(
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, stopping);
         var writer = new LeaderWriter(pipeline, claim);
         Func<LeaderWriter, CancellationToken, Task>[] loops =
-            [PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, certificates.RunAsync, monitor.RunAsync];
+            [(_, token) => events.RunAsync(token), PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, certificates.RunAsync, monitor.RunAsync];
         await Task.WhenAll(loops.Select(loop => KeepAsync(loop, writer, leading.Token)));
     }
 
@@ -69,9 +69,13 @@ sealed partial class LeaderLoops(
     /// <summary>What every cluster has from its first minute.</summary>
     async Task PrepareAsync(LeaderWriter writer, CancellationToken token)
     {
-        if (store.Current.Find<Namespace>(Namespace.KindName, "", Namespace.Default) is not null) return;
-        var first = new Namespace { Metadata = new ObjectMeta { Name = Namespace.Default, Uid = Guid.NewGuid().ToString() }, Status = new NamespaceStatus { Phase = "Active" } };
-        await writer.WriteAsync([new Create(first)], "bootstrap", token);
+        while (true)
+        {
+            var state = store.Current;
+            var missing = BuiltInObjects.Missing(state, new Ids(Random.Shared.Next()));
+            if (!missing.IsEmpty && await writer.WriteAsync(missing.Operations, "bootstrap", token) is not Applied) await Task.Delay(AfterFailure, clock, token);
+            else await store.ChangeAsync(state.Revision, BuiltInObjects.Concerns, token);
+        }
     }
 
     [LoggerMessage(EventIds.LeadershipGained, LogLevel.Information, "This server leads from revision {Epoch} on")]

@@ -56,7 +56,7 @@ sealed class NetworkFeed(ClusterStore store, Followers followers, TimeProvider c
             await SendAsync(follower, known, state, outgoing, token);
             follower.Seen(state.Revision);
             known = state;
-            await store.ChangeAsync(state.Revision, static _ => true, token);
+            await store.ChangeAsync(state.Revision, Spread.WakesFeeds, token);
             await Task.Delay(Gathering, clock, token);
         }
     }

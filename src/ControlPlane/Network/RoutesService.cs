@@ -102,7 +102,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
 
             follower.Seen(state.Revision);
             var seen = clock.GetTimestamp();
-            await store.ChangeAsync(state.Revision, static _ => true, token);
+            await store.ChangeAsync(state.Revision, Spread.WakesFeeds, token);
             if (Between - clock.GetElapsedTime(seen) is var rest && rest > TimeSpan.Zero) await Task.Delay(rest, clock, token);
         }
     }

@@ -3,6 +3,8 @@ using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
@@ -22,9 +24,23 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
     /// <summary>Since when a server has answered nothing: one that is gone for long holds nobody up again.</summary>
     readonly ConcurrentDictionary<string, long> _silent = new(StringComparer.Ordinal);
 
+    /// <summary>The feeds note every revision as seen but for those of Events and Leases, which would wake them all every second.</summary>
+    public static bool WakesFeeds(Change change) => !TransientKinds.Has(change.Key);
+
+    /// <summary>The last revision up to this one that wakes the feeds: they may never see a later one.</summary>
+    internal static long LastFed(ClusterStore store, long revision)
+    {
+        const int Window = 256;
+        var oldest = Math.Min(store.OldestRevision, revision);
+        for (var last = revision; last > oldest; last -= Window)
+            if (store.RevisionsBetween(Math.Max(oldest, last - Window), last).LastOrDefault(each => each.Changes.Any(WakesFeeds)) is { } found) return found.Revision;
+        return oldest;
+    }
+
     /// <returns>The nodes among those who have applied the revision.</returns>
     public async Task<IReadOnlySet<string>> WaitAsync(long revision, CancellationToken token)
     {
+        if (revision <= store.Current.Revision) revision = LastFed(store, revision);
         while (true)
         {
             var answers = await Task.WhenAll(ServerInfo.All(store.Current).Where(server => server.Name != options.ServerName).Select(server => AskAsync(server, revision, token))

@@ -129,7 +129,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
 
         var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow());
         if (plan.IsEmpty) return;
-        if (await writer.WriteAsync(plan.Operations, "NodeMonitor", token) is Applied) Judged(plan.Because);
+        if (await writer.WriteAsync(plan.Operations, Reconcile.Events.ChangeEvents.NodeMonitorAuthor, token) is Applied) Judged(plan.Because);
     }
 
     /// <summary>What is kept of a node from one look to the next.</summary>

@@ -25,7 +25,7 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         while (true)
         {
             var (revision, references) = await TellAsync(token);
-            await store.ChangeAsync(revision, change => references.Contains(change.Key) || ToldPods.IsNews(node, change), token);
+            await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)), token);
             await Task.Delay(Gathering, clock, token);
         }
     }

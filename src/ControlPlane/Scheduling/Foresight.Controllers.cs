@@ -73,7 +73,7 @@ public sealed partial class Foresight
     bool WaitsForTimer(Work work) =>
         work.Controller switch
         {
-            Controller.Jobs or Controller.CronJobs or Controller.Evictions => false,
+            Controller.Jobs or Controller.CronJobs or Controller.Evictions or Controller.Endpoints => false,
             Controller.Deployments => State
                 .Find<Deployment>(Deployment.KindName, work.Namespace, work.Name)
                 ?.Status.Conditions.Find(DeploymentConditions.Progressing)

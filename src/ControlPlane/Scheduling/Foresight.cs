@@ -38,11 +38,21 @@ public sealed partial class Foresight
     /// <exception cref="InvalidOperationException">The state machine refuses the change.</exception>
     public static Foresight Of(ClusterState state, IReadOnlyList<Operation> change, DateTimeOffset now, CancellationToken token = default)
     {
-        var foresight = new Foresight(state, now, token);
+        var foresight = new Foresight(state.WithoutTransient(), now, token);
+        change = [.. change.Where(each => !IsTransient(each))];
         if (change.Count > 0 && foresight.Write(change) is not Applied and var refused) throw new InvalidOperationException($"the change would be refused: {refused}");
         foresight.Settle();
         return foresight;
     }
+
+    static bool IsTransient(Operation operation) => operation switch
+    {
+        Create create => TransientKinds.Has(create.Resource.Key),
+        Update update => TransientKinds.Has(update.Resource.Key),
+        Expect expect => TransientKinds.Has(expect.Key),
+        Delete delete => TransientKinds.Has(delete.Key),
+        _ => false,
+    };
 
     void Settle()
     {

@@ -5,6 +5,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Scheduler;
 using static Orchestrator.Contracts.PodOutcome.Types;
 
 namespace Orchestrator.ControlPlane.Scheduling;
@@ -52,7 +53,8 @@ static class PodOutcomes
     }
 
     static string UnplacedReason(Pod pod) =>
-        pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message
+        (Placement.HasOtherScheduler(pod) ? $"it is left to scheduler {pod.Spec.SchedulerName}" : null)
+        ?? pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message
         ?? $"it has scheduling gates: {string.Join(", ", pod.Spec.SchedulingGates.Select(gate => gate.Name))}";
 
     static Pod? Same(ClusterState state, Pod pod) =>

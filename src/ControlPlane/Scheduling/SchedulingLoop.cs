@@ -23,7 +23,7 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
     /// <summary>How soon a round that the store refused is repeated.</summary>
     static readonly TimeSpan Again = TimeSpan.FromMilliseconds(200);
 
-    const string Author = "Scheduler";
+    const string Author = Reconcile.Events.ChangeEvents.SchedulerAuthor;
 
     /// <summary>The kinds whose changes may let a pod be placed.</summary>
     static readonly string[] Kinds =

@@ -10,6 +10,8 @@ static class RolloutValidation
 
     public static void Check(Findings findings, Resource resource)
     {
+        if (resource is ReplicaSet && resource.Metadata.Controller() is not null)
+            return; // it has a copy of its Deployment's annotations
         if (resource is not (Deployment or StatefulSet or DaemonSet))
             Misplaced(findings, "metadata", resource.Metadata);
         else if (resource.Metadata.Annotations.TryGetValue(Name, out var value))

@@ -49,26 +49,13 @@ static class ServiceValidation
             findings.Require(slice.Endpoints[i].Addresses.Count > 0, $"endpoints[{i}].addresses", "needs an address");
             for (var j = 0; j < slice.Endpoints[i].Addresses.Count; j++)
             {
-                // Nobody gets to a node's own loopback, or to the machine beside it, by way of a service (CVE-2020-8554 and its kin).
-                var good = IPAddress.TryParse(slice.Endpoints[i].Addresses[j], out var address) && IsReachable(address, slice.Family) && IsWhole(address, slice.Endpoints[i].Addresses[j]);
+                var good = EndpointAddresses.IsAllowed(slice.Endpoints[i].Addresses[j], slice.Family);
                 findings.Require(good, $"endpoints[{i}].addresses[{j}]", $"\"{slice.Endpoints[i].Addresses[j]}\" must be an {slice.Family} address that is neither loopback, link-local nor multicast");
             }
         }
 
         for (var i = 0; i < slice.Ports.Count; i++) Names.Port(findings, $"ports[{i}].port", slice.Ports[i].Port);
     }
-
-    // 192.168.1 is read as 192.168.0.1, and an address of IPv6 may come with brackets, a port or a zone.
-    static bool IsWhole(IPAddress address, string text) => address.AddressFamily == AddressFamily.InterNetwork ? address.ToString() == text : !text.AsSpan().ContainsAny('[', '%');
-
-    // Of IPv6 also not one that stands for an IPv4 address.
-    static bool IsReachable(IPAddress address, IpFamily family) => !IPAddress.IsLoopback(address) && address.AddressFamily switch
-    {
-        AddressFamily.InterNetwork => family == IpFamily.IPv4 && !LinkLocal.Contains(address) && address.GetAddressBytes()[0] is not 0 and < 224,
-        _ => family == IpFamily.IPv6 && address is { IsIPv6LinkLocal: false, IsIPv6Multicast: false, IsIPv4MappedToIPv6: false, ScopeId: 0 } && !address.Equals(IPAddress.IPv6Any),
-    };
-
-    static readonly IPNetwork LinkLocal = IPNetwork.Parse("169.254.0.0/16");
 
     static void Families(Findings findings, ServiceSpec spec)
     {

@@ -42,6 +42,10 @@ public static class JobConditions
     public const string Complete = "Complete";
     public const string Failed = "Failed";
     public const string Suspended = "Suspended";
+
+    /// <summary>Upstream sets these before Complete and Failed.</summary>
+    public const string SuccessCriteriaMet = "SuccessCriteriaMet";
+    public const string FailureTarget = "FailureTarget";
 }
 
 [KnownUpstream("backoffLimitPerIndex", "managedBy", "manualSelector", "maxFailedIndexes", "podReplacementPolicy", "selector", "successPolicy")]

@@ -29,6 +29,9 @@ public sealed record ReplicaSetStatus : Extensible
 {
     public int Replicas { get; init; }
 
+    /// <summary>Pods with all labels of the template, which kstatus waits for. Null in a set of <c>orch apply</c>.</summary>
+    public int? FullyLabeledReplicas { get; init; }
+
     public int ReadyReplicas { get; init; }
 
     public int AvailableReplicas { get; init; }

@@ -31,14 +31,17 @@ public static class RolloutAnnotations
     /// <summary>On a ReplicaSet or ControllerRevision: a hash of the ConfigMap and Secret values that its pods read. Removed when one of them changes.</summary>
     public const string ConfigDigest = "rollout.orchestrator/config-digest";
 
-    /// <summary>On a Deployment, StatefulSet or DaemonSet: <c>"false"</c> keeps its pods running when a ConfigMap or Secret changes.</summary>
+    /// <summary>On a Deployment, StatefulSet or DaemonSet: <c>"false"</c> keeps its pods running when a ConfigMap or Secret changes, and <c>"true"</c> replaces them.</summary>
     public const string OnConfigChange = "rollout.orchestrator/on-config-change";
 
-    public static bool RollsOnConfigChange(Meta.Resource workload) => workload.Metadata.Annotations.GetValueOrDefault(OnConfigChange) != "false";
+    public static bool RollsOnConfigChange(Meta.Resource workload) => IsOn(workload, OnConfigChange);
 
     public static long RevisionOf(Meta.Resource resource) => long.TryParse(resource.Metadata.Annotations.GetValueOrDefault(Revision), out var revision) ? revision : 0;
 
-    public static bool RollsBack(Deployment deployment) => deployment.Metadata.Annotations.GetValueOrDefault(AutoRollback) != "false";
+    public static bool RollsBack(Deployment deployment) => IsOn(deployment, AutoRollback);
+
+    // Workloads of orch apply opt out, and those of the Kubernetes API opt in.
+    static bool IsOn(Meta.Resource workload, string annotation) => workload.Metadata.Annotations.GetValueOrDefault(annotation) is var value && workload.FollowsKubernetes() ? value == "true" : value != "false";
 }
 
 /// <summary>The types of a deployment's conditions, and the reasons that programs look for. Source: Kubernetes, pkg/controller/deployment/util.</summary>

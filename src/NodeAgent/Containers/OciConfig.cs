@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Images;
 
@@ -65,7 +66,7 @@ static class OciConfig
                 ["oomScoreAdj"] = int.Max(
                     place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory))),
                 ["rlimits"] = ResourceLimits.OfProcess(privileged),
-                ["noNewPrivileges"] = !(privileged || place.Container.SecurityContext?.AllowPrivilegeEscalation == true),
+                ["noNewPrivileges"] = !(privileged || (place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod))),
             },
             ["root"] = new JsonObject { ["path"] = place.Rootfs, ["readonly"] = place.Container.SecurityContext?.ReadOnlyRootFilesystem == true },
             ["mounts"] = MountList.Json(place.Mounts, place.SharedMemory, privileged, mapsIds: place.UserNamespace is not null),

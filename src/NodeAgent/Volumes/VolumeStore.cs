@@ -38,7 +38,7 @@ sealed class VolumeStore(string directory, string claims)
             else if (PodContent.IsIn(volume))
                 Show(content, volume, path);
             else
-                throw new NotSupportedException($"volume {volume.Name} is of a kind this version does not have");
+                throw new NotSupportedException($"volume {volume.Name}: source {volume.OtherFields?.Keys.FirstOrDefault(name => !name.StartsWith('$')) ?? "(none)"} is not supported; use emptyDir, hostPath, configMap, secret, downwardAPI, projected or persistentVolumeClaim");
         }
     }
 

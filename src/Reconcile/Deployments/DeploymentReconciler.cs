@@ -17,6 +17,7 @@ public static class DeploymentReconciler
     public static Plan Reconcile(ClusterState state, Deployment deployment, DateTimeOffset now, Ids ids)
     {
         var sets = state.ControlledBy<ReplicaSet>(ReplicaSet.KindName, deployment).ToList();
+        if (KubectlUndo.CleanUp(state, deployment, sets) is { } cleanUp) return cleanUp;
         var content = new ContentRevision(state, deployment, deployment.Spec.Template, sets);
         var hash = content.Hash;
         var revisions = Revisions.Of(state, deployment, sets, hash, now);
@@ -29,7 +30,7 @@ public static class DeploymentReconciler
 
         if (revisions.Newest is null && !deployment.Spec.Paused)
         {
-            operations.Add(new Create(NewSet(deployment, content, revisions.Number, rollout.New, trial, ids)));
+            operations.Add(new Create(UpstreamReplicaSets.Present(state, deployment, NewSet(deployment, content, revisions.Number, rollout.New, trial, ids), isNewest: true)));
             because.Add($"new template: {deployment.Name}-{hash} with {rollout.New} replicas, revision {revisions.Number}");
         }
 
@@ -45,6 +46,7 @@ public static class DeploymentReconciler
                 },
                 Spec = set.Spec with { Replicas = replicas, MinReadySeconds = deployment.Spec.MinReadySeconds },
             };
+            next = UpstreamReplicaSets.Present(state, deployment, next, set == revisions.Newest);
             if (observed.IsComplete && IsForgotten(deployment, revisions, set))
             {
                 operations.Add(new Delete(set.Key, set.Metadata.Uid));

@@ -29,7 +29,7 @@ sealed record Rollout(int New, IReadOnlyDictionary<string, int> Old)
         return new Rollout(current is null ? 0 : shares[current.Name], old.ToDictionary(set => set.Name, set => shares[set.Name]));
     }
 
-    static int SurgeOf(DeploymentSpec spec, int wanted) => spec.Strategy.RollingUpdate?.MaxSurge?.CountOf(wanted, roundUp: true) ?? (wanted + 3) / 4;
+    public static int SurgeOf(DeploymentSpec spec, int wanted) => spec.Strategy.RollingUpdate?.MaxSurge?.CountOf(wanted, roundUp: true) ?? (wanted + 3) / 4;
 
     static Rollout Recreated(DeploymentSpec spec, ReplicaSet? current, IReadOnlyList<ReplicaSet> old, Func<ReplicaSet, bool> runs)
     {

@@ -25,6 +25,7 @@ public abstract record GarbageTask
         return
         [
             .. objects.Where(OwnerFinalizers.AreDue).Select(owner => new OwnerFinalizers(owner.Key)),
+            .. objects.Where(UpstreamFinalizers.AreDue).Select(each => new UpstreamFinalizers(each.Key)),
             .. state.OwnerUids().Select(uid => new Dependents(uid)),
             .. namespaces.Where(name => NamespaceContent.IsDue(state, name)).Select(name => new NamespaceContent(name)),
             .. state
@@ -52,6 +53,8 @@ public abstract record GarbageTask
         {
             if (OwnerFinalizers.AreDue(after))
                 yield return new OwnerFinalizers(after.Key);
+            if (UpstreamFinalizers.AreDue(after))
+                yield return new UpstreamFinalizers(after.Key);
             foreach (var reference in after.Metadata.OwnerReferences)
             {
                 if (state.OwnerOf(after, reference) is not { } owner || OwnerFinalizers.WaitsForDependents(owner))

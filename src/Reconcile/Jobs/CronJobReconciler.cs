@@ -78,6 +78,8 @@ public static class CronJobReconciler
             Uid = ids.Uid(),
             Annotations = new Dictionary<string, string>(cron.Spec.JobTemplate.Metadata.Annotations) { [CronJob.ScheduledAnnotation] = time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) },
             OwnerReferences = [Owners.ReferenceTo(cron)],
+            Behavior = cron.Metadata.Behavior,
+            ManagedFields = [],
         },
         Spec = cron.Spec.JobTemplate.Spec,
     };

@@ -5,14 +5,15 @@ namespace Orchestrator.Reconcile.Jobs;
 /// <summary>Sets of indexes as Kubernetes writes them: <c>0-2,5</c>.</summary>
 static class Indexes
 {
-    public static SortedSet<int> Read(string? text)
+    /// <param name="count">Indexes from this one on are left out: a client may write any status.</param>
+    public static SortedSet<int> Read(string? text, int count)
     {
         var all = new SortedSet<int>();
         foreach (var part in (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
         {
             var ends = part.Split('-');
             if (!int.TryParse(ends[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first) || !int.TryParse(ends[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var last)) continue;
-            for (var i = first; i <= last; i++) all.Add(i);
+            for (var i = first; i <= last && i < count; i++) all.Add(i);
         }
 
         return all;

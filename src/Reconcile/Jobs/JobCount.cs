@@ -14,7 +14,7 @@ sealed record JobCount(int Succeeded, int Failed, SortedSet<int> Completed, IRea
     {
         var status = job.Status;
         var before = status.CountedPods.ToHashSet(StringComparer.Ordinal);
-        var completed = Indexes.Read(status.CompletedIndexes);
+        var completed = Indexes.Read(status.CompletedIndexes, job.Spec.Completions ?? 0);
         var (succeeded, failed) = (status.Succeeded, status.Failed);
         var counted = new List<string>();
         string? fatal = null;

@@ -66,7 +66,7 @@ public static class JobReconciler
             Active = Math.Max(0, active.Count + made),
             Ready = failure is null && !complete && !job.Spec.Suspend ? active.Count(pod => pod.IsReady()) : 0,
             Succeeded = count.Succeeded,
-            Failed = count.Failed,
+            Failed = count.Failed + (failure is not null && job.FollowsKubernetes() ? active.Count : 0), // upstream counts those that the failure stops
             CompletedIndexes = Indexes.Write(count.Completed),
             CountedPods = [.. count.Counted.Except(forgotten.Select(pod => pod.Metadata.Uid ?? ""))], // they go in the same command
             StartTime = start,
@@ -98,6 +98,7 @@ public static class JobReconciler
         IReadOnlyList<Condition> Ended(string type, string reason, string message)
         {
             because.Add($"{type}: {message}");
+            if (job.FollowsKubernetes()) conditions = With(type == JobConditions.Complete ? JobConditions.SuccessCriteriaMet : JobConditions.FailureTarget, true, reason, message);
             return With(type, true, reason, message);
         }
 

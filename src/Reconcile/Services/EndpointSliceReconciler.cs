@@ -10,15 +10,23 @@ namespace Orchestrator.Reconcile.Services;
 /// Keeps the slices of a service: the addresses of the pods that its selector chooses, in parts of at most a hundred. A pod stays in its slice, so
 /// that a change of one pod writes one slice. A pod on its way out is listed as terminating and takes no connections, whatever its probes say.
 /// Slices are named by the service and a number, each has addresses of one family, and those of others are left alone. A service that no longer chooses pods loses ours: nobody would take dead pods
-/// out of them.
+/// out of them. Its slices then mirror the Endpoints that a user wrote.
 /// </summary>
 public static class EndpointSliceReconciler
 {
-    public static Plan Reconcile(ClusterState state, Service service, Ids ids)
+    public static Plan Reconcile(ClusterState state, Service service, DateTimeOffset now, Ids ids)
     {
         List<Operation> operations = [];
-        var said = Enum.GetValues<IpFamily>().Select(family => Reconcile(state, service, family, ids, operations)).OfType<string>().ToList();
-        return operations.Count == 0 ? Plan.Nothing : new Plan(operations, string.Join("; ", said));
+        var isExternal = service.Spec.Type == ServiceType.ExternalName;
+        var chooses = service.Spec.Selector.Count > 0 && !isExternal;
+        var groups = Enum.GetValues<IpFamily>().ToDictionary(family => family, family =>
+            isExternal || !service.Spec.Families.Contains(family) ? [] : chooses ? Wanted(state, service, family) : EndpointsMirror.Groups(state, service, family));
+        var said = groups.Select(each => Reconcile(state, service, each.Key, each.Value, ids, operations)).OfType<string>().ToList();
+
+        // In the same command, so that they cost the history no revision of their own.
+        var endpoints = EndpointsReconciler.Reconcile(state, service, chooses ? groups[service.Spec.Families[0]] : null, now, ids);
+        operations.AddRange(endpoints.Operations);
+        return operations.Count == 0 && endpoints.NextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", said), endpoints.NextCheck);
     }
 
     // A pod that is asked to stop meanwhile must not be listed anew: it was told already that nobody sends to it.
@@ -26,18 +34,17 @@ public static class EndpointSliceReconciler
     {
         var before = (old?.Endpoints ?? []).Where(IsReady).Select(endpoint => endpoint.TargetRef?.Uid).ToHashSet(StringComparer.Ordinal);
         return from endpoint in slice.Endpoints
-               where IsReady(endpoint) && !before.Contains(endpoint.TargetRef?.Uid)
-               let key = new ResourceKey(Pod.KindName, slice.Namespace, endpoint.TargetRef!.Name) // ours all have one
+               where endpoint.TargetRef is not null && IsReady(endpoint) && !before.Contains(endpoint.TargetRef.Uid)
+               let key = new ResourceKey(Pod.KindName, slice.Namespace, endpoint.TargetRef!.Name) // asked above
                select new Expect(key, state.Find(key)!.Metadata.Revision()); // listed because it is there
     }
 
     // One family's slices. What becomes of them; null for nothing.
-    static string? Reconcile(ClusterState state, Service service, IpFamily family, Ids ids, List<Operation> operations)
+    static string? Reconcile(ClusterState state, Service service, IpFamily family, List<EndpointGroup> groups, Ids ids, List<Operation> operations)
     {
         var before = operations.Count;
         var stored = Stored(state, service, family);
-        var chooses = service.Spec.Selector.Count > 0 && service.Spec.Type != ServiceType.ExternalName;
-        var wanted = chooses && service.Spec.Families.Contains(family) ? Wanted(state, service, family) : [];
+        var wanted = groups.SelectMany(group => group.Endpoints.Chunk(EndpointSlice.MaxEndpoints).DefaultIfEmpty([]).Select(chunk => group with { Endpoints = chunk })).ToList();
         for (var i = 0; i < Math.Max(wanted.Count, stored.Count); i++)
         {
             var old = i < stored.Count ? stored[i] : null;
@@ -75,8 +82,6 @@ public static class EndpointSliceReconciler
         return ready.Count > 0 ? ready : [.. all.Where(each => IsLastResort(endpointOf(each)))];
     }
 
-    sealed record Part(IReadOnlyList<EndpointPort> Ports, IReadOnlyList<Endpoint> Endpoints);
-
     static List<EndpointSlice> Stored(ClusterState state, Service service, IpFamily family)
     {
         List<EndpointSlice> slices = [];
@@ -86,21 +91,21 @@ public static class EndpointSliceReconciler
     }
 
     // Pods in the order of their creation: a new one goes to the end, so that those before stay where they are until one of them goes.
-    static List<Part> Wanted(ClusterState state, Service service, IpFamily family)
+    static List<EndpointGroup> Wanted(ClusterState state, Service service, IpFamily family)
     {
         var parts = state.In<Pod>(Pod.KindName, service.Namespace)
-            .Where(pod => pod.Status.AddressOf(family) is not null && !pod.IsTerminal() && service.Chooses(pod))
+            .Where(pod => !pod.IsTerminal() && service.Chooses(pod) && pod.Status.AddressOf(family) is { } address && EndpointAddresses.Parse(address) is not null) // a client may write any status
             .Select(pod => (Pod: pod, Ports: PortsOf(service, pod)))
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
             .GroupBy(each => string.Join(',', each.Ports.Select(port => $"{port.Name}={port.Port}/{port.Protocol}")))
             .OrderBy(group => group.Key, StringComparer.Ordinal)
-            .SelectMany(group => group.Select(each => Listed(service, family, each.Pod)).Chunk(EndpointSlice.MaxEndpoints).Select(chunk => new Part(group.First().Ports, chunk)))
+            .Select(group => new EndpointGroup(group.First().Ports, [.. group.Select(each => Listed(service, family, each.Pod))]))
             .ToList();
-        return parts.Count > 0 ? parts : [new Part([], [])];
+        return parts.Count > 0 ? parts : [new EndpointGroup([], [])];
     }
 
-    static EndpointSlice Slice(Service service, IpFamily family, int number, Part part, EndpointSlice? old, Ids ids) => new()
+    static EndpointSlice Slice(Service service, IpFamily family, int number, EndpointGroup part, EndpointSlice? old, Ids ids) => new()
     {
         Metadata = new ObjectMeta
         {

@@ -16,7 +16,7 @@ sealed class SetClaims(ClusterState state, StatefulSet set)
         where Find(template, pod) is null
         select new Create(new PersistentVolumeClaim
         {
-            Metadata = template.Metadata with { Name = NameOf(template, pod), Namespace = set.Namespace, Uid = ids.Uid(), Labels = LabelsOf(template), OwnerReferences = Owner },
+            Metadata = template.Metadata with { Name = NameOf(template, pod), Namespace = set.Namespace, Uid = ids.Uid(), Labels = LabelsOf(template), OwnerReferences = Owner, ManagedFields = [] },
             Spec = template.Spec,
         }.Unbound());
 

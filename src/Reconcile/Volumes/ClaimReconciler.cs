@@ -39,7 +39,7 @@ public static class ClaimReconciler
         ];
         return changed.Count == 0 ? Plan.Nothing : new Plan([.. changed.Select(volume => new UpdateStatus(volume))], string.Join(", ", changed.Select(volume => $"{volume.Name} is {volume.Status.Phase}")));
 
-        bool IsOver(PersistentVolume volume) => volume.IsBeingDeleted() && !volume.AwaitsFinalizers() && !VolumeChoice.IsReclaimed(volume) && VolumeChoice.PhaseOf(state, volume) != VolumePhase.Bound;
+        bool IsOver(PersistentVolume volume) => volume.IsBeingDeleted() && !volume.AwaitsFinalizers() && !(volume.IsUsable() && VolumeChoice.IsReclaimed(volume)) && VolumeChoice.PhaseOf(state, volume) != VolumePhase.Bound;
     }
 
     static Plan Named(ClusterState state, PersistentVolumeClaim claim, string name)

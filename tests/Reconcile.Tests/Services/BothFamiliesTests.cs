@@ -94,7 +94,7 @@ public sealed class BothFamiliesTests
     {
         var service = Service(Given(new ServiceSpec { Selector = App, IpFamilyPolicy = IpFamilyPolicy.RequireDualStack, PublishNotReadyAddresses = true, Ports = [new ServicePort { Port = 80 }] }));
         var state = ClusterState.Empty.With(service).With(Pod("new", "10.244.1.2", "fd6a:52c1:90e7:1::2")).With(Pod("old", "10.244.1.3"));
-        var slices = EndpointSliceReconciler.Reconcile(state, service, new Ids(1)).Operations.OfType<Create>().Select(create => (EndpointSlice)create.Resource).ToList();
+        var slices = EndpointSliceReconciler.Reconcile(state, service, Tests.Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).OfType<EndpointSlice>().ToList();
         Assert.Equal([("web-0", "IPv4", "10.244.1.2 10.244.1.3"), ("web-0.ipv6", "IPv6", "fd6a:52c1:90e7:1::2")],
             slices.Select(slice => (slice.Name, slice.AddressType, string.Join(' ', slice.Endpoints.SelectMany(endpoint => endpoint.Addresses).Order(StringComparer.Ordinal)))));
 
@@ -103,7 +103,7 @@ public sealed class BothFamiliesTests
 
         var narrowed = service with { Spec = Given(service.Spec with { IpFamilyPolicy = IpFamilyPolicy.SingleStack }, service) };
         var after = slices.Aggregate(state, (known, slice) => known.With(slice)).With(narrowed);
-        Assert.Equal("web-0.ipv6", Assert.IsType<Delete>(Assert.Single(EndpointSliceReconciler.Reconcile(after, narrowed, new Ids(1)).Operations)).Key.Name);
+        Assert.Equal("web-0.ipv6", Assert.Single(EndpointSliceReconciler.Reconcile(after, narrowed, Tests.Given.Now, new Ids(1)).Operations.OfType<Delete>()).Key.Name);
     }
 
     static readonly Dictionary<string, string> App = new() { ["app"] = "web" };

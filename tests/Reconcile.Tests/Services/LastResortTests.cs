@@ -36,7 +36,7 @@ public sealed class LastResortTests
 
     static IEnumerable<string> Targets(Service service, IReadOnlyList<Pod> pods)
     {
-        var slices = EndpointSliceReconciler.Reconcile(Given.State([service, .. pods]), service, new Ids(1)).Operations.OfType<Create>().Select(create => (EndpointSlice)create.Resource);
+        var slices = EndpointSliceReconciler.Reconcile(Given.State([service, .. pods]), service, Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).OfType<EndpointSlice>();
         return NodeServices.Of(service, slices, "n1").SelectMany(each => each.Pool.Targets).Select(target => target.Address);
     }
 

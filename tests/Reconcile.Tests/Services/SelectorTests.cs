@@ -16,13 +16,13 @@ public sealed class SelectorTests
             Metadata = new ObjectMeta { Name = "web", Namespace = "default", Uid = "web" },
             Spec = new ServiceSpec { ClusterIp = "10.96.0.9", ClusterIps = ["10.96.0.9"], Selector = new Dictionary<string, string> { ["app"] = "it" }, Ports = [new ServicePort { Port = 80 }] },
         };
-        var made = EndpointSliceReconciler.Reconcile(Given.State(service, Given.Pod("web-1")), service, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).ToList();
-        Assert.Equal("10.244.1.2", Assert.IsType<EndpointSlice>(Assert.Single(made)).Endpoints.Single().Addresses.Single());
+        var made = EndpointSliceReconciler.Reconcile(Given.State(service, Given.Pod("web-1")), service, Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).ToList();
+        Assert.Equal("10.244.1.2", Assert.Single(made.OfType<EndpointSlice>()).Endpoints.Single().Addresses.Single());
 
         var without = service with { Spec = service.Spec with { Selector = new Dictionary<string, string>() } };
         EndpointSlice own = new() { Metadata = new ObjectMeta { Name = "web-mine", Namespace = "default", Uid = "mine", Labels = new Dictionary<string, string> { [EndpointSlice.ServiceLabel] = "web" } } };
-        var operations = EndpointSliceReconciler.Reconcile(Given.State([without, own, .. made]), without, new Ids(2)).Operations;
-        Assert.Equal(made[0].Key, Assert.IsType<Delete>(Assert.Single(operations)).Key);
+        var operations = EndpointSliceReconciler.Reconcile(Given.State([without, own, .. made]), without, Given.Now, new Ids(2)).Operations;
+        Assert.Equal(made.Select(each => each.Key), operations.Where(each => each is not Expect).Select(each => Assert.IsType<Delete>(each).Key));
     }
 
     [Fact]
@@ -34,11 +34,11 @@ public sealed class SelectorTests
             Spec = new ServiceSpec { ClusterIp = "10.96.0.9", ClusterIps = ["10.96.0.9"], Selector = new Dictionary<string, string> { ["app"] = "it" }, Ports = [new ServicePort { Port = 80 }] },
         };
         var seen = Given.State(service, Given.Pod("web-1"));
-        var late = EndpointSliceReconciler.Reconcile(seen, service, new Ids(1)).Operations;
+        var late = EndpointSliceReconciler.Reconcile(seen, service, Given.Now, new Ids(1)).Operations;
         var now = Apply(seen, new Delete(new ResourceKey(Pod.KindName, "default", "web-1"))).Next;
 
         Assert.IsType<Conflict>(Apply(now, [.. late]).Result);
-        var slice = Apply(now, [.. EndpointSliceReconciler.Reconcile(now, service, new Ids(1)).Operations]).Next.All<EndpointSlice>(EndpointSlice.KindName).Single();
+        var slice = Apply(now, [.. EndpointSliceReconciler.Reconcile(now, service, Given.Now, new Ids(1)).Operations]).Next.All<EndpointSlice>(EndpointSlice.KindName).Single();
         Assert.False(slice.Endpoints.Single().Conditions.Ready);
 
         static Transition Apply(ClusterState state, params IReadOnlyList<Operation> operations) =>

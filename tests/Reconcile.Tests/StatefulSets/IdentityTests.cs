@@ -21,7 +21,7 @@ public sealed class IdentityTests
         var pod = Created(Set("db")).OfType<Pod>().Single();
         pod = pod with { Status = Given.Pod("any").Status };
         Service service = new() { Metadata = new ObjectMeta { Name = "db", Namespace = "default", Uid = "service" }, Spec = new ServiceSpec { ClusterIp = "None", Selector = Labels } };
-        var slice = EndpointSliceReconciler.Reconcile(Given.State(service, pod), service, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).OfType<EndpointSlice>().First();
+        var slice = EndpointSliceReconciler.Reconcile(Given.State(service, pod), service, Given.Now, new Ids(1)).Operations.OfType<Create>().Select(create => create.Resource).OfType<EndpointSlice>().First();
         Assert.Equal("db-0", Assert.Single(slice.Endpoints).Hostname);
     }
 

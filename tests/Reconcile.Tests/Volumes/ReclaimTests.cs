@@ -40,6 +40,16 @@ public sealed class ReclaimTests
     public void Of_a_node_that_was_taken_out_of_the_cluster_nothing_is_asked() =>
         Assert.Null(Assert.Single(Reclaim.Due(State(Volume()))).Node);
 
+    [Fact]
+    public void A_volume_of_another_source_is_never_reclaimed_and_can_be_deleted()
+    {
+        var nfs = Volume() with { Spec = Volume().Spec with { OtherFields = new() { ["nfs"] = System.Text.Json.JsonElement.Parse("{}") } } };
+        Assert.Empty(Reclaim.Due(State(Machine, nfs)));
+        Assert.Empty(Reclaim.Due(State(Machine, Volume() with { Spec = Volume().Spec with { NodeAffinity = null } })));
+        var deleted = nfs with { Metadata = nfs.Metadata with { DeletionTimestamp = Start } };
+        Assert.Single(ClaimReconciler.Phases(State(Machine, deleted)).Operations.OfType<Delete>());
+    }
+
     static ClusterState State(params Resource[] resources) => resources.Aggregate(ClusterState.Empty, (state, each) => state.With(each));
 
     static PersistentVolume Volume(VolumePhase phase = VolumePhase.Released, ReclaimPolicy policy = ReclaimPolicy.Delete) => new()

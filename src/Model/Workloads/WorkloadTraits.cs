@@ -1,0 +1,48 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Model.Workloads;
+
+/// <summary>One behaviour in which workloads of <c>orch apply</c> and of the Kubernetes API differ.</summary>
+/// <param name="Name">Such as "Rolls on config change".</param>
+/// <param name="Reason">What decides it: how the workload was created, or an annotation.</param>
+public sealed record WorkloadTrait(string Name, bool Holds, string Reason);
+
+/// <summary>Which behaviours hold for a workload, and why. It asks the same rules as controllers and agents.</summary>
+public static class WorkloadTraits
+{
+    public static bool FollowsKubernetes(this Resource resource) =>
+        resource.Metadata.Behavior == WorkloadBehavior.Kubernetes;
+
+    /// <summary>Whether a container that does not set <c>allowPrivilegeEscalation</c> may gain privileges.</summary>
+    public static bool AllowsPrivilegeEscalation(Resource workload) => workload.FollowsKubernetes();
+
+    /// <summary>Empty for an object that is no workload or pod.</summary>
+    public static IReadOnlyList<WorkloadTrait> Of(Resource workload)
+    {
+        if (workload is not (Pod or Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or CronJob))
+            return [];
+        var origin = workload.FollowsKubernetes() ? "default of the Kubernetes API" : "default of orch apply";
+        var rolls = RolloutAnnotations.RollsOnConfigChange(workload);
+        List<WorkloadTrait> traits = [];
+        if (workload is Deployment or StatefulSet or DaemonSet)
+            traits.Add(new("Rolls on config change", rolls, Reason(RolloutAnnotations.OnConfigChange)));
+        if (workload is Deployment deployment)
+        {
+            traits.Add(new("Pods read copies of ConfigMaps", rolls, Reason(RolloutAnnotations.OnConfigChange)));
+            var rollsBack = RolloutAnnotations.RollsBack(deployment);
+            traits.Add(new("Rolls back automatically", rollsBack, Reason(RolloutAnnotations.AutoRollback)));
+        }
+
+        traits.Add(new("Privilege escalation by default", AllowsPrivilegeEscalation(workload), origin));
+        return traits;
+
+        string Reason(string annotation) =>
+            workload.Metadata.Annotations.GetValueOrDefault(annotation) switch
+            {
+                null => origin,
+                ("true" or "false") and var value => $"annotation {annotation}={value}",
+                var other => $"{origin}; annotation {annotation}={other} is neither true nor false",
+            };
+    }
+}

@@ -1,0 +1,59 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.Reconcile;
+
+/// <summary>The objects that clients expect in every cluster. One that is deleted is created again.</summary>
+public static class BuiltInObjects
+{
+    const string IngressClassKind = "IngressClass.networking.k8s.io";
+
+    static readonly string[] SystemNamespaces = ["kube-system", "kube-public", "kube-node-lease"];
+
+    public static Plan Missing(ClusterState state, Ids ids)
+    {
+        Resource[] wanted = ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
+            ? [NamespaceOf(Namespace.Default), .. SystemNamespaces.Select(NamespaceOf), IngressClass()]
+            : [NamespaceOf(Namespace.Default)];
+        return new Plan([
+            .. wanted
+                .Where(each => state.Find(each.Key) is null)
+                .Select(each => new Create(each with { Metadata = each.Metadata with { Uid = ids.Uid() } })),
+        ]);
+    }
+
+    /// <summary>Whether one may be missing after this change.</summary>
+    public static bool Concerns(Change change) =>
+        change.Key.Kind is Namespace.KindName or IngressClassKind
+            ? change.After is null
+            : change.Key.Kind == Record.KindName
+                && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal);
+
+    static Namespace NamespaceOf(string name) =>
+        new()
+        {
+            Metadata = new ObjectMeta { Name = name },
+            Status = new NamespaceStatus { Phase = "Active" },
+        };
+
+    // The default class, because the ingress also serves Ingresses that name none.
+    static Unstructured IngressClass() =>
+        new("networking.k8s.io/v1", "IngressClass")
+        {
+            Metadata = new ObjectMeta
+            {
+                Name = Ingress.OwnClass,
+                Annotations = new Dictionary<string, string>
+                {
+                    ["ingressclass.kubernetes.io/is-default-class"] = "true",
+                },
+            },
+            OtherFields = JsonFields.Build(json =>
+            {
+                json.WriteStartObject("spec");
+                json.WriteString("controller", "orchestrator/ingress");
+                json.WriteEndObject();
+            }),
+        };
+}

@@ -1,0 +1,58 @@
+using Orchestrator.Model.Autoscaling;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Services;
+
+namespace Orchestrator.Reconcile.Events;
+
+/// <summary>
+/// Derives Events from the changes in the store. Controllers, the scheduler and agents record none themselves, so none
+/// of them can be held up by an Event, and agents of every release are covered.
+/// </summary>
+public static class ChangeEvents
+{
+    /// <summary>The authors of commands that are told apart here.</summary>
+    public const string SchedulerAuthor = "Scheduler";
+
+    /// <inheritdoc cref="SchedulerAuthor"/>
+    public const string NodeMonitorAuthor = "NodeMonitor";
+
+    /// <summary>Whether a change is of a kind that has Events. Quick enough to ask of every change.</summary>
+    public static bool Concerns(Change change) =>
+        (change.After ?? change.Before)
+            is Pod
+                or Node
+                or ReplicaSet
+                or StatefulSet
+                or DaemonSet
+                or Job
+                or CronJob
+                or HorizontalPodAutoscaler
+                or PersistentVolumeClaim
+        || change.Key.Kind == EndpointsReconciler.KindName;
+
+    /// <param name="state">The state at the change or later.</param>
+    public static IEnumerable<Occurrence> Of(Change change, ClusterState state) =>
+        WorkloadEvents
+            .Of(change, state)
+            .Concat(
+                change switch
+                {
+                    { After: Pod pod } => PodEvents.Of(change.Before as Pod, pod, change.Author, state),
+                    { After: Node node } => NodeEvents.Of(change.Before as Node, node),
+                    _ => [],
+                }
+            );
+
+    /// <summary>The condition if its status is this one now, and was another before.</summary>
+    internal static Condition? Became(
+        IReadOnlyList<Condition>? before,
+        IReadOnlyList<Condition> after,
+        string type,
+        ConditionStatus status
+    ) => after.Find(type) is { } now && now.Status == status && before?.Find(type)?.Status != status ? now : null;
+}
