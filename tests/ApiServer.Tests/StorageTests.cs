@@ -5,6 +5,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Samples;
 
@@ -130,6 +131,38 @@ public sealed class StorageTests
 
         var step = Assert.Single(Rollback.Decide(then, server.Store.Current, _ => true, () => "uid").Steps);
         Assert.Equal("ServiceAccount", step.Before?.Kind);
+    }
+
+    [Fact]
+    public async Task Rollback_restores_what_only_the_Kubernetes_API_accepts()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        const string Quotas = "/api/v1/namespaces/default/resourcequotas";
+        await server.Api.PostAsync(Quotas, """{"metadata":{"name":"q"},"spec":{"hard":{"services":"3"}}}""");
+        var before = new Contracts.Moment { Revision = server.Store.Current.Revision };
+        await server.Api.SendAsync("DELETE", $"{Quotas}/q");
+
+        await server.Grpc.Rollback(
+            new Contracts.RollbackRequest { Namespace = "default", To = before },
+            new DirectCall()
+        );
+        Assert.Equal("3", (await server.Api.GetAsync($"{Quotas}/q")).At("spec.hard.services"));
+    }
+
+    [Theory]
+    [InlineData(false, "app")]
+    [InlineData(true, null)]
+    public async Task A_put_erases_undeclared_fields_only_if_its_client_keeps_them(bool keeps, string? account)
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync(Deployments, Deployment("web", ""","serviceAccountName":"app" """));
+        var read = server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
+        var put = ModelJson.EncodeDeclared<Resource>(read with { Spec = read.Spec with { Replicas = 4 } });
+
+        var operation = new Contracts.TransactOperation { Put = Google.Protobuf.ByteString.CopyFrom(put) };
+        await server.Grpc.Transact(new() { Operations = { operation }, KeepsUnknownFields = keeps }, new DirectCall());
+        var shown = await server.Api.GetAsync($"{Deployments}/web");
+        Assert.Equal(("4", account), (shown.At("spec.replicas"), shown.At("spec.template.spec.serviceAccountName")));
     }
 
     [Fact]

@@ -48,6 +48,9 @@ sealed class TestApiServer : IAsyncDisposable
 
     public FakeNode Node => _app.Services.GetRequiredService<FakeNode>();
 
+    /// <summary>For calls that reach no node.</summary>
+    public ClusterService Grpc => DirectCall.ApiOver(Store);
+
     /// <param name="configure">Adds or replaces services, such as the gateway to nodes.</param>
     public static async Task<TestApiServer> StartAsync(
         int historyRevisions = 1000,

@@ -18,7 +18,7 @@ public sealed class ArrowTests
         ["Contracts"] = ["Model"],
         ["Store"] = ["Model", "Contracts"],
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
-        ["ControlPlane"] = ["Model", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer"],
+        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer"],
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts"],
         ["Ingress"] = ["Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts"],

@@ -1,3 +1,4 @@
+using Orchestrator.Manifests.Merging;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -85,7 +86,7 @@ public sealed class AdmissionChain
             },
             _ => created,
         };
-        var invalid = RulesFor(step, created).CheckCreate(created);
+        var invalid = step.IsRestored ? [] : RulesFor(step, created).CheckCreate(created);
         var limited = created is Pod admitted ? PodAdmission.Check(_policies, admitted).ToList() : [];
         // Where a LimitRange's default made the pod invalid, its message says so.
         Report(
@@ -108,9 +109,10 @@ public sealed class AdmissionChain
     {
         if (_draft.State.Find(wanted.Key) is not { } live)
             return wanted; // the state machine rejects it
-        Report(step, wanted.Key, Manifests.Merging.Apply.OfClaim(wanted, live));
+        Report(step, wanted.Key, Apply.OfClaim(wanted, live));
         var updated = Allocate(step, SystemFields.ForUpdate(_draft, step, wanted, live));
-        Report(step, wanted.Key, RulesFor(step, updated).CheckUpdate(updated, live));
+        var invalid = step.IsRestored ? Apply.Fixed(updated, live) : RulesFor(step, updated).CheckUpdate(updated, live);
+        Report(step, wanted.Key, invalid);
         return updated;
     }
 

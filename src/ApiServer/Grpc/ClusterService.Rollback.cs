@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Admission;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -20,7 +21,7 @@ public sealed partial class ClusterService
             RefuseDerived(scope, draft.State, then);
             var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString());
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(Message) } };
-            foreach (var operation in decision.Operations) draft.Add(operation);
+            draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
         reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -157,7 +157,7 @@ public sealed partial class ClusterService
             ResourceKey? key = null;
             if (operation.OperationCase == TransactOperation.OperationOneofCase.Put)
             {
-                key = ManifestWrites.Put(draft, index, operation.Put.Memory);
+                key = ManifestWrites.Put(draft, index, operation.Put.Memory, request.KeepsUnknownFields);
             }
             else if (operation.Delete is { } gone)
             {

@@ -51,8 +51,9 @@ public static class ManifestWrites
     }
 
     /// <summary>Creates an object or replaces it whole.</summary>
+    /// <param name="isComplete">False for a client that may have dropped the fields which it does not know.</param>
     /// <returns>Its key; null if it can't be read.</returns>
-    internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json)
+    internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json, bool isComplete)
     {
         if (Read(draft, index, json) is not ({ Resource: var wanted }, _))
             return null;
@@ -65,6 +66,8 @@ public static class ManifestWrites
                 index,
                 $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew"
             );
+        if (live is not null && !isComplete)
+            wanted = UndeclaredFields.CarryOver(wanted, live);
         draft.Steps.Add(new WriteStep(index, live is null ? new Create(wanted) : new Update(wanted)));
         return wanted.Key;
     }

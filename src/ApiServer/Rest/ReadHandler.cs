@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;

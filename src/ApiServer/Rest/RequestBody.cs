@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
-using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.ApiServer.Rest;

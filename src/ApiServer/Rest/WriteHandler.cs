@@ -1,6 +1,6 @@
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

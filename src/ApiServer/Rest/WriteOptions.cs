@@ -1,7 +1,7 @@
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Writers;
 
 namespace Orchestrator.ApiServer.Rest;
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Orchestrator.ControlPlane.Controllers;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Store;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;

@@ -1,8 +1,7 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Nodes;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;

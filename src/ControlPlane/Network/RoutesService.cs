@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
-using Orchestrator.ControlPlane.Nodes;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Nodes;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;

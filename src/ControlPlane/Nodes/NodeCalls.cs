@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Peering;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Leading;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;

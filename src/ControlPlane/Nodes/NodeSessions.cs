@@ -1,4 +1,5 @@
 using Orchestrator.ControlPlane.Nodes.Silo;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.ControlPlane.Nodes;

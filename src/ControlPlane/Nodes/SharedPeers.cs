@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.ControlPlane.Peering;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Orchestrator.ControlPlane.Controllers;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;

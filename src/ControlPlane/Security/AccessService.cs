@@ -2,7 +2,7 @@ using Grpc.Core;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 

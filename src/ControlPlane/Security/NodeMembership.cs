@@ -1,6 +1,6 @@
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Security;

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Nodes;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 

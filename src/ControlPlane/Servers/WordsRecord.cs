@@ -1,3 +1,4 @@
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 

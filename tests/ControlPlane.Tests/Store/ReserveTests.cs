@@ -1,5 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Tests.Api;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;

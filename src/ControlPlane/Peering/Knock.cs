@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Orchestrator.ControlPlane.Nodes;
+namespace Orchestrator.ControlPlane.Peering;
 
 /// <summary>A connection over which nothing is said. A machine's kernel takes or refuses it, whatever its programs do.</summary>
 static class Knock

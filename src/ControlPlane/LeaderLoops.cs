@@ -2,6 +2,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ControlPlane.Acme;
+using Orchestrator.ControlPlane.Controllers;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Scheduling;
@@ -10,7 +12,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Controllers;
+namespace Orchestrator.ControlPlane;
 
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(

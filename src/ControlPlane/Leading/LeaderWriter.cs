@@ -2,7 +2,7 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Controllers;
+namespace Orchestrator.ControlPlane.Leading;
 
 /// <summary>Writes for the leader's loops: every command carries the epoch, so that what a replaced leader writes is refused.</summary>
 sealed class LeaderWriter(RequestPipeline pipeline, LeaderClaim claim)

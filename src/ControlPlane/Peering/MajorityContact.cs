@@ -1,6 +1,6 @@
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Nodes;
+namespace Orchestrator.ControlPlane.Peering;
 
 /// <summary>
 /// Whether a majority of the servers has answered this one lately. One that is cut off together with a node must not renew its lease, also where it holds the node's session itself:

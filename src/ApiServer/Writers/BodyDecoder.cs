@@ -5,7 +5,7 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Schemas;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>Decodes the body of a write, or the result of its patch, as one type.</summary>
 sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Schema schema)

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiServer.Documents;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Workloads;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>Finds the fields of a client's object that are stored but have no effect: those that no record declares.</summary>
 static class IneffectiveFields

@@ -5,7 +5,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Servers;
+namespace Orchestrator.ControlPlane.Peering;
 
 /// <summary>What a server says of itself in the store: who it is and where it is reached. Whether it votes, the log says.</summary>
 /// <param name="Raft">Where it speaks Raft, as address:port: its identity.</param>

@@ -1,7 +1,7 @@
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Model.Meta;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>The object that a Kubernetes-style write names, and the write's options.</summary>
 /// <param name="Name">Empty for a create.</param>

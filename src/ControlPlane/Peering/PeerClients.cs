@@ -3,7 +3,7 @@ using Grpc.Net.Client;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 
-namespace Orchestrator.ControlPlane.Nodes;
+namespace Orchestrator.ControlPlane.Peering;
 
 /// <summary>One channel to each other server, kept open.</summary>
 public sealed class PeerClients(CredentialFiles credentials) : IDisposable

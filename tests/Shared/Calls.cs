@@ -5,10 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Tests.Api;
+namespace Orchestrator.Testing;
 
 /// <summary>A call without a network, by the user "user".</summary>
 sealed class DirectCall : ServerCallContext
@@ -19,7 +18,7 @@ sealed class DirectCall : ServerCallContext
     {
         _token = token;
         var http = new DefaultHttpContext();
-        http.Items[Doors.IdentityItem] = new Identity(Purpose.User, "user", "");
+        http.Items[typeof(Identity)] = new Identity(Purpose.User, "user", "");
         UserState["__HttpContext"] = http; // where GetHttpContext looks in tests
     }
 

@@ -4,6 +4,7 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Documents;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
@@ -11,7 +12,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>Turns a create, update, patch or apply of one object or its status into a step of a draft.</summary>
 public sealed class DocumentWriter(Draft draft, WriteTarget target)

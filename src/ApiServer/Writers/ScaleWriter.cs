@@ -4,7 +4,7 @@ using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Admission;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>The scale subresource: a view of a workload's replicas, and writes through that view.</summary>
 sealed class ScaleWriter(Draft draft, WriteTarget target)
