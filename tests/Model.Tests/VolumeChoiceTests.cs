@@ -38,12 +38,26 @@ public sealed class VolumeChoiceTests
     {
         Dictionary<string, string> labels = new() { ["disk"] = "ssd" };
         var choosy = Claim with { Spec = new() { Selector = new LabelSelector { MatchLabels = labels } } };
-        Assert.Equal(["ssd"], Offered(choosy, Volume("free", new()), new PersistentVolume { Metadata = new() { Name = "ssd", Labels = labels } }));
+        Assert.Equal(["ssd"], Offered(choosy, Volume("free", new()), Volume("ssd", new()) with { Metadata = new() { Name = "ssd", Labels = labels } }));
         Assert.False(VolumeChoice.CanBeProvisioned(ClusterState.Empty, choosy));
     }
 
     static IEnumerable<string> Offered(PersistentVolumeClaim claim, params Resource[] there) =>
         VolumeChoice.Offered(there.Aggregate(ClusterState.Empty, (state, each) => state.With(each)), claim).Select(volume => volume.Name);
 
-    static PersistentVolume Volume(string name, PersistentVolumeSpec spec) => new() { Metadata = new() { Name = name }, Spec = spec };
+    static PersistentVolume Volume(string name, PersistentVolumeSpec spec) => new() { Metadata = new() { Name = name }, Spec = spec with { Local = new() { Path = "/mnt/disk" }, NodeAffinity = OneNode } };
+
+    static VolumeNodeAffinity OneNode => new()
+    {
+        Required = new() { NodeSelectorTerms = [new() { MatchExpressions = [new() { Key = PersistentVolume.Hostname, Operator = Model.Pods.NodeSelectorOperator.In, Values = ["n1"] }] }] },
+    };
+
+    [Fact]
+    public void A_volume_that_is_no_directory_of_one_node_is_never_offered()
+    {
+        var local = Volume("local", new());
+        var anywhere = Volume("anywhere", new()) with { Spec = local.Spec with { NodeAffinity = null } };
+        var remote = Volume("pvc-remote", new()) with { Spec = local.Spec with { Local = null, OtherFields = new() { ["nfs"] = System.Text.Json.JsonElement.Parse("{}") } } };
+        Assert.Equal(["local"], Offered(Claim, local, anywhere, remote));
+    }
 }

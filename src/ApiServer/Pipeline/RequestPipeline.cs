@@ -99,7 +99,7 @@ public sealed class RequestPipeline(
     /// </summary>
     public Task<ApplyResult> WriteAsync(
         string controller,
-        Fence fence,
+        Fence? fence,
         IEnumerable<Operation> operations,
         CancellationToken token
     )

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
@@ -11,7 +12,7 @@ namespace Orchestrator.ControlPlane.Controllers;
 /// Records and expires Events while this server leads. It reads the history behind everybody else and has no queue:
 /// what does not fit into a round, or can't be written, is dropped.
 /// </summary>
-sealed partial class EventLoop(ClusterStore store, TimeProvider clock, ILogger<EventLoop> log)
+sealed partial class EventLoop(RequestPipeline pipeline, ClusterStore store, TimeProvider clock, ILogger<EventLoop> log)
 {
     const string Author = "Events";
 
@@ -120,13 +121,8 @@ sealed partial class EventLoop(ClusterStore store, TimeProvider clock, ILogger<E
     }
 
     // Without the leader's fence, which would let Events use the reserve of a full disk. An old leader's do no harm.
-    async Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, CancellationToken token) =>
-        operations.Count == 0
-            ? new Applied(store.Current.Revision, [])
-            : await store.WriteAsync(
-                new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), Author) { Operations = operations },
-                token
-            );
+    Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, CancellationToken token) =>
+        pipeline.WriteAsync(Author, fence: null, operations, token);
 
     [LoggerMessage(EventIds.EventsDropped, LogLevel.Information, "Events were dropped: {Reason}")]
     partial void Dropped(string reason);

@@ -17,7 +17,7 @@ static partial class BlankFirstLines
         if (!problem.Message.Contains("extra spaces in first line", StringComparison.Ordinal))
             return null;
         var end = 0;
-        for (var line = 0; line <= problem.Place.Line && end < text.Length; line++)
+        for (var line = 0; line < problem.Place.Line && end < text.Length; line++)
             end = text.IndexOf('\n', end) is >= 0 and var found ? found + 1 : text.Length;
         return Header().Matches(text[..end]).Select(match => match.Groups["blank"]).LastOrDefault() is { } blank
             ? string.Concat(

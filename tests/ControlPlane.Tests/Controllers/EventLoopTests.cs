@@ -23,7 +23,12 @@ public sealed class EventLoopTests : IAsyncLifetime, IDisposable
     {
         _store = await ScriptedLog.OpenStoreAsync();
         await WriteAsync(new Create(new Namespace { Metadata = new ObjectMeta { Name = Namespace.Default } }));
-        _loop = new EventLoop(_store, _clock, NullLogger<EventLoop>.Instance).RunAsync(_over.Token);
+        _loop = new EventLoop(
+            DirectCall.PipelineOver(_store, _clock),
+            _store,
+            _clock,
+            NullLogger<EventLoop>.Instance
+        ).RunAsync(_over.Token);
     }
 
     public async Task DisposeAsync()
