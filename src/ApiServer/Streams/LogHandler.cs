@@ -57,7 +57,8 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         for (var data = await next; data is not null; data = await call.ReceiveAsync(token))
         {
             var text = data.Memory[..(int)Math.Min(data.Length, limit)];
-            await response.BodyWriter.WriteAsync(text, token);
+            // Over HTTP/2 an empty write would not send the headers.
+            await (text.IsEmpty ? response.BodyWriter.FlushAsync(token) : response.BodyWriter.WriteAsync(text, token));
             if ((limit -= text.Length) == 0)
                 return;
         }

@@ -22,13 +22,19 @@ public sealed class LogTests : RunningPod
         Assert.Equal(new DateTimeOffset(2026, 1, 2, 3, 4, 5, default).ToUnixTimeSeconds(), asked.SinceUnixSeconds);
     }
 
-    [Fact]
-    public async Task A_followed_log_sends_its_headers_first_and_ends_with_the_client()
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task A_followed_log_sends_its_headers_first_and_ends_with_the_client(string http)
     {
-        var response = await Server.Api.Http.GetAsync(
-            $"{Web}/log?follow=true",
-            HttpCompletionOption.ResponseHeadersRead
-        );
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{Web}/log?follow=true")
+        {
+            Version = Version.Parse(http),
+        };
+        var response = await Server
+            .Api.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead)
+            .WaitAsync(Deadline);
+        Assert.Equal(request.Version, response.Version);
         using (var lines = new StreamReader(await response.Content.ReadAsStreamAsync()))
         {
             Node.Log.Writer.TryWrite("late\n");
