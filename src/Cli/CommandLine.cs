@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Orchestrator.Cli.Commands;
+using Orchestrator.Cli.Commands.Copying;
 using Orchestrator.Cli.Commands.Rollouts;
 using Orchestrator.Cli.Commands.Sim;
 using Orchestrator.Cli.Output;
@@ -21,11 +22,15 @@ static class CommandLine
             GetCommand.Create(shared),
             DescribeCommand.Create(shared),
             CreateCommand.Create(shared),
+            RunCommand.Create(shared),
             EditCommand.Create(shared),
+            PatchCommand.Create(shared),
+            SetImageCommand.Create(shared),
             DeleteCommand.Create(shared),
             LogsCommand.Create(shared),
             AttachCommand.Create(shared),
             ExecCommand.Create(shared),
+            CopyCommand.Create(shared),
             PortForwardCommand.Create(shared),
             ScaleCommand.Create(shared),
             WaitCommand.Create(shared),
@@ -37,6 +42,7 @@ static class CommandLine
             CordonCommand.Create(shared, cordon: true),
             CordonCommand.Create(shared, cordon: false),
             DrainCommand.Create(shared),
+            TaintCommand.Create(shared),
             NodeCommand.Create(shared),
             RebalanceCommand.Create(shared),
             RolloutCommand.Create(shared),
@@ -50,6 +56,7 @@ static class CommandLine
             SimCommand.Create(),
             ConfigCommand.Create(),
             KubeconfigCommand.Create(shared),
+            ApiResourcesCommand.Create(),
             VersionCommand.Create(shared),
             CompletionCommand.Create(),
         };
@@ -81,7 +88,7 @@ static class CommandLine
             return $"{NameOf(command)} has no option {word}{Likely(word, options.Where(name => name.StartsWith("--", StringComparison.Ordinal)))}";
         }
 
-        if (IsGroup(command)) return $"{NameOf(command)} has no command {word}{Likely(word, command.Subcommands.Select(each => each.Name))}";
+        if (IsGroup(command)) return $"{NameOf(command)} has no command {word}{KubectlVerbs.Hint(NameOf(command), word) ?? Likely(word, command.Subcommands.Select(each => each.Name))}";
         return $"{NameOf(command)} does not take {word} here{(command.Options.Any(option => option.Name == "--filename") ? "; manifests are named with -f" : "")}";
     }
 

@@ -8,6 +8,9 @@ public sealed record Contexts
 {
     public string? CurrentContext { get; init; }
 
+    /// <summary>The default namespace in the cluster of this machine's own server, which root uses without a context.</summary>
+    public string? LocalNamespace { get; init; }
+
     [JsonPropertyName("contexts")]
     public IReadOnlyDictionary<string, Context> ByName { get; init => field = value ?? new Dictionary<string, Context>(); } = new Dictionary<string, Context>();
 

@@ -79,6 +79,8 @@ public sealed class ManifestReader
             return;
         }
 
+        if (AutoscalerV1.Convert(mapping, path, _problems) is not { } converted) return;
+        mapping = converted;
         var before = _problems.Count;
         if (KindOf(mapping, path) is not { } kind) return;
         if (kind.Items is { } items)

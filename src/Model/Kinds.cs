@@ -14,53 +14,46 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Model;
 
-/// <summary>One kind of object: its names in manifests and on the command line, and its schema.</summary>
-/// <param name="Plural">The name in lists and paths, in lower case.</param>
-/// <param name="ShortNames">What people may type instead, such as <c>deploy</c>.</param>
-/// <param name="Namespaced">Whether objects of this kind live in a namespace.</param>
+/// <summary>The record of a kind. Its other names and its scope are in the API's registry.</summary>
 /// <param name="UserWritten">Whether a manifest may hold one.</param>
-public sealed record Kind(
-    string ApiVersion, string Name, string Plural, IReadOnlyList<string> ShortNames, bool Namespaced, bool UserWritten, JsonTypeInfo Schema)
-{
-    public string Singular => Name.ToLowerInvariant();
-}
+public sealed record Kind(string ApiVersion, string Name, bool UserWritten, JsonTypeInfo Schema);
 
 /// <summary>The kinds that have a record. Objects of any other are <see cref="Unstructured"/>.</summary>
 public static class Kinds
 {
     public static IReadOnlyList<Kind> All { get; } =
     [
-        new("acme.cert-manager.io/v1", Challenge.KindName, "challenges", [], true, false, ModelJson.SchemaOf<Challenge>()),
-        new("cert-manager.io/v1", ClusterIssuer.KindName, "clusterissuers", [], false, true, ModelJson.SchemaOf<ClusterIssuer>()),
-        new("v1", ConfigMap.KindName, "configmaps", ["cm"], true, true, ModelJson.SchemaOf<ConfigMap>()),
-        new("apps/v1", ControllerRevision.KindName, "controllerrevisions", [], true, false, ModelJson.SchemaOf<ControllerRevision>()),
-        new("batch/v1", CronJob.KindName, "cronjobs", ["cj"], true, true, ModelJson.SchemaOf<CronJob>()),
-        new("apps/v1", DaemonSet.KindName, "daemonsets", ["ds"], true, true, ModelJson.SchemaOf<DaemonSet>()),
-        new("apps/v1", Deployment.KindName, "deployments", ["deploy"], true, true, ModelJson.SchemaOf<Deployment>()),
-        new("discovery.k8s.io/v1", EndpointSlice.KindName, "endpointslices", ["endpoints", "ep"], true, true, ModelJson.SchemaOf<EndpointSlice>()),
-        new("gateway.networking.k8s.io/v1", Gateway.KindName, "gateways", ["gtw"], true, true, ModelJson.SchemaOf<Gateway>()),
-        new("autoscaling/v2", HorizontalPodAutoscaler.KindName, "horizontalpodautoscalers", ["hpa"], true, true, ModelJson.SchemaOf<HorizontalPodAutoscaler>()),
-        new("gateway.networking.k8s.io/v1", HttpRoute.KindName, "httproutes", [], true, true, ModelJson.SchemaOf<HttpRoute>()),
-        new("networking.k8s.io/v1", Services.Ingress.KindName, "ingresses", ["ing"], true, true, ModelJson.SchemaOf<Services.Ingress>()),
-        new("metallb.io/v1beta1", IpAddressPool.KindName, "ipaddresspools", [], true, true, ModelJson.SchemaOf<IpAddressPool>()),
-        new("batch/v1", Job.KindName, "jobs", [], true, true, ModelJson.SchemaOf<Job>()),
-        new("v1", LimitRange.KindName, "limitranges", ["limits"], true, true, ModelJson.SchemaOf<LimitRange>()),
-        new("v1", Meta.Namespace.KindName, "namespaces", ["ns"], false, true, ModelJson.SchemaOf<Meta.Namespace>()),
-        new("networking.k8s.io/v1", NetworkPolicy.KindName, "networkpolicies", ["netpol"], true, true, ModelJson.SchemaOf<NetworkPolicy>()),
-        new("v1", Node.KindName, "nodes", ["no"], false, true, ModelJson.SchemaOf<Node>()),
-        new("v1", PersistentVolume.KindName, "persistentvolumes", ["pv"], false, true, ModelJson.SchemaOf<PersistentVolume>()),
-        new("v1", PersistentVolumeClaim.KindName, "persistentvolumeclaims", ["pvc"], true, true, ModelJson.SchemaOf<PersistentVolumeClaim>()),
-        new("v1", Pod.KindName, "pods", ["po"], true, true, ModelJson.SchemaOf<Pod>()),
-        new("policy/v1", PodDisruptionBudget.KindName, "poddisruptionbudgets", ["pdb"], true, true, ModelJson.SchemaOf<PodDisruptionBudget>()),
-        new("scheduling.x-k8s.io/v1alpha1", PodGroup.KindName, "podgroups", ["pg"], true, true, ModelJson.SchemaOf<PodGroup>()),
-        new("scheduling.k8s.io/v1", PriorityClass.KindName, "priorityclasses", ["pc"], false, true, ModelJson.SchemaOf<PriorityClass>()),
-        new("internal/v1", Record.KindName, "records", [], false, false, ModelJson.SchemaOf<Record>()),
-        new("apps/v1", ReplicaSet.KindName, "replicasets", ["rs"], true, true, ModelJson.SchemaOf<ReplicaSet>()),
-        new("v1", ResourceQuota.KindName, "resourcequotas", ["quota"], true, true, ModelJson.SchemaOf<ResourceQuota>()),
-        new("v1", Secret.KindName, "secrets", [], true, true, ModelJson.SchemaOf<Secret>()),
-        new("v1", Service.KindName, "services", ["svc"], true, true, ModelJson.SchemaOf<Service>()),
-        new("storage.k8s.io/v1", StorageClass.KindName, "storageclasses", ["sc"], false, true, ModelJson.SchemaOf<StorageClass>()),
-        new("apps/v1", StatefulSet.KindName, "statefulsets", ["sts"], true, true, ModelJson.SchemaOf<StatefulSet>()),
+        new("acme.cert-manager.io/v1", Challenge.KindName, false, ModelJson.SchemaOf<Challenge>()),
+        new("cert-manager.io/v1", ClusterIssuer.KindName, true, ModelJson.SchemaOf<ClusterIssuer>()),
+        new("v1", ConfigMap.KindName, true, ModelJson.SchemaOf<ConfigMap>()),
+        new("apps/v1", ControllerRevision.KindName, false, ModelJson.SchemaOf<ControllerRevision>()),
+        new("batch/v1", CronJob.KindName, true, ModelJson.SchemaOf<CronJob>()),
+        new("apps/v1", DaemonSet.KindName, true, ModelJson.SchemaOf<DaemonSet>()),
+        new("apps/v1", Deployment.KindName, true, ModelJson.SchemaOf<Deployment>()),
+        new("discovery.k8s.io/v1", EndpointSlice.KindName, true, ModelJson.SchemaOf<EndpointSlice>()),
+        new("gateway.networking.k8s.io/v1", Gateway.KindName, true, ModelJson.SchemaOf<Gateway>()),
+        new("autoscaling/v2", HorizontalPodAutoscaler.KindName, true, ModelJson.SchemaOf<HorizontalPodAutoscaler>()),
+        new("gateway.networking.k8s.io/v1", HttpRoute.KindName, true, ModelJson.SchemaOf<HttpRoute>()),
+        new("networking.k8s.io/v1", Services.Ingress.KindName, true, ModelJson.SchemaOf<Services.Ingress>()),
+        new("metallb.io/v1beta1", IpAddressPool.KindName, true, ModelJson.SchemaOf<IpAddressPool>()),
+        new("batch/v1", Job.KindName, true, ModelJson.SchemaOf<Job>()),
+        new("v1", LimitRange.KindName, true, ModelJson.SchemaOf<LimitRange>()),
+        new("v1", Meta.Namespace.KindName, true, ModelJson.SchemaOf<Meta.Namespace>()),
+        new("networking.k8s.io/v1", NetworkPolicy.KindName, true, ModelJson.SchemaOf<NetworkPolicy>()),
+        new("v1", Node.KindName, true, ModelJson.SchemaOf<Node>()),
+        new("v1", PersistentVolume.KindName, true, ModelJson.SchemaOf<PersistentVolume>()),
+        new("v1", PersistentVolumeClaim.KindName, true, ModelJson.SchemaOf<PersistentVolumeClaim>()),
+        new("v1", Pod.KindName, true, ModelJson.SchemaOf<Pod>()),
+        new("policy/v1", PodDisruptionBudget.KindName, true, ModelJson.SchemaOf<PodDisruptionBudget>()),
+        new("scheduling.x-k8s.io/v1alpha1", PodGroup.KindName, true, ModelJson.SchemaOf<PodGroup>()),
+        new("scheduling.k8s.io/v1", PriorityClass.KindName, true, ModelJson.SchemaOf<PriorityClass>()),
+        new("internal/v1", Record.KindName, false, ModelJson.SchemaOf<Record>()),
+        new("apps/v1", ReplicaSet.KindName, true, ModelJson.SchemaOf<ReplicaSet>()),
+        new("v1", ResourceQuota.KindName, true, ModelJson.SchemaOf<ResourceQuota>()),
+        new("v1", Secret.KindName, true, ModelJson.SchemaOf<Secret>()),
+        new("v1", Service.KindName, true, ModelJson.SchemaOf<Service>()),
+        new("storage.k8s.io/v1", StorageClass.KindName, true, ModelJson.SchemaOf<StorageClass>()),
+        new("apps/v1", StatefulSet.KindName, true, ModelJson.SchemaOf<StatefulSet>()),
     ];
 
     static readonly Dictionary<string, Kind> ByName = All.ToDictionary(kind => kind.Name, StringComparer.Ordinal);
@@ -80,10 +73,4 @@ public static class Kinds
         Find(apiVersion, name) is not null || (GroupOf(apiVersion).IsEmpty && Find(name) is null) ? name : $"{name}.{GroupOf(apiVersion)}";
 
     static ReadOnlySpan<char> GroupOf(string apiVersion) => apiVersion.AsSpan(..Math.Max(0, apiVersion.IndexOf('/', StringComparison.Ordinal)));
-
-    /// <summary>The kind a person means by <c>deployment</c>, <c>deployments</c> or <c>deploy</c>, in any case, or null.</summary>
-    public static Kind? Named(string word) => Find(word) ?? All.FirstOrDefault(kind =>
-        kind.Plural.Equals(word, StringComparison.OrdinalIgnoreCase)
-        || kind.Name.Equals(word, StringComparison.OrdinalIgnoreCase)
-        || kind.ShortNames.Contains(word, StringComparer.OrdinalIgnoreCase));
 }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -18,7 +19,7 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Cli.Tests;
 
 /// <summary>
-/// A server that speaks the cluster's API and holds a few objects. It decides nothing: an object named "refused" is refused, a deletion of a pod takes
+/// A server that speaks the API of release 8d8d701 (no Patch, no field selectors, only kinds with a record) and holds a few objects. It decides nothing: an object named "refused" is refused, a deletion of a pod takes
 /// until somebody watches it, and a watch ends after what there is to tell: it is broken off before the first change, as by a server that stops, and where it goes on a change may come
 /// twice. What is called "endless", a container whose log is followed or a namespace that is watched, has no end. Somebody else
 /// changes a ReplicaSet just before it is written for the first time.
@@ -239,11 +240,12 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
     Resource Find(string kind, string @namespace, string name)
     {
         var found = Matching(kind, @namespace, "").FirstOrDefault(each => each.Name == name);
-        return found ?? throw new RpcException(new Status(StatusCode.NotFound, $"{new ResourceKey(kind, Kinds.Find(kind)!.Namespaced ? @namespace : "", name)} not found")); // orch asks for known kinds only
+        return found ?? throw new RpcException(new Status(StatusCode.NotFound, $"{new ResourceKey(kind, KnownKinds.Of(kind).Namespaced ? @namespace : "", name)} not found"));
     }
 
     List<Resource> Matching(string kind, string @namespace, string selector)
     {
+        if (Kinds.Find(kind) is null) throw new RpcException(new Status(StatusCode.InvalidArgument, $"there is no kind {kind}"));
         if (!LabelSelectorText.TryParse(selector, out var wanted, out var problem)) throw new RpcException(new Status(StatusCode.InvalidArgument, problem ?? ""));
         lock (_lock)
             return [.. _objects.Where(each => each.Kind == kind && (@namespace.Length == 0 || each.Namespace.Length == 0 || each.Namespace == @namespace) && wanted.Matches(each.Metadata.Labels))];

@@ -7,7 +7,7 @@ namespace Orchestrator.Cli.Tests;
 static class Orch
 {
     /// <summary>Names another build to test, such as the published one.</summary>
-    const string ProgramVariable = "ORCH_PROGRAM";
+    public const string ProgramVariable = "ORCH_PROGRAM";
 
     /// <summary>Only so that a program that never ends fails its test.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);

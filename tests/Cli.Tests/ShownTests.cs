@@ -18,7 +18,7 @@ public sealed class ShownTests
     [InlineData("name", "names.txt")]
     public void Objects_of_all_kinds_in_one_form(string format, string file)
     {
-        var groups = Objects.All.GroupBy(each => each.Kind).Select(group => (Kinds.Find(group.Key)!, (IReadOnlyList<Resource>)[.. group])).ToList(); // they are of known kinds
+        var groups = Objects.All.GroupBy(each => each.Kind).Select(group => (KnownKinds.Of(group.Key), (IReadOnlyList<Resource>)[.. group])).ToList();
         Assert.Null(Golden.Difference(At(file), new Printer(Printer.Read(format), showNamespace: true, heads: true, Clock).Print(groups, single: false)));
     }
 
@@ -26,7 +26,7 @@ public sealed class ShownTests
     public void One_kind_is_a_table_with_plain_names()
     {
         var pods = Objects.All.Where(each => each.Kind == Model.Pods.Pod.KindName).ToList();
-        Assert.Null(Golden.Difference(At("pods.txt"), new Printer(Format.Table, showNamespace: false, heads: true, Clock).Print(Kinds.Find(Model.Pods.Pod.KindName)!, pods, single: false))); // it is in the list
+        Assert.Null(Golden.Difference(At("pods.txt"), new Printer(Format.Table, showNamespace: false, heads: true, Clock).Print(KnownKinds.Of(Model.Pods.Pod.KindName), pods, single: false)));
     }
 
     [Fact]

@@ -14,10 +14,16 @@ public sealed class WordTests
     [InlineData("pods,po,svc", "Pod Service")]
     [InlineData("all", "Pod Service DaemonSet Deployment ReplicaSet StatefulSet Job CronJob")]
     [InlineData("all,ing", "Pod Service DaemonSet Deployment ReplicaSet StatefulSet Job CronJob Ingress")]
+    [InlineData("ep,Endpoints,endpointslices", "EndpointSlice")]
+    [InlineData("Endpoints.v1,ep.v1", "Endpoints")]
+    [InlineData("deploy.apps,deployments.v1.apps,Deployment.apps", "Deployment")]
+    [InlineData("sa,roles,gtw", "ServiceAccount Role.rbac.authorization.k8s.io Gateway")]
+    [InlineData("ev,events.events.k8s.io", "Event")]
+    [InlineData("hpa.v1.autoscaling", "HorizontalPodAutoscaler")]
     [InlineData("pod web-1 web-2", "Pod/web-1 Pod/web-2")]
     [InlineData("deploy/web svc/web", "Deployment/web Service/web")]
     public void Objects_are_named_as_with_kubectl(string words, string targets) =>
-        Assert.Equal(targets, string.Join(' ', Target.Read(words.Split(' ')).Select(target => target.Kind.Name + (target.Name is null ? "" : $"/{target.Name}"))));
+        Assert.Equal(targets, string.Join(' ', Target.Read(words.Split(' ')).Select(target => target.Kind.StorageName + (target.Name is null ? "" : $"/{target.Name}"))));
 
     [Theory]
     [InlineData("pdos", "there is no kind of object pdos; did you mean pods?")]

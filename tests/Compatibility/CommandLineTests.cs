@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Daemon.Commands;
-using Orchestrator.Model;
 
 namespace Orchestrator.Compatibility;
 
@@ -40,9 +40,10 @@ public sealed class CommandLineTests
         var problems =
             from line in release.Lines("kinds.txt")
             let words = line.Split(' ')
+            where words[0] != Model.Meta.Record.KindName // internal: no API has ever served it
             from word in words[2..].Prepend(words[0])
-            let kind = Kinds.Named(word)
-            where kind is null || (kind.Name, kind.ApiVersion) != (words[0], words[1])
+            let kind = BuiltInResources.Registry.FindByWord(word)
+            where kind is null || (kind.Kind, kind.ApiVersion) != (words[0], words[1])
             select $"{word} no longer means {words[0]} of {words[1]}";
 
         release.AssertNoProblems("names of kinds have changed.", problems);

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.Loader;
+using Orchestrator.ApiMachinery.Registry;
 
 namespace Orchestrator.Compatibility;
 
@@ -18,20 +19,37 @@ static class Program
         var release = new AssemblyLoadContext("release");
         var model = release.LoadFromAssemblyPath(Path.GetFullPath("Orchestrator.Model.dll", directory));
         var contracts = release.LoadFromAssemblyPath(Path.GetFullPath("Orchestrator.Contracts.dll", directory));
-        foreach (var line in what == "kinds" ? KindsIn(model) : GrpcDefinitions.In(contracts))
+        foreach (
+            var line in what == "kinds"
+                ? KindsIn(model, (object?)Registry(release, directory))
+                : GrpcDefinitions.In(contracts)
+        )
             Console.WriteLine(line);
         return 0;
     }
 
-    /// <summary>One line per kind: name, API version, plural, short names.</summary>
-    static IEnumerable<string> KindsIn(Assembly model)
+    /// <summary>Null for release 8d8d701, whose model has the names of kinds itself.</summary>
+    static dynamic? Registry(AssemblyLoadContext release, string directory) =>
+        Path.GetFullPath("Orchestrator.ApiMachinery.dll", directory) is var path && File.Exists(path)
+            ? release
+                .LoadFromAssemblyPath(path)
+                .GetType(typeof(BuiltInResources).FullName!, throwOnError: true)!
+                .GetProperty(nameof(BuiltInResources.Registry))!
+                .GetValue(null)
+            : null;
+
+    /// <summary>One line per kind with a record: name, API version, plural, short names.</summary>
+    static IEnumerable<string> KindsIn(Assembly model, dynamic? registry)
     {
         var all = model
             .GetType(typeof(Model.Kinds).FullName!, throwOnError: true)!
             .GetProperty(nameof(Model.Kinds.All))!;
         foreach (var kind in (IEnumerable<dynamic>)all.GetValue(null)!)
         {
-            string[] words = [kind.Name, kind.ApiVersion, kind.Plural, .. (IEnumerable<string>)kind.ShortNames];
+            var names = registry is null ? kind : registry.FindByStorageName(kind.Name);
+            if (names is null)
+                continue;
+            string[] words = [kind.Name, kind.ApiVersion, names.Plural, .. (IEnumerable<string>)names.ShortNames];
             yield return string.Join(' ', words);
         }
     }

@@ -1,14 +1,15 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Tables;
 using Orchestrator.Model.Values;
@@ -149,10 +150,10 @@ sealed partial class Story
 
     string Shown(string word)
     {
-        var kind = Kinds.Named(word)!; // a story names kinds that there are
-        var columns = Table.Of(kind.Name).Where(column => !column.Wide || column.Name == "NODE").ToList();
+        var kind = BuiltInResources.Registry.FindByWord(word)!; // a story names kinds that there are
+        var columns = Table.Of(kind.StorageName).Where(column => !column.Wide || column.Name == "NODE").ToList();
         List<IReadOnlyList<string>> rows = [[.. columns.Select(column => column.Name)]];
-        var oldestFirst = _cluster.State.All<Resource>(kind.Name).OrderBy(each => each.Metadata.CreationTimestamp).ThenBy(each => each.Key);
+        var oldestFirst = _cluster.State.All<Resource>(kind.StorageName).OrderBy(each => each.Metadata.CreationTimestamp).ThenBy(each => each.Key);
         rows.AddRange(oldestFirst.Select(each => (IReadOnlyList<string>)[.. columns.Select(column => Plain(column.Cell(each, _cluster.Now)))]).ToList().OrderBy(row => row[0], StringComparer.Ordinal));
         if (rows.Count == 1) return $"no {kind.Plural}\n";
         var widths = columns.Select((_, i) => rows.Max(row => row[i].Length)).ToList();
@@ -176,8 +177,8 @@ sealed partial class Story
     static ResourceKey Key(string target)
     {
         var parts = target.Split('/');
-        var kind = Kinds.Named(parts[0])!; // a story names kinds that there are
-        return new ResourceKey(kind.Name, kind.Namespaced ? Namespace.Default : "", parts[1]);
+        var kind = BuiltInResources.Registry.FindByWord(parts[0])!; // a story names kinds that there are
+        return new ResourceKey(kind.StorageName, kind.Namespaced ? Namespace.Default : "", parts[1]);
     }
 
     static string Refusal(ApplyResult result) => result is Applied ? "" : $"refused: {result}\n";

@@ -5,7 +5,6 @@ using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Values;
 using Orchestrator.Store;
@@ -44,12 +43,8 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
         return new ResourceKey(kind.StorageName, kind.Namespaced ? @namespace.Length == 0 ? Namespace.Default : @namespace : "", name);
     }
 
-    // "endpoints" is a released name of EndpointSlices, so the kinds with a record come before the other spellings.
     ResourceDefinition KindOf(string name) =>
-        pipeline.Registry.FindByStorageName(name) ?? pipeline.Registry.FindByStorageName(Kinds.Named(name)?.Name ?? "")
-        ?? pipeline.Registry.All.Where(kind => kind.ShortNames.Concat([kind.Plural, kind.Kind, kind.GroupResource]).Contains(name, StringComparer.OrdinalIgnoreCase))
-            .Select(kind => pipeline.Registry.FindByStorageName(kind.StorageName)).FirstOrDefault(kind => kind is not null)
-        ?? throw RpcErrors.Invalid($"there is no kind {name}");
+        pipeline.Registry.FindByStorageName(name) ?? pipeline.Registry.FindByWord(name) ?? throw RpcErrors.Invalid($"there is no kind {name}");
 
     ObjectFilter AuthorizedFilter(ServerCallContext context, string verb, string kindName, string @namespace, string labels, string fields)
     {

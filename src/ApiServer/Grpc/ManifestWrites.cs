@@ -3,6 +3,7 @@ using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -66,11 +67,25 @@ public static class ManifestWrites
                 index,
                 $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew"
             );
-        if (live is not null && !isComplete)
-            wanted = UndeclaredFields.CarryOver(wanted, live);
-        draft.Steps.Add(new WriteStep(index, live is null ? new Create(wanted) : new Update(wanted)));
+        if (live is not null)
+            wanted = isComplete ? HiddenNotes.Restore(wanted, live) : UndeclaredFields.CarryOver(wanted, live);
+        draft.Steps.Add(
+            new WriteStep(index, live is null ? new Create(WithOwnersBehavior(draft, wanted)) : new Update(wanted))
+        );
         return wanted.Key;
     }
+
+    /// <summary>A Job that is started by hand behaves like the scheduled ones of its CronJob.</summary>
+    static Resource WithOwnersBehavior(Draft draft, Resource wanted) =>
+        wanted is Job
+        && wanted.Metadata.Controller() is { } reference
+        && draft.State.Find(new ResourceKey(CronJob.KindName, wanted.Namespace, reference.Name)) is { } owner
+        && owner.Metadata.Uid == reference.Uid
+            ? wanted with
+            {
+                Metadata = wanted.Metadata with { Behavior = owner.Metadata.Behavior },
+            }
+            : wanted;
 
     static (ManifestObject Object, IReadOnlyList<string> Warnings)? Read(
         Draft draft,

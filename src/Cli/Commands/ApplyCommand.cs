@@ -5,7 +5,6 @@ using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests;
-using Orchestrator.Model;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -24,7 +23,7 @@ static class ApplyCommand
             if (parsed.GetValue(plan) is { } id) return await ApplyPlanAsync(shared, parsed, id, token);
             if (parsed.GetValue(files) is not { Length: > 0 }) throw new CliException("name manifests with -f, or a plan with --plan");
             var @namespace = shared.Namespace(parsed);
-            if (await ManifestFiles.CheckedAsync(parsed.GetValue(files)!, parsed.GetValue(recursive), @namespace, shared.GivenNamespace(parsed)) is not { } set) return 1; // checked above
+            if (await ManifestFiles.CheckedAsync(parsed.GetValue(files)!, parsed.GetValue(recursive), shared, parsed, token) is not { } set) return 1; // checked above
             if (set.Objects.Count == 0) return 0; // all of it is left out, which has been said
             var request = new ApplyRequest { DryRun = parsed.GetValue(dryRun), RequestId = Guid.NewGuid().ToString("N") };
             request.Objects.AddRange(set.Objects.Select(each => ByteString.CopyFrom(Encoding.UTF8.GetBytes(each.Written.ToJsonString()))));
@@ -75,8 +74,7 @@ static class ApplyCommand
                 AppliedObject.Types.Action.Configured => "configured",
                 AppliedObject.Types.Action.Unchanged => "unchanged",
             };
-            var kind = Kinds.Find(applied.Resource.Kind);
-            Console.WriteLine($"{kind?.Singular ?? applied.Resource.Kind}/{applied.Resource.Name} {action}{(dryRun ? " (dry run)" : "")}");
+            Console.WriteLine($"{KnownKinds.NameOf(applied.Resource.Kind, applied.Resource.Name)} {action}{(dryRun ? " (dry run)" : "")}");
         }
 
         // On standard error: scripts read one line of standard output for each object.

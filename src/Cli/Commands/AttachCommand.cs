@@ -2,7 +2,6 @@ using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands;
@@ -23,7 +22,7 @@ static class AttachCommand
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);
             var name = await PodNames.FindAsync(cluster, parsed.GetValue(target)!, @namespace, token); // required
-            var pod = (Pod)(await new Query(@namespace, "").FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, name), token))[0]; // a kind of ours
+            var pod = (Pod)(await new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(Pod.KindName), name), token))[0];
             var start = new ExecStart { Namespace = @namespace, Pod = name, Container = parsed.GetValue(container) ?? "", Attach = true, Stdin = parsed.GetValue(stdin) };
             var meant = pod.Spec.InitContainers.Concat(pod.Spec.Containers).FirstOrDefault(each => each.Name == start.Container) ?? pod.Spec.Containers[0];
             if (start.Stdin && !meant.Stdin) throw new CliException($"container {meant.Name} of pod {name} reads nothing: its manifest does not say stdin: true");

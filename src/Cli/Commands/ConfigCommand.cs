@@ -21,6 +21,7 @@ static class ConfigCommand
             var file = ConfigFile.Read();
             var rows = file.ByName.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => (IReadOnlyList<string>)
                 [each.Key == file.CurrentContext ? "*" : "", each.Key, string.Join(',', each.Value.Servers), each.Value.Namespace ?? ""]);
+            if (file is { CurrentContext: null, LocalNamespace: { } chosen } && ConfigFile.Find(null) is { } local) rows = rows.Append(["*", "(this machine)", string.Join(',', local.Servers), chosen]);
             Console.Write(TextTable.Text(["CURRENT", "NAME", "SERVERS", "NAMESPACE"], rows.ToList()));
             return 0;
         });
@@ -71,11 +72,14 @@ static class ConfigCommand
 
     static Command Set()
     {
-        var name = new Argument<string>("name");
-        var command = new Command("set-context", "Remember the servers (--server) and the namespace (-n) of a cluster.") { name };
+        var name = new Argument<string>("name") { Arity = ArgumentArity.ZeroOrOne };
+        var current = new Option<bool>("--current") { Description = "change the current context" };
+        var command = new Command("set-context", "Remember the servers (--server) and the default namespace (-n) of a cluster.\nExample: orch config set-context --current --namespace shop") { name, current };
         command.SetAction(parsed =>
         {
-            var (file, chosen) = (ConfigFile.Read(), parsed.GetValue(name)!); // required
+            if (parsed.GetValue(current) == (parsed.GetValue(name) is not null)) throw new CliException("give either the name of a context or --current");
+            var file = ConfigFile.Read();
+            if ((parsed.GetValue(name) ?? file.CurrentContext) is not { } chosen) return SetLocalNamespace(file, parsed);
             var known = file.ByName.GetValueOrDefault(chosen);
             var servers = parsed.GetValue<string>("--server")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? known?.Servers ?? throw new CliException("give the servers with --server");
             foreach (var server in servers) SharedOptions.AddressOf(server);
@@ -86,6 +90,16 @@ static class ConfigCommand
             return 0;
         });
         return command;
+    }
+
+    /// <summary>The server renews the certificate in its own file, so no context is made of it: a copy would expire.</summary>
+    static int SetLocalNamespace(Contexts file, ParseResult parsed)
+    {
+        if (ConfigFile.Find(null) is null) throw new CliException("no context is chosen; `orch config use-context` chooses one");
+        if (parsed.GetValue<string>("--server") is not null) throw new CliException("this machine's own cluster has no context; give one a name in place of --current");
+        ConfigFile.Write(file with { LocalNamespace = parsed.GetValue<string>("--namespace") ?? throw new CliException("give the namespace with --namespace") });
+        Console.WriteLine("The default namespace in this machine's own cluster is set.");
+        return 0;
     }
 
     /// <summary>The current context if it has one of these servers: a certificate is worth nothing to another cluster.</summary>

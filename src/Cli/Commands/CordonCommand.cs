@@ -2,7 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
-using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -28,7 +28,10 @@ static class CordonCommand
     public static async Task<bool> SetAsync(ClusterConnection cluster, string name, bool cordon, CancellationToken token)
     {
         var plain = name.StartsWith("node/", StringComparison.Ordinal) ? name["node/".Length..] : name;
-        var (before, _) = await cluster.EditAsync<Node>(Node.KindName, "", plain, node => node with { Spec = node.Spec with { Unschedulable = cordon } }, token);
+        var (before, _) = await cluster.PatchAsync<Node>(new ResourceKey(Node.KindName, "", plain), (node, json) =>
+        {
+            if (node.Spec.Unschedulable != cordon) json.At("spec").SetFlag("unschedulable", cordon);
+        }, token);
         Console.WriteLine($"node/{plain} {(before.Spec.Unschedulable == cordon ? "already " : "")}{(cordon ? "cordoned" : "uncordoned")}");
         if (!cordon) await KeepPodsAsync(cluster, plain, token);
         return before.Spec.Unschedulable != cordon;
@@ -37,12 +40,15 @@ static class CordonCommand
     /// <summary>Lets the pods stay that a drain has asked to leave and that are still there.</summary>
     static async Task KeepPodsAsync(ClusterConnection cluster, string node, CancellationToken token)
     {
-        var pods = await new Query("", "").FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, null), token); // it is in the list
-        foreach (var pod in pods.OfType<Pod>().Where(pod => pod.Spec.NodeName == node && Eviction.IsAsked(pod) && !pod.IsBeingDeleted()))
+        var pods = await Query.PodsOnAsync(cluster, node, "", token);
+        foreach (var pod in pods.OfType<Pod>().Where(pod => Eviction.IsAsked(pod) && !pod.IsBeingDeleted()))
         {
             try
             {
-                await cluster.EditAsync<Pod>(Pod.KindName, pod.Namespace, pod.Name, live => live.Metadata.Uid == pod.Metadata.Uid ? Eviction.Withdraw(live) : live, token);
+                await cluster.PatchAsync<Pod>(pod.Key, (live, json) =>
+                {
+                    if (live.Metadata.Uid == pod.Metadata.Uid && Eviction.IsAsked(live)) json.At("metadata", "annotations").Remove(Eviction.Annotation);
+                }, token);
                 Console.WriteLine($"pod/{pod.Name} stays");
             }
             catch (RpcException gone) when (gone.StatusCode == StatusCode.NotFound)

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -17,12 +17,15 @@ static class DeleteCommand
         var recursive = new Option<bool>("--recursive", "-R") { Description = "also look into the directories below" };
         var all = new Option<bool>("--all") { Description = "all of the kind in the namespace" };
         var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels" };
+        var fields = Query.FieldsOption();
+        var cascade = new Option<string>("--cascade") { Description = "what the object owns is deleted after it (background, the default), before it (foreground), or stays (orphan)" };
+        cascade.AcceptOnlyFromAmong("background", "foreground", "orphan");
         var grace = new Option<long?>("--grace-period") { Description = "seconds a pod gets to stop; its own when not given" };
         var force = new Option<bool>("--force") { Description = "forget a pod at once, even if its node can't be asked to stop it" };
         var wait = new Option<bool>("--wait") { Description = "wait until the objects are gone", DefaultValueFactory = _ => true };
         var missing = new Option<bool>("--ignore-not-found") { Description = "an object that is not there is no error" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("delete", "Remove objects.") { targets, files, recursive, all, selector, grace, force, wait, missing };
+        var command = new Command("delete", "Remove objects.") { targets, files, recursive, all, selector, fields, cascade, grace, force, wait, missing };
         command.SetAction(async (parsed, token) =>
         {
             var @namespace = shared.Namespace(parsed);
@@ -33,49 +36,68 @@ static class DeleteCommand
             var exit = await Failures.EachAsync(doomed, async each =>
             {
                 var (kind, space, name) = each;
-                var request = new DeleteRequest { Kind = kind.Name, Namespace = space, Name = name, RequestId = Guid.NewGuid().ToString("N") };
+                var request = new DeleteRequest { Kind = kind.StorageName, Namespace = space, Name = name, RequestId = Guid.NewGuid().ToString("N") };
+                if (parsed.GetValue(cascade) is { } policy) request.PropagationPolicy = char.ToUpperInvariant(policy[0]) + policy[1..];
                 if (parsed.GetValue(force)) request.GracePeriodSeconds = 0;
                 else if (parsed.GetValue(grace) is { } seconds and >= 0) request.GracePeriodSeconds = Math.Max(1, seconds); // none at all is to forget the pod, which takes --force
-                if (kind.Name == Model.Nodes.Node.KindName) await NodeVolumes.WarnAsync(cluster, name, token);
+                if (kind.StorageName == Model.Nodes.Node.KindName) await NodeVolumes.WarnAsync(cluster, name, token);
                 try
                 {
-                    var reply = await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).ResponseAsync);
-                    Console.WriteLine($"{kind.Singular}/{name} deleted");
+                    var reply = await cluster.AskAsync(client => DeleteAsync(client, request, token));
+                    Console.WriteLine($"{KnownKinds.NameOf(kind.StorageName, name)} deleted");
                     if (reply.Resource is { } left) leaving.Add(left);
                 }
-                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && parsed.GetValue(missing))
+                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && (parsed.GetValue(missing) || (parsed.GetValue(files) is [_, ..] && Manifests.Checking.KindNames.WasLeftOut(kind.Kind))))
                 {
-                    // It is gone, as it should be.
+                    // It is gone, as it should be, or an earlier release applied these manifests and never stored it.
                 }
             });
 
             // Only now: a claim waits for its pods, which may be among those after it.
             if (parsed.GetValue(wait))
-                foreach (var left in leaving) await GoneAsync(cluster, left, token);
+                foreach (var left in leaving) await PendingDeletion.WaitAsync(cluster, left, token);
             return exit;
 
-            async Task<List<(Kind Kind, string Namespace, string Name)>?> FindAsync()
+            async Task<List<(ResourceDefinition Kind, string Namespace, string Name)>?> FindAsync()
             {
                 if (parsed.GetValue(files) is { Length: > 0 } paths)
                 {
                     if (parsed.GetValue(targets) is [var word, ..]) throw new CliException($"name objects or give -f, not both: {word}");
-                    var set = await ManifestFiles.CheckedAsync(paths, parsed.GetValue(recursive), @namespace, shared.GivenNamespace(parsed));
-                    return set?.Objects.Reverse().Select(each => (Kinds.Find(each.Resource.Kind)!, each.Resource.Namespace, each.Resource.Name)).ToList(); // manifests hold known kinds only
+                    if (parsed.GetValue(fields) is not null) throw new CliException("give either -f or --field-selector");
+                    var set = await ManifestFiles.CheckedAsync(paths, parsed.GetValue(recursive), shared, parsed, token);
+                    return set?.Objects.Reverse().Select(each => (KnownKinds.Of(each.Resource.Key.Kind), each.Resource.Namespace, each.Resource.Name)).ToList();
                 }
 
                 var wanted = Target.Read(parsed.GetValue(targets) ?? []);
-                if (wanted.FirstOrDefault(target => target.Name is null) is { } unnamed && !parsed.GetValue(all) && parsed.GetValue(selector) is null)
+                var query = new Query(@namespace, parsed.GetValue(selector) ?? "") { Fields = Query.FieldsOf(parsed.GetValue(fields), wanted) };
+                if (wanted.FirstOrDefault(target => target.Name is null) is { } unnamed && !parsed.GetValue(all) && parsed.GetValue(selector) is null && query.Fields.Length == 0)
                     throw new CliException($"name the {unnamed.Kind.Plural} to delete, or give --all or -l");
-                return [.. (await new Query(@namespace, parsed.GetValue(selector) ?? "").NamedAsync(cluster, wanted, token)).Select(target => (target.Kind, @namespace, target.Name!))]; // they have names now
+                return [.. (await query.NamedAsync(cluster, wanted, token)).Select(target => (target.Kind, @namespace, target.Name!))]; // they have names now
             }
         });
         return command;
     }
 
+    /// <summary>A server of an earlier release would ignore the policy and delete what should stay. It is known by having no Patch call.</summary>
+    static async Task<DeleteReply> DeleteAsync(Cluster.ClusterClient client, DeleteRequest request, CancellationToken token)
+    {
+        try
+        {
+            var probe = new PatchRequest { Kind = request.Kind, Namespace = request.Namespace, Name = request.Name, Patch = Google.Protobuf.ByteString.CopyFromUtf8("{}"), DryRun = true };
+            if (request.PropagationPolicy is "Foreground" or "Orphan") await client.PatchAsync(probe, cancellationToken: token);
+        }
+        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
+        {
+            throw new CliException("the server is of an earlier release and deletes only with --cascade=background; nothing was deleted");
+        }
+
+        return await client.DeleteAsync(request, cancellationToken: token);
+    }
+
     /// <summary>Waits until an object that stops in its own time is gone, whatever has come in its place.</summary>
     public static async Task GoneAsync(ClusterConnection cluster, ResourceMessage left, CancellationToken token)
     {
-        var watch = new WatchRequest { Kind = left.Kind, Namespace = left.Namespace };
+        var watch = new WatchRequest { Kind = left.Kind, Namespace = left.Namespace, FieldSelector = Query.FieldIs("metadata.name", left.Name) };
         var uid = left.ToResource().Metadata.Uid;
         var there = false;
         await foreach (var change in cluster.WatchAsync(watch, token))

@@ -45,9 +45,9 @@ static class DescribeCommand
             {
                 try
                 {
-                    return await query.FindAsync(cluster, target, token);
+                    return await query.FindToShowAsync(cluster, target, token);
                 }
-                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && target.Kind.Name == Model.Pods.Pod.KindName)
+                catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && target.Kind.StorageName == Model.Pods.Pod.KindName)
                 {
                     await RemovedPods.DescribeAsync(cluster, query.Namespace, target, token);
                     throw;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -43,7 +42,7 @@ static class DiffCommand
                 {
                     From = Moments.Read(parsed, from),
                     To = Moments.Read(parsed, to),
-                    Kind = target?.Kind.Name ?? "",
+                    Kind = target?.Kind.StorageName ?? "",
                     Namespace = parsed.GetValue(everywhere) ? "" : shared.Namespace(parsed),
                     Name = target?.Name ?? "",
                     Derived = whole,
@@ -74,7 +73,7 @@ static class DiffCommand
     static string NameOf(HistoryEntry entry, bool withNamespace)
     {
         var message = entry.After ?? entry.Before;
-        var name = $"{Kinds.Find(message.Kind)?.Singular ?? message.Kind}/{message.Name}";
+        var name = KnownKinds.NameOf(message.Kind, message.Name);
         return withNamespace && message.Namespace.Length > 0 ? $"{message.Namespace}/{name}" : name;
     }
 }

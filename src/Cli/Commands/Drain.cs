@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -77,7 +76,10 @@ sealed class Drain(ClusterConnection cluster)
         try
         {
             if (pod.IsTerminal()) await RemoveAsync(pod, token);
-            else await cluster.EditAsync<Pod>(Pod.KindName, pod.Namespace, pod.Name, live => live.Metadata.Uid == pod.Metadata.Uid ? Eviction.Ask(live, TimeProvider.System.GetUtcNow()) : live, token);
+            else await cluster.PatchAsync<Pod>(pod.Key, (live, json) =>
+            {
+                if (live.Metadata.Uid == pod.Metadata.Uid) json.At("metadata", "annotations")[Eviction.Annotation] = Eviction.Ask(live, TimeProvider.System.GetUtcNow()).Metadata.Annotations[Eviction.Annotation];
+            }, token);
             return true;
         }
         catch (RpcException gone) when (gone.StatusCode == StatusCode.NotFound)
@@ -134,7 +136,7 @@ sealed class Drain(ClusterConnection cluster)
         (await cluster.AskAsync(client => client.GetAsync(new GetRequest { Kind = Node.KindName, Name = node }, cancellationToken: token).ResponseAsync)).ToResource() is Node found && found.Serves();
 
     async Task<IReadOnlyList<Pod>> PodsAsync(string node, CancellationToken token) =>
-        [.. (await new Query("", Selector).FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, null), token)).OfType<Pod>().Where(pod => pod.Spec.NodeName == node)]; // it is in the list
+        [.. (await Query.PodsOnAsync(cluster, node, Selector, token)).Cast<Pod>()];
 
     static bool IsDaemon(Pod pod) => pod.Metadata.Controller()?.Kind == "DaemonSet";
 

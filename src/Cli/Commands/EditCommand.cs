@@ -1,14 +1,11 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests;
-using Orchestrator.Manifests.Text;
-using Orchestrator.Model;
-using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -34,12 +31,12 @@ static class EditCommand
         return command;
     }
 
-    static async Task<int> EditAsync(ClusterConnection cluster, Kind kind, string @namespace, string name, CancellationToken token)
+    static async Task<int> EditAsync(ClusterConnection cluster, ResourceDefinition kind, string @namespace, string name, CancellationToken token)
     {
-        var stored = await EditedObject.ReadAsync(cluster, new ResourceKey(kind.Name, @namespace, name), token);
+        var stored = await cluster.ReadAsync(kind.KeyOf(@namespace, name), token);
         var edited = new EditedObject(cluster, stored);
         var file = Path.Combine(Path.GetTempPath(), $"orch-edit-{Guid.NewGuid():N}.yaml");
-        await WriteAsync(file, Help + TextOf(stored));
+        await WriteAsync(file, Help + edited.Text);
         for (var (before, problems) = (await File.ReadAllTextAsync(file, token), ""); ; before = await File.ReadAllTextAsync(file, token))
         {
             await OpenAsync(file, token);
@@ -101,8 +98,6 @@ static class EditCommand
         await using var writer = new StreamWriter(stream);
         await writer.WriteAsync(text);
     }
-
-    static string TextOf(Resource resource) => YamlWriter.Write(JsonNode.Parse(ModelJson.Encode(resource)));
 
     static bool IsEmpty(string text) => string.IsNullOrWhiteSpace(WithoutComments(text));
 

@@ -1,9 +1,11 @@
-using Google.Protobuf;
+using System.Text.Json.Nodes;
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
+using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
@@ -12,22 +14,16 @@ namespace Orchestrator.Cli.Commands;
 
 /// <summary>An object in somebody's editor, while others may change it, too. Only what was changed there is written, so that theirs stays.</summary>
 /// <param name="stored">The object as it was when it was opened.</param>
-sealed class EditedObject(ClusterConnection cluster, Resource stored)
+sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
 {
-    /// <summary>How often it is written anew because somebody else has changed the object in between.</summary>
-    const int MaxTries = 8;
-
     // What both have changed and was told: who saves again wants it so.
     readonly HashSet<string> _told = new(StringComparer.Ordinal);
 
-    readonly Resource _opened = stored;
-    Resource _live = stored; // as it was last seen
+    readonly Resource _opened = stored.ToResource().WithoutStatus();
+    ResourceMessage _live = stored; // as it was last seen
 
-    public static async Task<Resource> ReadAsync(ClusterConnection cluster, ResourceKey key, CancellationToken token)
-    {
-        var get = new GetRequest { Kind = key.Kind, Namespace = key.Namespace, Name = key.Name };
-        return (await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).ResponseAsync)).ToResource<Resource>().WithoutStatus();
-    }
+    /// <summary>What the editor is opened with.</summary>
+    public string Text => YamlWriter.Write(JsonOf(_opened));
 
     /// <returns>What is wrong with it, a line each; empty when it is in the cluster.</returns>
     public async Task<string> PutAsync(ManifestFile written, CancellationToken token)
@@ -37,16 +33,17 @@ sealed class EditedObject(ClusterConnection cluster, Resource stored)
         if (set.Objects is not [{ Resource: var edited }] || edited.Key != _opened.Key) return $"it has to stay one object, {_opened.Key}";
         for (var attempt = 1; ; attempt++)
         {
-            var (merged, contested) = Rebase.Onto(_live, _opened, edited.WithoutStatus());
+            var (merged, contested) = Rebase.Onto(_live.ToResource().WithoutStatus(), _opened, edited.WithoutStatus());
             if (contested.Select(Told).Where(_told.Add).ToList() is { Count: > 0 } news) return string.Join('\n', news);
             try
             {
-                await PutAsync(merged, _live.Metadata, token);
+                await WriteAsync(merged, token);
+                await WarnAsync(set);
                 return "";
             }
-            catch (RpcException raced) when (raced.StatusCode == StatusCode.Aborted && attempt < MaxTries)
+            catch (RpcException raced) when (raced.StatusCode == StatusCode.Aborted && attempt < ObjectEdits.MaxTries)
             {
-                _live = await ReadAsync(cluster, _opened.Key, token);
+                _live = await cluster.ReadAsync(_opened.Key, token);
             }
             catch (RpcException refused) when (refused.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.Aborted)
             {
@@ -55,13 +52,35 @@ sealed class EditedObject(ClusterConnection cluster, Resource stored)
         }
     }
 
-    async Task PutAsync(Resource merged, ObjectMeta live, CancellationToken token)
+    async Task WriteAsync(Resource merged, CancellationToken token)
     {
-        var request = new TransactRequest { RequestId = Guid.NewGuid().ToString("N") };
-        request.Compare.Add(new Comparison { Kind = _opened.Kind, Namespace = _opened.Namespace, Name = _opened.Name, Revision = live.Revision() });
-        request.Operations.Add(new TransactOperation { Put = ByteString.CopyFrom(ModelJson.Encode(merged with { Metadata = merged.Metadata with { ResourceVersion = live.ResourceVersion } })) });
-        await cluster.AskAsync(client => client.TransactAsync(request, cancellationToken: token).ResponseAsync);
+        var live = _live.ToResource().WithoutStatus();
+        var change = MergePatch.Create(JsonOf(live), JsonOf(merged with { Metadata = merged.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }));
+        if (change.Count == 0) return;
+        var changed = MergePatch.Apply(_live.ToJson(), change);
+
+        // A record leaves out false and zero, where a patch would get Kubernetes' default instead.
+        if (live is Unstructured || change.All(field => field.Key == "metadata"))
+        {
+            await cluster.SendPatchAsync(_live, changed, token);
+            return;
+        }
+
+        await cluster.SendObjectAsync(_live, changed, token);
+
+        // A whole object without finalizers keeps the stored ones, for the sake of clients that don't know them.
+        if (merged.Metadata.Finalizers.Count == 0 && live.Metadata.Finalizers.Count > 0)
+            await cluster.PatchAsync<Resource>(live.Key, (_, json) => (json["metadata"]?["finalizers"] as JsonArray)?.RemoveAll(each => live.Metadata.Finalizers.Contains((string?)each)), token);
     }
+
+    /// <summary>Only of what the edit has added: every stored object has fields that a manifest is warned of.</summary>
+    async Task WarnAsync(ManifestSet written)
+    {
+        var known = ManifestReader.Read([new ManifestFile("", Text)], _opened.Namespace).Warnings.Select(each => (each.Path, each.Message));
+        foreach (var (path, message) in written.Warnings.Select(each => (each.Path, each.Message)).Except(known)) await Console.Error.WriteLineAsync($"Warning: {path}: {message}");
+    }
+
+    static JsonObject JsonOf(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(); // a record is an object
 
     string Told((string Path, string? Theirs) contested)
     {

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Cli.Commands;
@@ -13,9 +12,10 @@ static class GetCommand
     public static Command Create(SharedOptions shared)
     {
         var targets = new Argument<string[]>("kind[/name]") { Description = "pods, deployment/web, node n1 n2, deploy,svc, all", Arity = ArgumentArity.OneOrMore };
-        var output = new Option<string>("--output", "-o") { Description = "wide, yaml, json or name" };
+        var output = new Option<string>("--output", "-o") { Description = "wide, yaml, json, name, jsonpath={.metadata.name}, custom-columns=NAME:.metadata.name, jsonpath-file=FILE or custom-columns-file=FILE" };
         var all = new Option<bool>("--all-namespaces", "-A") { Description = "in all namespaces" };
         var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels: app=web,tier!=db" };
+        var fields = Query.FieldsOption();
         var watch = new Option<bool>("--watch", "-w") { Description = "go on showing what changes" };
         var at = Moments.Option("--at", "as they were then");
         var stale = new Option<bool>("--stale") { Description = "take what the asked server has, perhaps a moment old; it answers without a leader, too" };
@@ -23,7 +23,7 @@ static class GetCommand
         var labels = new Option<bool>("--show-labels") { Description = "with a column of their labels" };
         var sort = new Option<string>("--sort-by") { Description = "in the order of a field, such as .metadata.creationTimestamp" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("get", "Show objects.") { targets, output, all, selector, watch, at, stale, bare, labels, sort };
+        var command = new Command("get", "Show objects.") { targets, output, all, selector, fields, watch, at, stale, bare, labels, sort };
         command.SetAction(async (parsed, token) =>
         {
             var wanted = Target.Read(parsed.GetValue(targets)!); // one or more
@@ -31,13 +31,14 @@ static class GetCommand
             if (everywhere && wanted.Any(target => target.Name is not null && target.Kind.Namespaced)) throw new CliException("a resource cannot be retrieved by name across all namespaces");
             var query = new Query(everywhere ? "" : shared.Namespace(parsed), parsed.GetValue(selector) ?? "")
             {
+                Fields = Query.FieldsOf(parsed.GetValue(fields), wanted),
                 At = Moments.Read(parsed, at),
                 Consistency = parsed.GetValue(stale) ? Consistency.Serializable : Consistency.Linearizable,
                 Warn = new Warnings().Print,
             };
             if (query.At is not null && parsed.GetValue(watch)) throw new CliException("the past does not change: --at does not go with --watch; `orch history` shows what changed when");
             if (parsed.GetValue(sort) is not null && parsed.GetValue(watch)) throw new CliException("what comes later can't be sorted: --sort-by does not go with --watch");
-            var printer = new Printer(Printer.Read(parsed.GetValue(output)), everywhere, !parsed.GetValue(bare), TimeProvider.System) { ShowLabels = parsed.GetValue(labels) };
+            var printer = Printer.For(parsed.GetValue(output), everywhere, !parsed.GetValue(bare), parsed.GetValue(labels));
             using var cluster = shared.Connect(parsed);
             return parsed.GetValue(watch)
                 ? await WatchAsync(cluster, wanted, query, printer, token)
@@ -48,9 +49,9 @@ static class GetCommand
 
     static async Task<int> ShowAsync(ClusterConnection cluster, IReadOnlyList<Target> wanted, Query query, string? sort, Printer printer, CancellationToken token)
     {
-        var found = new List<(Kind Kind, Resource Resource)>();
-        var exit = await Failures.EachAsync(wanted, async target => found.AddRange((await query.FindAsync(cluster, target, token)).Select(resource => (target.Kind, resource))));
-        var groups = found.GroupBy(each => each.Kind, each => each.Resource).Select(group => (group.Key, sort is null ? [.. group] : FieldOrder.By(sort, [.. group]))).ToList();
+        var found = new List<Resource>();
+        var exit = await Failures.EachAsync(wanted, async target => found.AddRange(await query.FindToShowAsync(cluster, target, token)));
+        var groups = found.GroupBy(each => each.Key.Kind).Select(group => (KnownKinds.Of(group.Key), sort is null ? EventList.ByTime(group) : FieldOrder.By(sort, [.. group]))).ToList();
         var named = wanted.Any(target => target.Name is not null);
         if (groups.Count > 0 || (exit == 0 && !named && printer.IsForPrograms)) Console.Write(printer.Print(groups, single: named && wanted.Count == 1));
         else if (exit == 0 && !named) await Console.Error.WriteLineAsync(query.NothingFound(wanted));
@@ -61,12 +62,13 @@ static class GetCommand
     {
         if (wanted.Count != 1) throw new CliException("only one kind, or one object, can be watched at a time");
         var target = wanted[0];
-        var request = new WatchRequest { Kind = target.Kind.Name, Namespace = query.Namespace, Selector = query.Selector };
+        var request = new WatchRequest { Kind = target.Kind.StorageName, Namespace = query.Namespace, Selector = query.Selector, FieldSelector = query.Fields };
+        var matches = query.FieldFilter(target.Kind);
         using var watched = Readers.Watched(token);
         List<Resource>? first = []; // what there is at the start makes one table; what changes later is written below it
         await foreach (var change in cluster.WatchAsync(request, watched.Token))
         {
-            var resource = change.Resource is { } message && (target.Name is null || message.Name == target.Name) ? message.ToResource() : null;
+            var resource = change.Resource is { } message && message.ToResource() is var each && target.Includes(each) && matches(each) ? each : null;
             if (first is null)
             {
                 if (resource is not null) Console.Write(printer.PrintMore(target.Kind, [resource]));
@@ -75,60 +77,10 @@ static class GetCommand
 
             if (resource is not null) first.Add(resource);
             if (change.Type == WatchReply.Types.Type.Added) continue;
-            Console.Write(printer.PrintMore(target.Kind, first));
+            Console.Write(printer.PrintMore(target.Kind, EventList.ByTime(first)));
             first = null;
         }
 
         return 0;
     }
-}
-
-/// <summary>Where and by which labels objects are looked for.</summary>
-sealed record Query(string Namespace, string Selector)
-{
-    /// <summary>Objects in one answer, as with kubectl: enough that few answers are needed, few enough that each comes soon.</summary>
-    const int PageSize = 500;
-
-    /// <summary>The moment that is looked back to; null for the present.</summary>
-    public Moment? At { get; init; }
-
-    public Consistency Consistency { get; init; }
-
-    /// <summary>Takes the server's warnings, such as that a status is stale; null drops them.</summary>
-    public Action<string>? Warn { get; init; }
-
-    public async Task<IReadOnlyList<Resource>> FindAsync(ClusterConnection cluster, Target target, CancellationToken token)
-    {
-        if (target.Name is { } name)
-        {
-            var get = new GetRequest { Kind = target.Kind.Name, Namespace = Namespace, Name = name, At = At, Consistency = Consistency };
-            return [(await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).WithWarningsAsync(Warn))).ToResource()];
-        }
-
-        var list = new ListRequest { Kind = target.Kind.Name, Namespace = Namespace, Selector = Selector, At = At, Consistency = Consistency, Limit = PageSize };
-        var found = new List<Resource>();
-        while (true)
-        {
-            var reply = await cluster.AskAsync(client => client.ListAsync(list, cancellationToken: token).WithWarningsAsync(Warn));
-            found.AddRange(reply.Resources.Select(message => message.ToResource()));
-            if (reply.Continue.Length == 0) return found;
-            list.Continue = reply.Continue;
-        }
-    }
-
-    /// <summary>Each object by its name, where a kind stands for all that are found.</summary>
-    public async Task<IReadOnlyList<Target>> NamedAsync(ClusterConnection cluster, IReadOnlyList<Target> targets, CancellationToken token)
-    {
-        var named = new List<Target>();
-        foreach (var target in targets)
-        {
-            if (target.Name is not null) named.Add(target);
-            else named.AddRange((await FindAsync(cluster, target, token)).Select(resource => target with { Name = resource.Name }));
-        }
-
-        return named;
-    }
-
-    public string NothingFound(IReadOnlyList<Target> wanted) =>
-        wanted.All(target => !target.Kind.Namespaced) || Namespace.Length == 0 ? "No resources found." : $"No resources found in {Namespace} namespace.";
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Cli.Commands;
@@ -28,7 +28,7 @@ static class HistoryCommand
             {
                 var request = new HistoryRequest
                 {
-                    Kind = target?.Kind.Name ?? "",
+                    Kind = target?.Kind.StorageName ?? "",
                     Namespace = parsed.GetValue(everywhere) ? "" : shared.Namespace(parsed),
                     Name = target?.Name ?? "",
                     From = Moments.Read(parsed, from),
@@ -54,7 +54,7 @@ static class HistoryCommand
         return
         [
             entry.Revision.ToString(System.Globalization.CultureInfo.InvariantCulture), Times.Text(entry.UnixMilliseconds), entry.Author,
-            $"{Kinds.Find(message.Kind)?.Singular ?? message.Kind}/{message.Name}", What(entry.Before?.ToResource(), entry.After?.ToResource()),
+            KnownKinds.NameOf(message.Kind, message.Name), What(entry.Before?.ToResource(), entry.After?.ToResource()),
         ];
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Model.Meta;
@@ -29,8 +30,8 @@ static class LabelCommand
             using var cluster = shared.Connect(parsed);
             return await Failures.EachAsync(await query.NamedAsync(cluster, targets, token), async target =>
             {
-                var (before, after) = await cluster.EditAsync<Resource>(target.Kind.Name, query.Namespace, target.Name!, resource => With(resource, annotate, sets, parsed.GetValue(overwrite)), token); // it has one
-                Console.WriteLine($"{target.Kind.Singular}/{target.Name} {Word(annotate, ReferenceEquals(before, after), sets)}");
+                var (_, changed) = await cluster.PatchAsync<Resource>(target.KeyIn(query.Namespace), (resource, json) => Set(resource, json, noun, sets, parsed.GetValue(overwrite)), token);
+                Console.WriteLine($"{target} {Word(annotate, !changed, sets)}");
             });
         });
         return command;
@@ -48,17 +49,17 @@ static class LabelCommand
 
     static bool IsSet(string word) => word.Contains('=') || word.EndsWith('-');
 
-    static Resource With(Resource resource, bool annotate, IReadOnlyList<(string Key, string? Value)> sets, bool overwrite)
+    /// <param name="field">labels or annotations.</param>
+    static void Set(Resource resource, JsonObject json, string field, IReadOnlyList<(string Key, string? Value)> sets, bool overwrite)
     {
-        var now = new Dictionary<string, string>(annotate ? resource.Metadata.Annotations : resource.Metadata.Labels);
         foreach (var (key, value) in sets)
         {
-            if (value is null) now.Remove(key);
-            else if (!overwrite && now.TryGetValue(key, out var there) && there != value) throw new CliException($"{resource.Kind.ToLowerInvariant()}/{resource.Name} has {key}={there} already; --overwrite changes it");
-            else now[key] = value;
+            var there = (string?)json["metadata"]?[field]?[key];
+            if (there == value) continue;
+            if (value is null) json.At("metadata", field).Remove(key);
+            else if (!overwrite && there is not null) throw new CliException($"{resource.Kind.ToLowerInvariant()}/{resource.Name} has {key}={there} already; --overwrite changes it");
+            else json.At("metadata", field)[key] = value;
         }
-
-        return resource with { Metadata = annotate ? resource.Metadata with { Annotations = now } : resource.Metadata with { Labels = now } };
     }
 
     static string Word(bool annotate, bool same, IReadOnlyList<(string Key, string? Value)> sets)

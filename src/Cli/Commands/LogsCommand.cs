@@ -4,7 +4,6 @@ using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands;
@@ -77,7 +76,7 @@ static class LogsCommand
                     return [.. Containers(gone).Select(each => new LogsRequest(request) { Pod = gone.Name, RemovedUid = gone.Metadata.Uid, Container = each })];
                 }
 
-                var pods = new Target(Kinds.Find(Pod.KindName)!, parsed.GetValue(target) is { } one ? await PodNames.FindAsync(cluster, one, @namespace, token) : null); // it is in the list
+                var pods = new Target(KnownKinds.Of(Pod.KindName), parsed.GetValue(target) is { } one ? await PodNames.FindAsync(cluster, one, @namespace, token) : null);
                 if (pods.Name is { } name && !parsed.GetValue(all) && !parsed.GetValue(prefix)) return [new LogsRequest(request) { Pod = name }];
                 var found = await new Query(@namespace, parsed.GetValue(selector) ?? "").FindAsync(cluster, pods, token);
                 return [.. found.Cast<Pod>().SelectMany(pod => Containers(pod).Select(each => new LogsRequest(request) { Pod = pod.Name, Container = each }))];

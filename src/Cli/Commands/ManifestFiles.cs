@@ -1,5 +1,7 @@
+using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Checking;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -35,14 +37,29 @@ static class ManifestFiles
     }
 
     /// <summary>What the files say, or every problem on standard error and null.</summary>
-    /// <param name="given">The namespace that was asked for on the command line: no object may name another one.</param>
-    public static async Task<ManifestSet?> CheckedAsync(IReadOnlyList<string> paths, bool recursive, string @namespace, string? given)
+    /// <exception cref="CliException">An object names another namespace than the command line.</exception>
+    public static async Task<ManifestSet?> CheckedAsync(IReadOnlyList<string> paths, bool recursive, SharedOptions shared, ParseResult parsed, CancellationToken token)
     {
-        var set = ManifestReader.Read(Read(paths, recursive), @namespace);
-        if (given is not null && set.Objects.Select(each => each.Resource).FirstOrDefault(each => each.Namespace.Length > 0 && each.Namespace != given) is { } elsewhere)
+        var set = ManifestReader.Read(Read(paths, recursive), shared.Namespace(parsed));
+        if (set.Objects.Any(each => KindNames.WasLeftOut(each.Resource.Kind)))
+        {
+            using var cluster = shared.Connect(parsed);
+            if (!await cluster.StoresEveryKindAsync(token)) set = ForEarlierServer(set);
+        }
+
+        if (shared.GivenNamespace(parsed) is { } given && set.Objects.Select(each => each.Resource).FirstOrDefault(each => each.Namespace.Length > 0 && each.Namespace != given) is { } elsewhere)
             throw new CliException($"{elsewhere.Key} is in namespace {elsewhere.Namespace} and not in {given}, as -n says; leave -n out, or say -n {elsewhere.Namespace}");
         foreach (var warning in set.Warnings) await Console.Error.WriteLineAsync($"Warning: {warning}");
         foreach (var problem in set.Problems) await Console.Error.WriteLineAsync($"error: {problem}");
         return set.IsRight ? set : null;
+    }
+
+    /// <summary>Leaves out what that release's orch left out: its server would reject the whole request.</summary>
+    static ManifestSet ForEarlierServer(ManifestSet set)
+    {
+        var leftOut = set.Objects.ToLookup(each => KindNames.WasLeftOut(each.Resource.Kind));
+        var outdated = leftOut[true].Select(each => KnownKinds.Of(each.Resource.Key.Kind).NoEffectWarning).ToHashSet();
+        var warnings = leftOut[true].Select(each => new Problem(each.PlaceOf("kind"), "kind", $"{each.Resource.Kind} has no effect here; it is left out"));
+        return set with { Objects = [.. leftOut[false]], Warnings = [.. set.Warnings.Where(each => !outdated.Contains(each.Message)), .. warnings] };
     }
 }

@@ -3,8 +3,6 @@ using System.CommandLine.Completions;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands;
@@ -28,7 +26,7 @@ static class ObjectNames
         // Tokens, because GetValue throws while a required argument is still missing.
         var before = (context.ParseResult.GetResult(targets)?.Tokens ?? []).Select(token => token.Value).Where(each => each != word).ToList();
         if (word.IndexOf('/') is var slash and > 0) return Items(Of(context, shared, word[..slash]).Select(name => $"{word[..slash]}/{name}"));
-        if (before.Count == 0) return Items(Kinds.All.Where(kind => kind.Name != Record.KindName).Select(kind => kind.Plural));
+        if (before.Count == 0) return Items(KnownKinds.All.Select(kind => kind.Plural));
         return Items(before[0].Contains('/') ? [] : Of(context, shared, before[0]));
     }
 
@@ -43,11 +41,11 @@ static class ObjectNames
 
     static List<string> Of(CompletionContext context, SharedOptions shared, string kind)
     {
-        if (Kinds.Named(kind) is not { } known) return [];
+        if (KnownKinds.Named(kind) is not { } known) return [];
         try
         {
             using var cluster = shared.Connect(context.ParseResult);
-            var request = new ListRequest { Kind = known.Name, Namespace = shared.Namespace(context.ParseResult) };
+            var request = new ListRequest { Kind = known.StorageName, Namespace = shared.Namespace(context.ParseResult) };
             var reply = cluster.AskAsync(client => client.ListAsync(request, deadline: DateTime.UtcNow + Patience).ResponseAsync).GetAwaiter().GetResult(); // the library completes synchronously
             return [.. reply.Resources.Select(resource => resource.Name)];
         }

@@ -30,7 +30,7 @@ static class PlanCommand
     /// <summary>What it would lead to if manifests were applied, and their objects; null when they are wrong, which has been said.</summary>
     public static async Task<(PlanReply Reply, IReadOnlyList<byte[]> Objects)?> OfFilesAsync(SharedOptions shared, ParseResult parsed, string[] files, bool recursive, CancellationToken token)
     {
-        if (await ManifestFiles.CheckedAsync(files, recursive, shared.Namespace(parsed), shared.GivenNamespace(parsed)) is not { } set) return null;
+        if (await ManifestFiles.CheckedAsync(files, recursive, shared, parsed, token) is not { } set) return null;
         var objects = set.Objects.Select(each => Encoding.UTF8.GetBytes(each.Written.ToJsonString())).ToList();
         if (objects.Count == 0) return (new PlanReply(), objects); // all of it is left out, which has been said
         var request = new PlanRequest { Objects = new PlanObjects() };

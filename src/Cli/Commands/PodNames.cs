@@ -1,5 +1,4 @@
 using Orchestrator.Cli.Connection;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
@@ -19,7 +18,7 @@ static class PodNames
     {
         if (!text.Contains('/')) return null;
         var target = Target.Read([text])[0];
-        return target.Kind.Name == Pod.KindName ? null : (await new Query(@namespace, "").FindAsync(cluster, target, token))[0];
+        return target.Kind.StorageName == Pod.KindName ? null : (await new Query(@namespace, "").FindAsync(cluster, target, token))[0];
     }
 
     /// <summary>One of its pods, a ready one if there is.</summary>
@@ -32,7 +31,7 @@ static class PodNames
             Service { Spec.Selector: { Count: > 0 } selector } => pod => selector.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value),
             _ => throw new CliException($"a {owner.Kind.ToLowerInvariant()} has no pods of its own; name a pod, or what makes pods, such as a deployment or a job"),
         };
-        var pods = (await new Query(owner.Namespace, "").FindAsync(cluster, new Target(Kinds.Find(Pod.KindName)!, null), token)) // it is in the list
+        var pods = (await new Query(owner.Namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(Pod.KindName), null), token))
             .Cast<Pod>().Where(pod => isIts(pod) && !pod.IsBeingDeleted()).ToList();
         if (pods.Count == 0) throw new CliException($"{text} has no pods");
         var chosen = pods.FirstOrDefault(pod => pod.IsReady()) ?? pods[0];

@@ -29,12 +29,15 @@ static class RemovedPods
         CancellationToken token
     )
     {
-        if (target.Name is null || (target.Kind.Name != Pod.KindName && !Owners.Contains(target.Kind.Name)))
+        if (
+            target.Name is null
+            || (target.Kind.StorageName != Pod.KindName && !Owners.Contains(target.Kind.StorageName))
+        )
             return [];
         var request = new RemovedPodsRequest
         {
             Namespace = @namespace,
-            Kind = target.Kind.Name,
+            Kind = target.Kind.StorageName,
             Name = target.Name,
         };
         try
@@ -62,7 +65,7 @@ static class RemovedPods
         var target = Target.Read(text.Contains('/') ? [text] : [Pod.KindName, text])[0];
         var removed = await FindAsync(cluster, @namespace, target, token);
         var failed =
-            target.Kind.Name == Pod.KindName
+            target.Kind.StorageName == Pod.KindName
                 ? null
                 : removed.FirstOrDefault(each => PodEnding.Of(PodOf(each).Status).IsFailure);
         if ((failed ?? removed.ElementAtOrDefault(0)) is not { } chosen)

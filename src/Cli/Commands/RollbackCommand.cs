@@ -2,7 +2,6 @@ using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -27,7 +26,7 @@ static class RollbackCommand
             {
                 To = Moments.Read(parsed, to),
                 Namespace = shared.Namespace(parsed),
-                Kind = wanted?[0].Kind.Name ?? "",
+                Kind = wanted?[0].Kind.StorageName ?? "",
                 Name = wanted is null ? "" : wanted[0].Name ?? throw new CliException($"name the {wanted[0].Kind.Singular} to roll back, such as {wanted[0].Kind.Singular}/web"),
                 DryRun = parsed.GetValue(dry),
                 RequestId = Guid.NewGuid().ToString("N"),
@@ -53,7 +52,7 @@ static class RollbackCommand
             RolledBackObject.Types.Action.Left => $"left as it is: {step.Warning}",
             _ => "changed",
         };
-        Console.WriteLine($"{Kinds.Find(message.Kind)?.Singular ?? message.Kind}/{message.Name} {action}{(dry ? " (dry run)" : "")}");
+        Console.WriteLine($"{KnownKinds.NameOf(message.Kind, message.Name)} {action}{(dry ? " (dry run)" : "")}");
         if (!dry || step.Before is null || step.After is null) return;
         foreach (var line in FieldChanges.Between(step.Before.ToResource(), step.After.ToResource(), withStatus: false)) Console.WriteLine($"    {line}");
     }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 
@@ -17,14 +16,13 @@ static class ScaleCommand
         var command = new Command("scale", "Set how many pods a deployment or a statefulset keeps.") { targets, replicas, current };
         command.SetAction(async (parsed, token) =>
         {
-            var wanted = Target.Read(parsed.GetValue(targets)!); // one or more
-            if (wanted.FirstOrDefault(target => target.Name is null) is { } unnamed) throw new CliException($"name the {unnamed.Kind.Singular} to scale, such as {unnamed.Kind.Singular}/web");
+            var wanted = Target.ReadNamed(parsed.GetValue(targets)!, "scale"); // one or more
             using var cluster = shared.Connect(parsed);
             return await Failures.EachAsync(wanted, async target =>
             {
                 var request = new ScaleRequest
                 {
-                    Kind = target.Kind.Name,
+                    Kind = target.Kind.StorageName,
                     Namespace = shared.Namespace(parsed),
                     Name = target.Name!, // looked at above
                     Replicas = parsed.GetValue(replicas),

@@ -1,13 +1,16 @@
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests.Checking;
-using Orchestrator.Model;
 
 namespace Orchestrator.Cli.Commands;
 
 /// <summary>Objects as they are named on the command line: <c>pods</c>, <c>pod web-1 web-2</c>, <c>deploy/web</c>, <c>deploy,svc</c>.</summary>
 /// <param name="Name">Null for all of the kind.</param>
-sealed record Target(Kind Kind, string? Name)
+sealed record Target(ResourceDefinition Kind, string? Name)
 {
+    /// <summary>Named as <c>endpoints</c> or <c>ep</c>, so the name may also be that of a Service.</summary>
+    public bool IsEndpointsAlias { get; init; }
+
     /// <summary>Stands for the kinds that a running application is made of, as with kubectl.</summary>
     const string All = "all";
 
@@ -22,19 +25,33 @@ sealed record Target(Kind Kind, string? Name)
         if (kinds.Count == 0) throw new CliException($"\"{words[0]}\" names no kind of object; write pods or deploy,svc");
         if (words.Count == 1) return [.. kinds.Select(kind => new Target(kind, null))];
         if (kinds.Count > 1) throw new CliException("names go with one kind only; write kind/name for each");
-        return [.. words.Skip(1).Select(name => new Target(kinds[0], name))];
+        return [.. words.Skip(1).Select(name => new Target(kinds[0], name) { IsEndpointsAlias = KindLookup.IsEndpointSliceAlias(words[0]) })];
     }
+
+    /// <summary>The same, where every object must have a name.</summary>
+    /// <exception cref="CliException">As above, or a name is missing.</exception>
+    public static IReadOnlyList<Target> ReadNamed(IReadOnlyList<string> words, string verb) => Read(words) is var targets && targets.FirstOrDefault(target => target.Name is null) is { } unnamed
+        ? throw new CliException($"name the {unnamed.Kind.Singular} to {verb}, such as {unnamed.Kind.Singular}/web")
+        : targets;
+
+    public Model.Meta.ResourceKey KeyIn(string @namespace) => Kind.KeyOf(@namespace, Name ?? "");
+
+    /// <summary>Whether an object of the kind is meant. For <c>endpoints NAME</c> so are the slices of that Service.</summary>
+    public bool Includes(Model.Meta.Resource resource) =>
+        Name is null || resource.Name == Name || (IsEndpointsAlias && resource is Model.Services.EndpointSlice slice && slice.Service == Name);
+
+    public override string ToString() => KnownKinds.NameOf(Kind.StorageName, Name ?? "");
 
     /// <summary>The same, where no word stands for everything: one null.</summary>
     /// <exception cref="CliException">As above.</exception>
     public static IReadOnlyList<Target?> ReadOrEverything(string[]? words) => words is { Length: > 0 } ? [.. Read(words)] : [null];
 
-    static IEnumerable<Kind> KindsOf(string word) => word == All ? Workload.Select(KindOf) : [KindOf(word)];
+    static IEnumerable<ResourceDefinition> KindsOf(string word) => word == All ? Workload.Select(KindOf) : [KindOf(word)];
 
-    public static Kind KindOf(string word)
+    public static ResourceDefinition KindOf(string word)
     {
-        if (Kinds.Named(word) is { } kind && kind.Name != Model.Meta.Record.KindName) return kind;
-        var known = Kinds.All.Where(each => each.Name != Model.Meta.Record.KindName).SelectMany(each => each.ShortNames.Append(each.Plural).Append(each.Singular));
+        if (KnownKinds.Named(word) is { } kind) return kind;
+        var known = KnownKinds.All.SelectMany(each => each.ShortNames.Append(each.Plural).Append(each.Singular));
         var near = Spelling.Nearest(word, known);
         throw new CliException($"there is no kind of object {word}{(near is null ? "" : $"; did you mean {near}?")}");
     }
@@ -43,7 +60,7 @@ sealed record Target(Kind Kind, string? Name)
     {
         var parts = word.Split('/');
         return parts is [{ Length: > 0 } kind, { Length: > 0 } name]
-            ? new Target(KindOf(kind), name)
+            ? new Target(KindOf(kind), name) { IsEndpointsAlias = KindLookup.IsEndpointSliceAlias(kind) }
             : throw new CliException($"{word} names no object; write kind/name");
     }
 }

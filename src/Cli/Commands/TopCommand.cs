@@ -3,7 +3,6 @@ using System.Globalization;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 
@@ -87,7 +86,7 @@ static class TopCommand
     {
         var found = new List<T>();
         foreach (var name in names.Length == 0 ? [null] : (string?[])names)
-            found.AddRange((await query.FindAsync(cluster, new Target(Kinds.Find(kind)!, name), token)).Cast<T>()); // it is in the list
+            found.AddRange((await query.FindAsync(cluster, new Target(KnownKinds.Of(kind), name), token)).Cast<T>());
         return found;
     }
 

@@ -71,7 +71,7 @@ static class WaitCommand
 
     static async Task HoldsAsync(ClusterConnection cluster, Resource present, Func<Resource, bool> holds, CancellationToken token)
     {
-        await foreach (var change in cluster.WatchAsync(new WatchRequest { Kind = present.Kind, Namespace = present.Namespace }, token))
+        await foreach (var change in cluster.WatchAsync(new WatchRequest { Kind = present.Key.Kind, Namespace = present.Namespace }, token))
         {
             if (change.Resource?.Name != present.Name) continue;
             if (change.Type == WatchReply.Types.Type.Deleted) throw new CliException($"{present.Key} was deleted");

@@ -19,7 +19,7 @@ static class WhyCommand
             using var cluster = shared.Connect(parsed);
             foreach (var target in Target.Read(parsed.GetValue(targets)!)) // one or more
             {
-                if (target.Kind.Name != Pod.KindName || target.Name is null) throw new CliException("only pods are placed; name one, such as pod/web-1");
+                if (target.Kind.StorageName != Pod.KindName || target.Name is null) throw new CliException("only pods are placed; name one, such as pod/web-1");
                 var request = new WhyRequest { Namespace = shared.Namespace(parsed), Pod = target.Name };
                 Show(target.Name, await cluster.AskPlannerAsync(client => client.WhyAsync(request, cancellationToken: token).ResponseAsync));
             }

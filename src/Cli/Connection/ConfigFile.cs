@@ -24,7 +24,7 @@ static class ConfigFile
     {
         var contexts = Read();
         name ??= contexts.CurrentContext;
-        if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && CanRead(OfThisMachine) ? Current(Read(OfThisMachine)) : null;
+        if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && CanRead(OfThisMachine) && Current(Read(OfThisMachine)) is { } local ? local with { Namespace = contexts.LocalNamespace ?? local.Namespace } : null;
         return contexts.ByName.TryGetValue(name, out var context) ? context : throw new CliException($"there is no context {name} in {Path}; `orch config get-contexts` lists them");
     }
 

@@ -52,8 +52,7 @@ sealed class Description
                 break;
             case Node node:
                 description.Node(node);
-                var pods = await All(Model.Pods.Pod.KindName, "");
-                description.List("Pods", [.. pods.Where(each => ((Pod)each).Spec.NodeName == node.Name)], clock);
+                description.List("Pods", await Query.PodsOnAsync(cluster, node.Name, "", token), clock);
                 break;
             case ConfigMap map:
                 description.Content(map);
@@ -61,18 +60,22 @@ sealed class Description
             case Secret secret:
                 description.Content(secret);
                 break;
+            case Unstructured other:
+                description.Content(other);
+                break;
             default:
                 description.Cells(resource, clock.GetUtcNow());
                 break;
         }
 
-        return description._text.ToString();
+        description.Behavior(resource);
+        return description._text + await EventList.SectionAsync(cluster, resource, clock.GetUtcNow(), token);
 
         async Task<IReadOnlyList<Resource>> Owned(string kind) =>
             [.. (await All(kind, resource.Namespace)).Where(each => each.Metadata.Controller()?.Uid == resource.Metadata.Uid)];
 
         Task<IReadOnlyList<Resource>> All(string kind, string @namespace) =>
-            new Query(@namespace, "").FindAsync(cluster, new Target(Kinds.Find(kind)!, null), token); // the kinds named here are in the list
+            new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(kind), null), token);
     }
 
     void Head(Resource resource, DateTimeOffset now)
@@ -82,6 +85,24 @@ sealed class Description
         if (resource.Metadata.Labels.Count > 0) Line("Labels", string.Join(", ", resource.Metadata.Labels.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}={each.Value}")));
         if (resource.Metadata.CreationTimestamp is { } created) Line("Age", $"{Durations.Text(now - created)} (since {created:yyyy-MM-dd HH:mm:ss} UTC)");
         if (resource.Metadata.Controller() is { } owner) Line("Controlled By", $"{owner.Kind}/{owner.Name}");
+        if (resource.Metadata.Finalizers.Count == 0) return;
+        Line("Finalizers", string.Join(", ", resource.Metadata.Finalizers) + (resource.Metadata.DeletionTimestamp is null ? "" : " (it is deleted, and goes when they are removed)"));
+    }
+
+    void Behavior(Resource resource)
+    {
+        if (WorkloadTraits.Of(resource) is not [_, ..] traits) return;
+        Line("Behavior", resource.FollowsKubernetes() ? "Kubernetes" : "orch apply");
+        _text.Append(TextTable.Text(["", "", ""], [.. traits.Select(each => (IReadOnlyList<string>)[$"  {each.Name}:", each.Holds ? "yes" : "no", $"({each.Reason})"])], withHeads: false));
+    }
+
+    void Content(Unstructured resource)
+    {
+        var json = System.Text.Json.Nodes.JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(); // a record is an object
+        foreach (var name in (string[])["apiVersion", "kind", "metadata"]) json.Remove(name);
+        if (json.Count == 0) return;
+        _text.Append("Content:\n");
+        foreach (var line in Manifests.Text.YamlWriter.Write(json).TrimEnd('\n').Split('\n')) _text.Append("  ").Append(line).Append('\n');
     }
 
     void Pod(Pod pod)
@@ -171,13 +192,13 @@ sealed class Description
     {
         _text.Append($"{title}:{(resources.Count == 0 ? " <none>" : "")}\n");
         if (resources.Count == 0) return;
-        var table = new Printer(Format.Table, showNamespace: false, heads: true, clock).Print(Kinds.Find(resources[0].Kind)!, resources, single: false); // stored kinds are in the list
+        var table = new Printer(Format.Table, showNamespace: false, heads: true, clock).Print(KnownKinds.Of(resources[0].Key.Kind), resources, single: false);
         foreach (var line in table.Split('\n', StringSplitOptions.RemoveEmptyEntries)) _text.Append("  ").Append(line).Append('\n');
     }
 
     void Cells(Resource resource, DateTimeOffset now)
     {
-        foreach (var column in Table.Of(resource.Key.Kind).Where(column => column.Name is not ("NAME" or "AGE"))) Line(column.Name[..1] + column.Name[1..].ToLowerInvariant(), column.Cell(resource, now)); // stored kinds are in the list
+        foreach (var column in Table.Of(resource.Key.Kind).Where(column => column.Name is not ("NAME" or "AGE"))) Line(column.Name[..1] + column.Name[1..].ToLowerInvariant(), column.Cell(resource, now));
     }
 
     void Amounts(string label, IReadOnlyDictionary<string, Model.Values.Quantity> amounts)

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 
@@ -36,7 +37,7 @@ static class Failures
         {
             return await program();
         }
-        catch (CliException failure)
+        catch (Exception failure) when (failure is CliException or ApiException)
         {
             await Console.Error.WriteLineAsync($"error: {failure.Message}");
             return failed;

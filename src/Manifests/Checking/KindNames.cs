@@ -4,7 +4,7 @@ using Orchestrator.Model;
 namespace Orchestrator.Manifests.Checking;
 
 /// <summary>What is said of a kind that is not there.</summary>
-static class KindNames
+public static class KindNames
 {
     /// <summary>
     /// Custom kinds that charts bring along and that nothing here asks for. What raises an alarm is not among them, such as a PrometheusRule: nobody should believe that it is in force.

@@ -10,7 +10,7 @@ namespace Orchestrator.Manifests.Merging;
 
 /// <summary>
 /// Puts what somebody has changed in an object onto what others have made of it meanwhile: each field is as the one who changed it has it. Lists whose schema names a merge key are merged element by
-/// element as long as each has a key of its own, others are one value.
+/// element as long as each has a key of its own, others are one value. What the editor has left alone keeps its stored form, and fields that no record declares are merged like the others.
 /// </summary>
 public sealed class Rebase
 {
@@ -34,32 +34,31 @@ public sealed class Rebase
     // The revision that was read is no change of anybody's.
     static JsonNode? Json(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource with { Metadata = resource.Metadata.Unversioned() }));
 
-    JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo schema, MergeKeyAttribute? key, string path)
+    JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo? schema, MergeKeyAttribute? key, string path)
     {
         if (JsonNode.DeepEquals(before, after)) return live?.DeepClone();
-        if (JsonNode.DeepEquals(before, live) || JsonNode.DeepEquals(after, live)) return after?.DeepClone();
         switch (after, live)
         {
             case (JsonObject wanted, JsonObject present):
                 return MergeObject(before as JsonObject, wanted, present, schema, path);
-            case (JsonArray wanted, JsonArray present) when key is not null && new ElementKeys(schema, key) is var keys && keys.AreUnique(before as JsonArray) && keys.AreUnique(wanted) && keys.AreUnique(present):
+            case (JsonArray wanted, JsonArray present) when key is not null && schema is not null && new ElementKeys(schema, key) is var keys && keys.AreUnique(before as JsonArray) && keys.AreUnique(wanted) && keys.AreUnique(present):
                 return MergeList(before as JsonArray, wanted, present, keys, path);
             default:
-                _contested.Add((path, live?.ToJsonString()));
+                if (!JsonNode.DeepEquals(before, live) && !JsonNode.DeepEquals(after, live)) _contested.Add((path, live?.ToJsonString()));
                 return after?.DeepClone();
         }
     }
 
-    JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, JsonTypeInfo schema, string path)
+    JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, JsonTypeInfo? schema, string path)
     {
         var merged = new JsonObject();
         foreach (var name in live.Concat(after).Select(field => field.Key).Distinct())
         {
-            var property = schema.Kind == JsonTypeInfoKind.Object ? Field.Find(schema, name) : null;
-            var type = property is not null ? Field.TypeOf(property) : schema.ElementType;
-            var value = type is null || property?.Said<SystemWrittenAttribute>() is not null
+            var property = schema?.Kind == JsonTypeInfoKind.Object ? Field.Find(schema, name) : null;
+            var type = property is not null ? Field.TypeOf(property) : schema?.ElementType;
+            var value = property?.Said<SystemWrittenAttribute>() is not null
                 ? live[name]?.DeepClone()
-                : Merge(before?[name], after[name], live[name], Field.SchemaOf(type), property?.Said<MergeKeyAttribute>(), Field.Below(path, name));
+                : Merge(before?[name], after[name], live[name], type is null ? null : Field.SchemaOf(type), property?.Said<MergeKeyAttribute>(), Field.Below(path, name));
             if (value is not null) merged[name] = value;
         }
 

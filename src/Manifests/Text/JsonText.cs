@@ -7,10 +7,13 @@ static class JsonText
 {
     /// <param name="name">Stands for the file in problems.</param>
     /// <exception cref="JsonException">The text is not JSON.</exception>
-    public static Node Read(string name, ReadOnlyMemory<byte> json)
+    public static Node Read(string name, ReadOnlyMemory<byte> json) => Read(new Place(name, 0, 0), json);
+
+    /// <param name="place">Given to every node.</param>
+    public static Node Read(Place place, ReadOnlyMemory<byte> json)
     {
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = YamlText.MaxDepth });
-        return ToNode(new Place(name, 0, 0), document.RootElement);
+        return ToNode(place, document.RootElement);
     }
 
     static Node ToNode(Place place, JsonElement element) => element.ValueKind switch

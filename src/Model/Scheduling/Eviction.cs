@@ -23,9 +23,6 @@ public static class Eviction
         },
     };
 
-    /// <summary>The pod that may run again.</summary>
-    public static Pod Withdraw(Pod pod) => pod with { Metadata = pod.Metadata with { Annotations = pod.Metadata.Annotations.Where(each => each.Key != Annotation).ToDictionary() } };
-
     public static IEnumerable<Pod> Asked(ClusterState state) =>
         state.All<Pod>(Pod.KindName).Where(pod => IsAsked(pod) && !pod.IsBeingDeleted() && !pod.IsTerminal());
 }

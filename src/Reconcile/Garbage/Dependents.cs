@@ -64,8 +64,8 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
     }
 
     /// <summary>
-    /// Finds owners, as a last resort by uid within the kind. Release 8d8d701 went by uid alone, so it may have stored
-    /// references with a wrong group, name or namespace, and an upgrade must not delete their objects.
+    /// Finds owners, as a last resort by uid. Release 8d8d701 went by uid alone, so it may have stored
+    /// references with a wrong group, kind, name or namespace, and an upgrade must not delete their objects.
     /// </summary>
     sealed class OwnerSearch(ClusterState state)
     {
@@ -74,7 +74,9 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
         public Resource? Find(Resource dependent, OwnerReference reference) =>
             state.OwnerOf(dependent, reference)
             ?? Search(Kinds.StorageName(reference.ApiVersion, reference.Kind), reference.Uid)
-            ?? (Kinds.Named(reference.Kind) is { } kind ? Search(kind.Name, reference.Uid) : null);
+            ?? (Kinds.Find(reference.Kind) is { } kind ? [kind] : Kinds.All)
+                .Select(each => Search(each.Name, reference.Uid))
+                .FirstOrDefault(owner => owner is not null);
 
         Resource? Search(string kind, string uid) =>
             _searched.TryGetValue((kind, uid), out var found)

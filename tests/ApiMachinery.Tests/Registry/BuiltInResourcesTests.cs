@@ -22,13 +22,8 @@ public sealed class BuiltInResourcesTests(ReferenceServer reference)
         foreach (var kind in Kinds.All.Where(each => each.Name != "Record"))
         {
             var resource = Registry.FindByStorageName(kind.Name)!;
-            Assert.Equal(
-                (kind.ApiVersion, kind.Plural, kind.Namespaced),
-                (resource.ApiVersion, resource.Plural, resource.Namespaced)
-            );
+            Assert.Equal(kind.ApiVersion, resource.ApiVersion);
             Assert.Null(resource.NoEffectWarning);
-            if (!resource.IsBuiltIn)
-                Assert.Equal(kind.ShortNames, resource.ShortNames);
         }
     }
 

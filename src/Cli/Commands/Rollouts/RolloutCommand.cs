@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Manifests.Text;
@@ -17,12 +18,12 @@ static class RolloutCommand
         History(shared),
         Undo(shared),
         RolloutPromote.Create(shared),
-        Of(shared, "pause", "Hold back changes of a deployment's template.", "paused", (workload, _) => workload.Paused(true)),
-        Of(shared, "resume", "Go on with a paused deployment.", "resumed", (workload, _) => workload.Paused(false)),
-        Of(shared, "restart", "Replace all pods by new ones of the same template.", "restarted", (workload, now) => workload.Restarted(now)),
+        Of(shared, "pause", "Hold back changes of a deployment's template.", "paused", (workload, json) => workload.Pause(json, true)),
+        Of(shared, "resume", "Go on with a paused deployment.", "resumed", (workload, json) => workload.Pause(json, false)),
+        Of(shared, "restart", "Replace all pods by new ones of the same template.", "restarted", (workload, json) => workload.Restart(json, TimeProvider.System.GetUtcNow())),
     };
 
-    static Command Of(SharedOptions shared, string verb, string description, string done, Func<Workload, DateTimeOffset, Workload> change)
+    static Command Of(SharedOptions shared, string verb, string description, string done, Action<Workload, JsonObject> change)
     {
         var targets = new Argument<string[]>("kind/name") { Description = "deployment/web, or deployment web", Arity = ArgumentArity.OneOrMore };
         ObjectNames.Complete(targets, shared);
@@ -32,8 +33,7 @@ static class RolloutCommand
             using var cluster = shared.Connect(parsed);
             return await Failures.EachAsync(Workload.Targets(parsed.GetValue(targets)!), async target => // one or more
             {
-                var now = TimeProvider.System.GetUtcNow();
-                await cluster.EditAsync<Model.Meta.Resource>(target.Kind.Name, shared.Namespace(parsed), target.Name!, each => change(new Workload(each), now).Resource, token); // targets have names
+                await cluster.PatchAsync<Model.Meta.Resource>(target.KeyIn(shared.Namespace(parsed)), (live, json) => change(new Workload(live), json), token);
                 Console.WriteLine($"{target.Kind.Singular}/{target.Name} {done}");
             });
         });
@@ -56,7 +56,7 @@ static class RolloutCommand
                 {
                     var found = revisions.FirstOrDefault(revision => revision.Number == wanted) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no revision {wanted}{Known(revisions)}");
                     Console.WriteLine($"{each.Kind.Singular}/{each.Name} with revision #{wanted}\nPod Template:");
-                    var yaml = YamlWriter.Write(System.Text.Json.Nodes.JsonNode.Parse(ModelJson.Encode(found.Template)));
+                    var yaml = YamlWriter.Write(JsonNode.Parse(ModelJson.Encode(found.Template)));
                     foreach (var line in yaml.Split('\n', StringSplitOptions.RemoveEmptyEntries)) Console.WriteLine($"  {line}");
                     continue;
                 }
@@ -98,7 +98,7 @@ static class RolloutCommand
 
                 if (changed is not null) await Console.Error.WriteLineAsync($"Warning: what is in {changed} has changed since revision {found.Number} and stays as it is; apply the earlier content to go back there too");
                 if (!parsed.GetValue(dryRun))
-                    await cluster.EditAsync<Model.Meta.Resource>(each.Kind.Name, shared.Namespace(parsed), each.Name!, live => new Workload(live).Back(found).Resource, token); // targets have names
+                    await cluster.ReplaceAsync<Model.Meta.Resource>(each.KeyIn(shared.Namespace(parsed)), (live, json) => new Workload(live).GoBack(json, found), token);
                 Console.WriteLine($"{each.Kind.Singular}/{each.Name} rolled back to revision {found.Number}{(parsed.GetValue(dryRun) ? " (dry run)" : "")}");
             }
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Model;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Cli.Commands.Rollouts;
@@ -27,19 +26,14 @@ static class RolloutPromote
 
     static async Task PromoteAsync(ClusterConnection cluster, string @namespace, Target target, bool full, CancellationToken token)
     {
-        if (target.Kind.Name != Deployment.KindName) throw new CliException($"a {target.Kind.Singular} has no canaries");
-        var sets = (await new Query(@namespace, "").FindAsync(cluster, new Target(Kinds.Find(ReplicaSet.KindName)!, null), token)).Cast<ReplicaSet>(); // it is in the list
+        if (target.Kind.StorageName != Deployment.KindName) throw new CliException($"a {target.Kind.Singular} has no canaries");
+        var sets = (await new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(ReplicaSet.KindName), null), token)).Cast<ReplicaSet>();
         if (sets.FirstOrDefault(set => set.Metadata.Controller() is { Kind: Deployment.KindName } owner && owner.Name == target.Name && Canary.StepOf(set) is not null) is not { } canary)
             throw new CliException($"deployment/{target.Name} has no canary under way");
         var step = Canary.StepOf(canary)!.Value; // it was looked for by it
-        var (_, after) = await cluster.EditAsync<Deployment>(Deployment.KindName, @namespace, target.Name!, deployment => deployment with // targets have names
-        {
-            Metadata = deployment.Metadata with
-            {
-                Annotations = new Dictionary<string, string>(deployment.Metadata.Annotations) { [Canary.Promoted] = $"{canary.Name}={(full ? int.MaxValue : step).ToString(CultureInfo.InvariantCulture)}" },
-            },
-        }, token);
-        var steps = Canary.StepsOf(after).Count;
+        var promoted = $"{canary.Name}={(full ? int.MaxValue : step).ToString(CultureInfo.InvariantCulture)}";
+        var (deployment, _) = await cluster.PatchAsync<Deployment>(target.KeyIn(@namespace), (_, json) => json.At("metadata", "annotations")[Canary.Promoted] = promoted, token);
+        var steps = Canary.StepsOf(deployment).Count;
         Console.WriteLine($"deployment/{target.Name} promoted {(full || step >= steps ? "to all requests" : $"to step {step + 1} of {steps}")}");
     }
 }

@@ -45,7 +45,7 @@ static class RolloutStatus
 
     static async Task FollowAsync(ClusterConnection cluster, string @namespace, Target wanted, bool watch, CancellationToken token)
     {
-        var get = new GetRequest { Kind = wanted.Kind.Name, Namespace = @namespace, Name = wanted.Name };
+        var get = new GetRequest { Kind = wanted.Kind.StorageName, Namespace = @namespace, Name = wanted.Name };
         var first = await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).ResponseAsync);
         if (!watch)
         {
@@ -53,7 +53,7 @@ static class RolloutStatus
             return;
         }
 
-        var request = new WatchRequest { Kind = wanted.Kind.Name, Namespace = @namespace };
+        var request = new WatchRequest { Kind = wanted.Kind.StorageName, Namespace = @namespace };
         string? said = null;
         await foreach (var change in cluster.WatchAsync(request, token))
         {

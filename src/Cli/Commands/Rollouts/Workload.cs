@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
@@ -28,22 +29,25 @@ sealed record Workload(Resource Resource)
     /// <exception cref="CliException">An object of another kind, or none, is named.</exception>
     public static IReadOnlyList<Target> Targets(IReadOnlyList<string> words)
     {
-        var targets = Target.Read(words is [var only] && !only.Contains('/') && Model.Kinds.Named(only) is null ? [$"deployment/{only}"] : words);
+        var targets = Target.Read(words is [var only] && !only.Contains('/') && !IsRecordKind(only) ? [$"deployment/{only}"] : words);
         foreach (var target in targets)
         {
-            if (target.Kind.Name is not (Deployment.KindName or StatefulSet.KindName or DaemonSet.KindName)) throw Refused(target.Kind.Name);
+            if (target.Kind.StorageName is not (Deployment.KindName or StatefulSet.KindName or DaemonSet.KindName)) throw Refused(target.Kind.StorageName);
             if (target.Name is null) throw new CliException($"name the {target.Kind.Singular}, such as {target.Kind.Singular}/web");
         }
 
         return targets;
     }
 
+    // A deployment may be called "events" or "lease", which were no kinds in earlier releases.
+    static bool IsRecordKind(string word) => KnownKinds.Named(word) is { } kind && !word.Contains('.') && Model.Kinds.Find(kind.StorageName) is not null;
+
     /// <summary>The workload and its revisions, oldest first.</summary>
     public static async Task<(Workload Present, IReadOnlyList<Revision> Revisions)> ReadAsync(ClusterConnection cluster, Target target, string @namespace, CancellationToken token)
     {
-        var get = new GetRequest { Kind = target.Kind.Name, Namespace = @namespace, Name = target.Name! }; // targets have names
+        var get = new GetRequest { Kind = target.Kind.StorageName, Namespace = @namespace, Name = target.Name! }; // targets have names
         var present = (await cluster.AskAsync(client => client.GetAsync(get, cancellationToken: token).ResponseAsync)).ToResource();
-        var kept = Model.Kinds.Find(present is Deployment ? ReplicaSet.KindName : ControllerRevision.KindName)!; // they are in the list
+        var kept = KnownKinds.Of(present is Deployment ? ReplicaSet.KindName : ControllerRevision.KindName);
         var revisions = (await new Query(@namespace, "").FindAsync(cluster, new Target(kept, null), token))
             .Where(each => each.Metadata.Controller()?.Uid == present.Metadata.Uid)
             .Select(Of)
@@ -63,32 +67,29 @@ sealed record Workload(Resource Resource)
         }
     }
 
-    public Workload Restarted(DateTimeOffset now)
+    public void Restart(JsonObject json, DateTimeOffset now)
     {
-        if (Resource is Deployment { Spec.Paused: true }) throw new CliException($"deployment/{Resource.Name} is paused; `orch rollout resume` it first");
-        var stamp = now.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-        var annotations = new Dictionary<string, string>(Template.Metadata.Annotations) { [RolloutAnnotations.RestartedAt] = stamp };
-        return With(Template with { Metadata = Template.Metadata with { Annotations = annotations } });
+        RejectIfPaused();
+        json.At("spec", "template", "metadata", "annotations")[RolloutAnnotations.RestartedAt] = now.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
     }
 
-    public Workload Back(Revision revision) => Resource is Deployment { Spec.Paused: true }
-        ? throw new CliException($"deployment/{Resource.Name} is paused; `orch rollout resume` it first")
-        : With(revision.Template);
+    public void GoBack(JsonObject json, Revision revision)
+    {
+        RejectIfPaused();
+        json.At("spec")["template"] = JsonNode.Parse(Model.ModelJson.Encode(revision.Template));
+    }
 
-    public Workload Paused(bool paused)
+    public void Pause(JsonObject json, bool paused)
     {
         if (Resource is not Deployment deployment) throw new CliException($"a {Resource.Kind.ToLowerInvariant()} can't be paused; only deployments can");
         if (deployment.Spec.Paused == paused) throw new CliException($"deployment/{Resource.Name} is {(paused ? "paused already" : "not paused")}");
-        return new Workload(deployment with { Spec = deployment.Spec with { Paused = paused } });
+        json.At("spec").SetFlag("paused", paused);
     }
 
-    Workload With(PodTemplate template) => new(Resource switch
+    void RejectIfPaused()
     {
-        Deployment deployment => deployment with { Spec = deployment.Spec with { Template = template } },
-        StatefulSet set => set with { Spec = set.Spec with { Template = template } },
-        DaemonSet set => set with { Spec = set.Spec with { Template = template } },
-        _ => throw Refused(Resource.Kind),
-    });
+        if (Resource is Deployment { Spec.Paused: true }) throw new CliException($"deployment/{Resource.Name} is paused; `orch rollout resume` it first");
+    }
 
     static PodTemplate WithoutHash(PodTemplate template) =>
         template with

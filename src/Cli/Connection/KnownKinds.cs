@@ -1,0 +1,56 @@
+using Grpc.Core;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.Contracts;
+
+namespace Orchestrator.Cli.Connection;
+
+/// <summary>The kinds that orch knows, and how it names them.</summary>
+static class KnownKinds
+{
+    public const string Endpoints = "Endpoints";
+
+    public static IEnumerable<ResourceDefinition> All => BuiltInResources.Registry.Stored();
+
+    /// <summary>The kind that a user means by a word, or null.</summary>
+    public static ResourceDefinition? Named(string word) => BuiltInResources.Registry.FindByWord(word);
+
+    /// <exception cref="CliException">A newer server has sent a kind that this program lacks.</exception>
+    public static ResourceDefinition Of(string storageName) =>
+        BuiltInResources.Registry.FindByStorageName(storageName)
+        ?? throw new CliException($"this orch does not know the kind {storageName}; upgrade it");
+
+    /// <summary>False for a server of an earlier release, which stores only the kinds that have a record.</summary>
+    public static async Task<bool> StoresEveryKindAsync(this ClusterConnection cluster, CancellationToken token)
+    {
+        try
+        {
+            var probe = new ListRequest
+            {
+                Kind = "ServiceAccount",
+                Limit = 1,
+                Consistency = Consistency.Serializable,
+            };
+            await cluster.AskAsync(client => client.ListAsync(probe, cancellationToken: token).ResponseAsync);
+            return true;
+        }
+        catch (RpcException old) when (IsUnknownKind(old))
+        {
+            return false;
+        }
+    }
+
+    public static bool IsUnknownKind(RpcException failure) =>
+        failure.StatusCode == StatusCode.InvalidArgument
+        && failure.Status.Detail.StartsWith("there is no kind", StringComparison.Ordinal);
+
+    /// <summary><c>kind/name</c>, in a form that orch reads back as the same object.</summary>
+    public static string NameOf(string storageName, string name)
+    {
+        var kind = BuiltInResources.Registry.FindByStorageName(storageName);
+        return $"{(kind is null ? storageName : Unambiguous(kind, kind.Singular))}/{name}";
+    }
+
+    /// <summary>The word, with the version behind it if it would mean another kind without.</summary>
+    public static string Unambiguous(ResourceDefinition kind, string word) =>
+        KindLookup.IsEndpointSliceAlias(word) ? $"{word}.{kind.Version}" : word;
+}
