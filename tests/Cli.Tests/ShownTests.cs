@@ -1,6 +1,5 @@
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Testing;
 
