@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
