@@ -19,8 +19,8 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
 
-    // Each may hold a file and a stream open for as long as somebody looks on.
-    const int MaxCalls = 64;
+    // Each may hold a file and a stream open for long. Enough for stern to follow two containers in each pod of a full node.
+    const int MaxCalls = 512;
     static readonly TimeSpan HangUpTimeout = TimeSpan.FromSeconds(10);
 
     int _underWay;
