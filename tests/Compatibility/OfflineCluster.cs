@@ -1,8 +1,6 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;

@@ -1,6 +1,5 @@
 using System.Text;
 using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;

@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
-using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
