@@ -83,7 +83,9 @@ public class ApiException(int code, string reason, string message) : Exception(m
         var details = Texts(("name", Subject?.Name), ("group", Subject?.Group), ("kind", Subject?.Kind));
         if (Causes.Count > 0)
             details["causes"] = new JsonArray([
-                .. Causes.Select(each => Texts(("reason", each.Reason), ("message", each.Message), ("field", each.Field))),
+                .. Causes.Select(each =>
+                    Texts(("reason", each.Reason), ("message", each.Message), ("field", each.Field))
+                ),
             ]);
         if (RetryAfterSeconds is { } seconds)
             details["retryAfterSeconds"] = seconds;

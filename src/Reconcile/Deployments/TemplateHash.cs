@@ -9,7 +9,9 @@ static class TemplateHash
 {
     public const string Label = "pod-template-hash";
 
-    public static string Of(PodTemplate template) => ShortHash.Of(ModelJson.EncodeDeclared(template));
+    // Without the fields that release 8d8d701 dropped, so that applying the same manifest after an upgrade restarts nothing.
+    public static string Of(PodTemplate template) =>
+        ShortHash.Of(ModelJson.EncodeDeclared(template with { Metadata = template.Metadata with { Finalizers = [], GenerateName = null } }));
 
     /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>
     public static string? On(ReplicaSet set) => set.Spec.Template.Metadata.Labels.GetValueOrDefault(Label);
