@@ -60,30 +60,35 @@ public sealed class RandomSequenceTests(ReferenceServer reference)
         );
         var rest = kind switch
         {
-            "Deployment" => $$"""
-                "spec":{"selector":{"matchLabels":{"app":"web"} },"template":{"metadata":{"labels":{"app":"web"} },"spec":{{PodSpec()}} }
-                {{Some(
-                    $"\"replicas\":{_random.Next(3)}",
-                    $"\"paused\":{Pick("true", "false")}",
-                    "\"minReadySeconds\":5"
-                )}} }
-                """,
-            "Service" => $$"""
-                "spec":{"ports":[{"name":"http","port":80{{Some(
-                    $"\"targetPort\":{Pick("8080", "\"web\"")}",
-                    "\"appProtocol\":\"http\""
-                )}} }
-                {{Some("""{"name":"dns","port":53,"protocol":"UDP"}""")}}]
-                {{Some(
-                    $"\"selector\":{Map()}",
-                    $"\"type\":\"{Pick("ClusterIP", "NodePort")}\"",
-                    $"\"publishNotReadyAddresses\":{Pick("true", "false")}"
-                )}} }
-                """,
+            "Deployment" => DeploymentSpec(),
+            "Service" => ServiceSpec(),
             "ConfigMap" => $"\"data\":{Map()}{Some("\"immutable\":false", "\"binaryData\":{\"z\":\"AAE=\"}")}",
             _ => $$""" "rules":[{"apiGroups":[""],"resources":["{{Pick("pods", "secrets")}}"],"verbs":["get"]}]""",
         };
         return JsonNode.Parse($$"""{"metadata":{"name":"{{name}}"{{metadata}} },{{rest}} }""")!.AsObject(); // written above
+    }
+
+    string DeploymentSpec()
+    {
+        var more = Some(
+            $"\"replicas\":{_random.Next(3)}",
+            $"\"paused\":{Pick("true", "false")}",
+            "\"minReadySeconds\":5"
+        );
+        var template = $$"""{"metadata":{"labels":{"app":"web"} },"spec":{{PodSpec()}} }""";
+        return $$""" "spec":{"selector":{"matchLabels":{"app":"web"} },"template":{{template}}{{more}} }""";
+    }
+
+    string ServiceSpec()
+    {
+        var http = Some($"\"targetPort\":{Pick("8080", "\"web\"")}", "\"appProtocol\":\"http\"");
+        var dns = Some("""{"name":"dns","port":53,"protocol":"UDP"}""");
+        var more = Some(
+            $"\"selector\":{Map()}",
+            $"\"type\":\"{Pick("ClusterIP", "NodePort")}\"",
+            $"\"publishNotReadyAddresses\":{Pick("true", "false")}"
+        );
+        return $$""" "spec":{"ports":[{"name":"http","port":80{{http}} }{{dns}}]{{more}} }""";
     }
 
     string PodSpec() =>
