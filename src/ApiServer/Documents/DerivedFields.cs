@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
@@ -27,6 +28,9 @@ static class DerivedFields
                 break;
             case Namespace:
                 At(json, "spec").TryAdd("finalizers", new JsonArray("kubernetes"));
+                break;
+            case Node { Status.NodeInfo.AgentVersion: { } version }:
+                At(json, "status", "nodeInfo").TryAdd("kubeletVersion", KubernetesVersion.Of(version));
                 break;
             case Service service:
                 AddToService(service.Spec, At(json, "spec"));

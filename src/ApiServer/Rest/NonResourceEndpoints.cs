@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Discovery;
 using Orchestrator.ApiMachinery.OpenApi;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Store;
 
@@ -49,7 +50,7 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
         {
             ["major"] = "1",
             ["minor"] = "34",
-            ["gitVersion"] = $"v1.34.3+orch{options.Version.Replace('+', '.')}",
+            ["gitVersion"] = KubernetesVersion.Of(options.Version),
             ["gitCommit"] = "",
             ["gitTreeState"] = "",
             ["buildDate"] = "",

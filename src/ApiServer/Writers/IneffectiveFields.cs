@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiServer.Documents;
@@ -9,6 +10,14 @@ namespace Orchestrator.ApiServer.Writers;
 /// <summary>Finds the fields of a client's object that are stored but have no effect: those that no record declares.</summary>
 static class IneffectiveFields
 {
+    /// <summary>Features that are always off here. Charts often turn them off, and so get what they ask for.</summary>
+    static readonly string[] AlwaysOff =
+    [
+        "automountServiceAccountToken",
+        "enableServiceLinks",
+        "shareProcessNamespace",
+    ];
+
     /// <summary>Each with its value, so that a caller can tell a new one from one that was there.</summary>
     public static IEnumerable<(string Path, string Value)> In(JsonObject document, JsonTypeInfo record) =>
         record.Type == typeof(Unstructured) ? [] : Below(document, record, "");
@@ -21,6 +30,8 @@ static class IneffectiveFields
                 name is "status" or "apiVersion" or "kind"
                 && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
             if (isEnvelope || value is null or JsonObject { Count: 0 })
+                continue;
+            if (value.GetValueKind() == JsonValueKind.False && AlwaysOff.Contains(name))
                 continue;
             if (!record.Properties.Any(property => property.Name == name))
                 yield return (prefix + name, value.ToJsonString());
