@@ -112,13 +112,13 @@ public sealed class UpstreamDecodingTests(ReferenceServer reference)
     [CondaFact(ReferenceApiServer.Program)]
     public async Task Manifests_agree_with_a_dry_run()
     {
-        var folder = Environment.GetEnvironmentVariable("ORCH_MANIFESTS") ?? RepoRoot.Below("manifests");
+        var other = Environment.GetEnvironmentVariable("ORCH_MANIFESTS");
         var server = await reference.GetAsync();
         var converted = await server.KubectlAsync(
             "patch",
             "--local",
-            "--recursive",
-            $"--filename={folder}",
+            $"--recursive={other is not null}", // our only subfolder is a Helm chart
+            $"--filename={other ?? RepoRoot.Below("manifests")}",
             "--type=merge",
             "--patch={}",
             "--output=json"

@@ -19,6 +19,7 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
                     SearchOption.AllDirectories
                 )
                 .Where(file => Path.GetExtension(file) is ".yaml" or ".yml" or ".json")
+                .Where(file => !file.StartsWith(RepoRoot.Below("manifests", "chart"), StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal)
                 .Select(file => (file, ObjectsIn(File.ReadAllText(file)))),
         ]

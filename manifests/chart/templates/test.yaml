@@ -1,0 +1,14 @@
+# Run by `helm test`.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ .Release.Name }}-test
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  restartPolicy: Never
+  containers:
+    - name: test
+      image: {{ .Values.image }}
+      command: [wget, -q, -O, "-", "http://{{ .Release.Name }}/"]
