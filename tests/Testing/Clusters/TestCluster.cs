@@ -94,8 +94,12 @@ public sealed class TestCluster : IAsyncDisposable
     /// <returns>Its path. It works in the namespace <see cref="Lan.Outer"/>.</returns>
     public async Task<string> KubeconfigAsync(LanHost? server = null)
     {
+        server ??= Hosts[0];
+
+        // A server that has just joined gets its SANs once it has caught up.
+        await HoldsAsync(() => Task.FromResult(server.LogText().Contains("certificate is valid for", StringComparison.Ordinal)), $"the SANs of {server.Name}");
         var path = $"{_lan.Directory}/kubeconfig-{Guid.NewGuid():N}";
-        await File.WriteAllTextAsync(path, (await TryOrchAtAsync(server ?? Hosts[0], "kubeconfig")).Succeeded().Output);
+        await File.WriteAllTextAsync(path, (await TryOrchAtAsync(server, "kubeconfig")).Succeeded().Output);
         return path;
     }
 
