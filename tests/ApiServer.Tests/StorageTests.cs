@@ -166,6 +166,22 @@ public sealed class StorageTests
     }
 
     [Fact]
+    public async Task A_kind_added_at_run_time_is_served_beside_one_of_the_same_name()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        const string Added = "/apis/mesh.example.com/v1/namespaces/default/gateways";
+        Assert.Equal(404, (await server.Api.SendAsync("GET", Added)).Code);
+
+        var ours = server.Pipeline.Registry.FindByStorageName("Gateway")!; // it is built in
+        server.Resources.Change(registry => registry.With([ours with { Group = "mesh.example.com" }]));
+        await server.Api.PostAsync(Added, """{"metadata":{"name":"a"},"spec":{"servers":[{"port":80}]}}""");
+
+        Assert.Equal("80", (await server.Api.GetAsync($"{Added}/a")).At("spec.servers.0.port"));
+        Assert.Null((await server.Api.GetAsync("/apis/gateway.networking.k8s.io/v1/gateways")).At("items.0"));
+        Assert.Equal("gateways", (await server.Api.GetAsync("/apis/mesh.example.com/v1")).At("resources.0.name"));
+    }
+
+    [Fact]
     public async Task A_controllers_pod_passes_admission()
     {
         await using var server = await TestApiServer.StartAsync();

@@ -48,6 +48,8 @@ sealed class TestApiServer : IAsyncDisposable
 
     public FakeNode Node => _app.Services.GetRequiredService<FakeNode>();
 
+    public ServedResources Resources => _app.Services.GetRequiredService<ServedResources>();
+
     /// <summary>For calls that reach no node.</summary>
     public ClusterService Grpc => DirectCall.ApiOver(Store);
 

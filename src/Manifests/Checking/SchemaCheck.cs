@@ -110,7 +110,8 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         }
 
         var parent = UndeclaredField.SchemaAt(kind.Schema, _fields);
-        if (kind.IsBuiltIn && parent?.Type == SchemaType.Any) return true;
+        if ((kind.IsBuiltIn && parent?.Type == SchemaType.Any) || (schema.Type == typeof(Unstructured) && parent?.PreservesUnknownFields == true)) return true;
+        if (TakesSystemFields && _fields is ["status", ..]) return true; // another controller may report more of a custom kind
         var upstream = Field.KnownUpstream(schema).Concat(parent?.Fields.Keys ?? []);
         if (!upstream.Contains(entry.Key))
         {

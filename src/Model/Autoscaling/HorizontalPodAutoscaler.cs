@@ -46,7 +46,6 @@ public sealed record ScalingBehavior : Extensible
     public ScalingRules? ScaleDown { get; init; }
 }
 
-[KnownUpstream("tolerance")]
 public sealed record ScalingRules : Extensible
 {
     /// <summary>For how long back the gentlest recommendation counts; by default 0 upwards and 300 downwards.</summary>

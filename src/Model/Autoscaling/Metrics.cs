@@ -5,7 +5,6 @@ using Orchestrator.Model.Values;
 namespace Orchestrator.Model.Autoscaling;
 
 /// <summary>What is looked at, and what it should be. Source: Kubernetes autoscaling/v2 MetricSpec.</summary>
-[KnownUpstream("pods", "external")]
 public sealed record MetricSpec : Extensible
 {
     public MetricType Type { get; init; }
@@ -60,7 +59,6 @@ public sealed record ObjectMetric : Extensible
     public ResourceKey Described(string @namespace) => new(DescribedObject.Kind, @namespace, DescribedObject.Name);
 }
 
-[KnownUpstream("selector")]
 public sealed record MetricIdentifier : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";

@@ -5,7 +5,6 @@ using Orchestrator.Model.Values;
 namespace Orchestrator.Model.Meta;
 
 /// <summary>What every object carries about itself. Source: Kubernetes ObjectMeta.</summary>
-[KnownUpstream("selfLink")]
 public sealed record ObjectMeta : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";

@@ -43,5 +43,4 @@ public enum UnhealthyPodEvictionPolicy
     AlwaysAllow,
 }
 
-[KnownUpstream("conditions", "currentHealthy", "desiredHealthy", "disruptedPods", "disruptionsAllowed", "expectedPods", "observedGeneration")]
 public sealed record PodDisruptionBudgetStatus : Extensible;

@@ -11,12 +11,10 @@ public sealed record ResourceQuota() : Resource<ResourceQuotaSpec, ResourceQuota
     public const string KindName = "ResourceQuota";
 }
 
-[KnownUpstream("scopes", "scopeSelector")]
 public sealed record ResourceQuotaSpec : Extensible
 {
     /// <summary>By name: pods, cpu, requests.memory, limits.cpu, requests.nvidia.com/gpu and so on.</summary>
     public IReadOnlyDictionary<string, Quantity> Hard { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
 }
 
-[KnownUpstream("hard", "used")]
 public sealed record ResourceQuotaStatus : Extensible;

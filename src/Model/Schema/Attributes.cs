@@ -29,7 +29,7 @@ public sealed class CopiedAttribute : Attribute;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class SystemWrittenAttribute : Attribute;
 
-/// <summary>Kubernetes fields of this type that are known but do nothing here yet: a manifest that has one gets a warning, not an error.</summary>
+/// <summary>Fields of a custom kind, which has no schema in the registry, that are known but do nothing here yet: a manifest that has one gets a warning, not an error.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct)]
 public sealed class KnownUpstreamAttribute(params string[] fields) : Attribute
 {

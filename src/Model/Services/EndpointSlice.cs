@@ -47,7 +47,6 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
         other is EndpointSlice same && ModelJson.Same(this with { Metadata = new ObjectMeta() }, same with { Metadata = new ObjectMeta() });
 }
 
-[KnownUpstream("deprecatedTopology", "hints", "zone")]
 public sealed record Endpoint : Extensible
 {
     public IReadOnlyList<string> Addresses { get; init => field = value ?? []; } = [];
@@ -75,7 +74,6 @@ public sealed record EndpointConditions : Extensible
 }
 
 /// <summary>The pod behind an address.</summary>
-[KnownUpstream("apiVersion", "fieldPath", "resourceVersion")]
 public sealed record EndpointTarget : Extensible
 {
     public required string Kind { get; init; }
@@ -87,7 +85,6 @@ public sealed record EndpointTarget : Extensible
     public string? Uid { get; init; }
 }
 
-[KnownUpstream("appProtocol")]
 public sealed record EndpointPort : Extensible
 {
     public string? Name { get; init; }

@@ -73,7 +73,6 @@ public enum IngressPathType
     ImplementationSpecific,
 }
 
-[KnownUpstream("resource")]
 public sealed record IngressBackend : Extensible
 {
     static readonly IngressServiceBackend NoService = new() { Name = "", Port = new() };
@@ -114,7 +113,6 @@ public sealed record LoadBalancerStatus : Extensible
     public IReadOnlyList<LoadBalancerIngress> Ingress { get; init => field = value ?? []; } = [];
 }
 
-[KnownUpstream("hostname", "ipMode", "ports")]
 public sealed record LoadBalancerIngress : Extensible
 {
     public string? Ip { get; init; }

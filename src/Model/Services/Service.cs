@@ -14,7 +14,6 @@ public sealed record Service() : Resource<ServiceSpec, ServiceStatus>("v1", Kind
     public bool Chooses(Pods.Pod pod) => Spec.Selector.Count > 0 && Spec.Selector.All(pair => pod.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value);
 }
 
-[KnownUpstream("allocateLoadBalancerNodePorts", "externalIPs", "healthCheckNodePort", "loadBalancerClass", "trafficDistribution")]
 public sealed record ServiceSpec : Extensible
 {
     /// <summary>What <see cref="ClusterIp"/> says for a service without an address of its own: a name for the pods' addresses.</summary>
@@ -156,7 +155,6 @@ public sealed record ServicePort : Extensible
     }
 }
 
-[KnownUpstream("conditions")]
 public sealed record ServiceStatus : Extensible
 {
     /// <summary>Of type LoadBalancer: the address that it has on the nodes' link.</summary>

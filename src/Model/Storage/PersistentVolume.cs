@@ -39,8 +39,6 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     public bool IsBoundTo(PersistentVolumeClaim claim) => Spec.ClaimRef is { Uid: { } uid } reference && uid == claim.Metadata.Uid && reference.Key == claim.Key;
 }
 
-[KnownUpstream("awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume", "flocker", "gcePersistentDisk", "glusterfs", "hostPath", "iscsi",
-    "mountOptions", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO", "storageos", "volumeAttributesClassName", "volumeMode", "vsphereVolume")]
 public sealed record PersistentVolumeSpec : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
@@ -63,7 +61,6 @@ public sealed record PersistentVolumeSpec : Extensible
 }
 
 /// <summary>A directory that the node has already, such as a disk's mount point. The cluster neither makes nor removes it.</summary>
-[KnownUpstream("fsType")]
 public sealed record LocalVolume : Extensible
 {
     public required string Path { get; init; }
@@ -78,7 +75,6 @@ public enum ReclaimPolicy
     Delete,
 }
 
-[KnownUpstream("apiVersion", "fieldPath", "kind", "resourceVersion")]
 public sealed record ClaimReference : Extensible
 {
     public required string Namespace { get; init; }

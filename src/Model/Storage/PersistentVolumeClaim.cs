@@ -42,7 +42,6 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
     }
 }
 
-[KnownUpstream("dataSource", "dataSourceRef", "volumeAttributesClassName", "volumeMode")]
 public sealed record PersistentVolumeClaimSpec : Extensible
 {
     public IReadOnlyList<AccessMode> AccessModes { get; init => field = value ?? []; } = [];
@@ -60,7 +59,6 @@ public sealed record PersistentVolumeClaimSpec : Extensible
 }
 
 /// <summary>How much is asked for. It is kept for the record: a directory of a node has no limit of its own.</summary>
-[KnownUpstream("limits")]
 public sealed record VolumeResources : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Requests { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;

@@ -7,7 +7,6 @@ namespace Orchestrator.Model.Storage;
 /// <summary>
 /// What becomes of the volumes of claims that name it. They are provisioned as directories of the first pod's node. Source: Kubernetes storage.k8s.io/v1 StorageClass.
 /// </summary>
-[KnownUpstream("allowVolumeExpansion", "allowedTopologies", "mountOptions", "parameters")]
 public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
 {
     public const string KindName = "StorageClass";

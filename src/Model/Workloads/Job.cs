@@ -48,7 +48,6 @@ public static class JobConditions
     public const string FailureTarget = "FailureTarget";
 }
 
-[KnownUpstream("backoffLimitPerIndex", "managedBy", "manualSelector", "maxFailedIndexes", "podReplacementPolicy", "selector", "successPolicy")]
 public sealed record JobSpec : Extensible
 {
     /// <summary>Pods at a time.</summary>

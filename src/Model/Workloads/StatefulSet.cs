@@ -74,7 +74,6 @@ public enum ClaimRetention
 }
 
 /// <summary>What a StatefulSet makes claims from.</summary>
-[KnownUpstream("apiVersion", "kind", "status")]
 public sealed record ClaimTemplate : Extensible
 {
     public ObjectMeta Metadata { get; init => field = value ?? new(); } = new();
@@ -105,7 +104,6 @@ public sealed record StatefulSetUpdateStrategy : Extensible
     public StatefulSetRollingUpdate? RollingUpdate { get; init; }
 }
 
-[KnownUpstream("maxUnavailable")]
 public sealed record StatefulSetRollingUpdate : Extensible
 {
     /// <summary>Pods with a lower number keep the old template.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 
-namespace Orchestrator.ApiMachinery.Tests.Upstream;
+namespace Orchestrator.Testing.Kubernetes;
 
 /// <summary>Generates objects that have the right types but need not be valid.</summary>
 /// <param name="density">The share of fields that are present. At 1, no value is null, zero or empty either.</param>
