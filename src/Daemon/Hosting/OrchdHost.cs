@@ -29,12 +29,12 @@ static partial class OrchdHost
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
         var certificate = settings.Server ? new ServerCertificate(membership.Files, SubjectAltNames.ForServer(settings.Name, settings.Advertise, settings.TlsSans), logs.CreateLogger<ServerCertificate>()) : null;
-        certificate?.Update();
         await using var edge = new EdgeSupervisor(settings, log);
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         using var peers = new PeerClients(membership.Files);
         var gate = new Gate(membership.Files, logs);
         var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, agent, logs, token) : null;
+        certificate?.Update(); // after the store, which rejects a start at a wrong address
         Announce(log, settings);
         await using var app = Build(settings, membership, certificate, gate, store, peers, agent, log);
         app.MapHealth(settings, edge);
