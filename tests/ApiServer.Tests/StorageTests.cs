@@ -181,6 +181,22 @@ public sealed class StorageTests
         Assert.Equal("gateways", (await server.Api.GetAsync("/apis/mesh.example.com/v1")).At("resources.0.name"));
     }
 
+    [Theory]
+    [InlineData(false, "ConfigMap")]
+    [InlineData(true, "ConfigMap ServiceAccount")]
+    public async Task History_and_diff_show_a_released_client_only_kinds_that_it_can_decode(bool anyKind, string kinds)
+    {
+        await using var server = await TestApiServer.StartAsync();
+        var from = new Contracts.Moment { Revision = server.Store.Current.Revision };
+        await server.Api.PostAsync(ConfigMaps, ConfigMap("a"));
+        await server.Api.PostAsync("/api/v1/namespaces/default/serviceaccounts", """{"metadata":{"name":"app"}}""");
+
+        var history = await server.Grpc.History(new() { From = from, AnyKind = anyKind }, new DirectCall());
+        var diff = await server.Grpc.Diff(new() { From = from, AnyKind = anyKind }, new DirectCall());
+        Assert.Equal(kinds, string.Join(' ', history.Entries.Select(entry => entry.After.Kind)));
+        Assert.Equal(kinds, string.Join(' ', diff.Objects.Select(entry => entry.After.Kind)));
+    }
+
     [Fact]
     public async Task A_controllers_pod_passes_admission()
     {

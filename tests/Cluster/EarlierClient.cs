@@ -30,6 +30,7 @@ sealed class EarlierClient(TestCluster cluster, string program)
         Assert.Contains("serving on port 8080", (await RunAsync(["logs", name])).Lines);
         Assert.Equal(name, (await RunAsync(["exec", name, "--", "/bin/hostname"])).Output.Trim());
         Assert.Contains(App, (await RunAsync(["describe", Deployment])).Output, StringComparison.Ordinal);
+        Assert.Contains(Deployment, (await RunAsync(["history"])).Output, StringComparison.Ordinal); // beside kinds that it lacks
         await cluster.HoldsAsync(
             async () =>
                 (await TryAsync(["cluster", "status"])).Output.Contains("3 of 3 servers", StringComparison.Ordinal),

@@ -13,7 +13,7 @@ public sealed partial class ClusterService
 {
     public override Task<HistoryReply> History(HistoryRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, derived: true);
+        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, derived: true, request.AnyKind);
         if (request.Limit < 0) throw RpcErrors.Invalid("the limit must not be negative");
         var present = await store.ReadAsync(context.CancellationToken);
         var from = request.From is null ? store.OldestRevision : store.StateAt(PointOf(request.From)).Revision;
@@ -46,7 +46,7 @@ public sealed partial class ClusterService
 
     public override Task<DiffReply> Diff(DiffRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived);
+        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind);
         if (request.From is null) throw RpcErrors.Invalid("from which moment on is missing");
         var present = await store.ReadAsync(context.CancellationToken);
         var from = store.StateAt(PointOf(request.From));
@@ -78,20 +78,20 @@ public sealed partial class ClusterService
         return entry;
     }
 
-    Scope ScopeOf(string kind, string @namespace, string name, bool derived)
+    Scope ScopeOf(string kind, string @namespace, string name, bool derived, bool anyKind)
     {
         if (name.Length > 0 && kind.Length == 0) throw RpcErrors.Invalid($"of which kind {name} is, is missing");
         var known = kind.Length == 0 ? null : KindOf(kind);
-        return new Scope(known, known?.Namespaced == false ? "" : @namespace, name, derived || known is not null);
+        return new Scope(known, known?.Namespaced == false ? "" : @namespace, name, derived || known is not null, anyKind || known is not null);
     }
 
     /// <summary>Which objects a look back is about.</summary>
-    sealed record Scope(ResourceDefinition? Kind, string Namespace, string Name, bool Derived)
+    sealed record Scope(ResourceDefinition? Kind, string Namespace, string Name, bool Derived, bool AnyKind)
     {
         public bool Takes(Change change) => Takes(change.After ?? change.Before!); // one of the two is there
 
         public bool Takes(Resource resource) =>
-            resource is not Record && !TransientKinds.Has(resource.Key)
+            resource is not Record && !TransientKinds.Has(resource.Key) && (AnyKind || resource is not Unstructured)
             && (Kind is null || resource.Key.Kind == Kind.StorageName)
             && (Namespace.Length == 0 || resource.Namespace == Namespace || (resource is Namespace && resource.Name == Namespace))
             && (Name.Length == 0 || resource.Name == Name)

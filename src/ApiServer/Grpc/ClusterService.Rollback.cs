@@ -13,14 +13,14 @@ public sealed partial class ClusterService
     {
         if (request.To is null) throw RpcErrors.Invalid("the moment to go back to is missing");
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
-        var scope = ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false);
+        var scope = ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true);
         RollbackReply reply = new();
         var write = Write(context, request.RequestId, draft =>
         {
             var then = store.StateAt(PointOf(request.To));
             RefuseDerived(scope, draft.State, then);
             var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString());
-            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(Message) } };
+            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) } };
             draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
@@ -40,7 +40,7 @@ public sealed partial class ClusterService
             : $"a {scope.Kind.Singular} is written by the cluster and not rolled back");
     }
 
-    static RolledBackObject Message(Rollback.Step step) => new()
+    static RolledBackObject Message(Rollback.Step step, bool anyKind) => new()
     {
         Action = step.Action switch
         {
@@ -49,7 +49,7 @@ public sealed partial class ClusterService
             Grpc.Rollback.Action.Deleted => RolledBackObject.Types.Action.Deleted,
             Grpc.Rollback.Action.Left => RolledBackObject.Types.Action.Left,
         },
-        Before = step.Before?.ToUserMessage(),
+        Before = !anyKind && step is { Before: Unstructured, After: not null } ? null : step.Before?.ToUserMessage(), // a released client would decode both to compare them
         After = step.After?.ToUserMessage(),
         Warning = step.Because,
     };

@@ -40,6 +40,7 @@ static class DiffCommand
             {
                 var request = new DiffRequest
                 {
+                    AnyKind = true,
                     From = Moments.Read(parsed, from),
                     To = Moments.Read(parsed, to),
                     Kind = target?.Kind.StorageName ?? "",

@@ -28,6 +28,7 @@ static class HistoryCommand
             {
                 var request = new HistoryRequest
                 {
+                    AnyKind = true,
                     Kind = target?.Kind.StorageName ?? "",
                     Namespace = parsed.GetValue(everywhere) ? "" : shared.Namespace(parsed),
                     Name = target?.Name ?? "",

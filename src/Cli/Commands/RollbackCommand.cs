@@ -24,6 +24,7 @@ static class RollbackCommand
             if (wanted is { Count: > 1 }) throw new CliException("one object is rolled back at a time, or with -n all of a namespace at once");
             var request = new RollbackRequest
             {
+                AnyKind = true,
                 To = Moments.Read(parsed, to),
                 Namespace = shared.Namespace(parsed),
                 Kind = wanted?[0].Kind.StorageName ?? "",
