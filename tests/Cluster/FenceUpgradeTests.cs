@@ -4,6 +4,7 @@ namespace Orchestrator.Cluster;
 
 /// <summary>Pods that an earlier release started keep its shim, and with it its fence.</summary>
 [Trait("Run", "upgrade")]
+[Collection("upgrade")] // the earlier shim gives the new daemon eight seconds, which a cluster starting beside it can take away
 public sealed class FenceUpgradeTests
 {
     [Fact]

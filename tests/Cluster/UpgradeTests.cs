@@ -6,6 +6,7 @@ namespace Orchestrator.Cluster;
 
 /// <summary>This tree's programs beside those of an earlier one, which ORCH_EARLIER names. ORCH_CASES says how often there and back.</summary>
 [Trait("Run", "upgrade")]
+[Collection("upgrade")]
 public sealed class UpgradeTests
 {
     static string Earlier => Environment.GetEnvironmentVariable("ORCH_EARLIER") ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");
