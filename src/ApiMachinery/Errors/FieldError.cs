@@ -10,7 +10,5 @@ public sealed record FieldError(string Reason, string Field, string Message)
     public static FieldError Required(string field, string message = "Required value") =>
         new("FieldValueRequired", field, message);
 
-    public static FieldError Forbidden(string field, string message) => new("FieldValueForbidden", field, message);
-
     public override string ToString() => Field.Length == 0 ? Message : $"{Field}: {Message}";
 }

@@ -1,7 +1,10 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.ApiMachinery.Selectors;
 
@@ -39,6 +42,25 @@ public sealed class FieldSelector
 
     /// <summary>The value that every match has, or null. It lets a list use an index.</summary>
     public string? RequiredValue(string label) => _terms.Find(term => term.Label == label && !term.IsNegated)?.Value;
+
+    /// <param name="present">Gives the object as the API shows it. The common fields are read without it, which is much faster.</param>
+    public bool Matches(Resource resource, Func<Resource, JsonObject> present)
+    {
+        JsonObject? document = null;
+        return Matches(path =>
+            (path, resource) switch
+            {
+                ("metadata.name", _) => resource.Name,
+                ("metadata.namespace", _) => resource.Namespace,
+                ("spec.nodeName", Pod pod) => pod.Spec.NodeName ?? "",
+                ("status.phase", Pod pod) => pod.Status.Phase.ToString(),
+                _ => path.Split('.')
+                    .Aggregate((JsonNode?)(document ??= present(resource)), (node, name) => (node as JsonObject)?[name])
+                    ?.ToString()
+                    ?? "",
+            }
+        );
+    }
 
     /// <param name="valueAtPath">Gets a dotted path and returns the value there, or "" if there is none.</param>
     public bool Matches(Func<string, string> valueAtPath)

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Selectors;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -26,7 +25,7 @@ sealed class ObjectFilter(
         resource.Key.Kind == StorageName
         && (_namespace.Length == 0 || resource.Namespace == _namespace)
         && labels?.Invoke(resource.Metadata.Labels) != false
-        && (fields.IsEmpty || HasFields(resource));
+        && (fields.IsEmpty || fields.Matches(resource, each => codec.Present(each)));
 
     /// <summary>Sorted by namespace and name.</summary>
     /// <param name="after">Only objects that are sorted after this one.</param>
@@ -53,26 +52,6 @@ sealed class ObjectFilter(
         if (StorageName == Pod.KindName && fields.RequiredValue("spec.nodeName") is { Length: > 0 } node)
             return state.PodsOn(node);
         return state.After(StorageName, _namespace, after);
-    }
-
-    bool HasFields(Resource resource)
-    {
-        JsonObject? document = null;
-        return fields.Matches(path =>
-            (path, resource) switch
-            {
-                ("metadata.name", _) => resource.Name,
-                ("metadata.namespace", _) => resource.Namespace,
-                ("spec.nodeName", Pod pod) => pod.Spec.NodeName ?? "",
-                ("status.phase", Pod pod) => pod.Status.Phase.ToString(),
-                _ => path.Split('.')
-                    .Aggregate((JsonNode?)(document ??= codec.Present(resource)), (node, name) =>
-                        (node as JsonObject)?[name]
-                    )
-                    ?.ToString()
-                    ?? "",
-            }
-        );
     }
 }
 

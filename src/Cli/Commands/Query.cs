@@ -180,25 +180,7 @@ sealed record Query(string Namespace, string Selector)
         if (Fields.Length == 0)
             return static _ => true;
         var selector = FieldSelector.Parse(Fields, kind);
-        return resource =>
-        {
-            JsonObject? document = null;
-            return selector.Matches(path =>
-                (path, resource) switch
-                {
-                    ("metadata.name", _) => resource.Name,
-                    ("metadata.namespace", _) => resource.Namespace,
-                    ("spec.nodeName", Pod pod) => pod.Spec.NodeName ?? "",
-                    ("status.phase", Pod pod) => pod.Status.Phase.ToString(),
-                    _ => path.Split('.')
-                        .Aggregate((JsonNode?)(document ??= WithDefaults(resource, kind)), (node, name) =>
-                            (node as JsonObject)?[name]
-                        )
-                        ?.ToString()
-                        ?? "",
-                }
-            );
-        };
+        return resource => selector.Matches(resource, each => WithDefaults(each, kind));
     }
 
     public string NothingFound(IReadOnlyList<Target> wanted) =>
