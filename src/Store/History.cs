@@ -30,7 +30,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
 
     ClusterState _latest = ClusterState.Empty;
     long _newest;
-    long _announced; // what watchers may see: whoever acts on a revision must find it in the state
+    long _announced; // the latest revision that watchers may see; it is in the state already
     long _lastTransient; // the last revision that changed a transient object
     TaskCompletionSource<long> _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -62,11 +62,7 @@ public static class ManifestWrites
         if (live is not null)
             CheckVersion(draft, index, wanted, live);
         else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)
-            Outdated(
-                draft,
-                index,
-                $"is {read}, but there is no {wanted.Key} any more: somebody has deleted it since; leave this out to create it anew"
-            );
+            Outdated(draft, index, $"is {read}, but {wanted.Key} was deleted; omit resourceVersion to recreate it");
         if (live is not null)
             wanted = isComplete ? HiddenNotes.Restore(wanted, live) : UndeclaredFields.CarryOver(wanted, live);
         draft.Steps.Add(
@@ -112,7 +108,7 @@ public static class ManifestWrites
             Outdated(
                 draft,
                 index,
-                $"is {read}, but {wanted.Key} is of {present}: somebody has changed it since; read it again, or leave this out to have your way"
+                $"is {read}, but {wanted.Key} was modified and is now at {present}; get the latest version, or omit resourceVersion to overwrite it"
             );
     }
 

@@ -4,7 +4,7 @@ using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer.Rest;
 
-/// <summary>The kinds that ask who somebody is and what they may do. Nothing is stored.</summary>
+/// <summary>Access, rules, token and self-subject reviews. Nothing is stored.</summary>
 sealed class ReviewHandler : IRestHandler
 {
     public bool Handles(RestRequest request) => request.Kind.Group is "authorization.k8s.io" or "authentication.k8s.io";

@@ -26,7 +26,7 @@ static class ProxyMessages
         "Upgrade",
     ];
 
-    /// <summary>The client's credentials, what was answered here already, and what is set anew.</summary>
+    /// <summary>Credentials, headers that this server has handled, and those that it sets itself.</summary>
     static readonly string[] NotForwarded =
     [
         "Authorization",

@@ -4,7 +4,7 @@ using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Model.Events;
 
-/// <summary>Reads a stored core/v1 Event, whoever wrote it. A field that is absent reads as empty.</summary>
+/// <summary>Reads a stored core/v1 Event from any writer. A field that is absent reads as empty.</summary>
 public sealed class EventView(Unstructured stored)
 {
     public const string Normal = "Normal";

@@ -5,7 +5,7 @@ using Orchestrator.Model.Storage;
 namespace Orchestrator.Model.State;
 
 /// <summary>
-/// What a delete does to an object, whoever asks: it is removed, or marked until nothing holds it any more. Content holds
+/// What a delete does to an object, for any caller: it is removed, or marked until nothing holds it any more. Content holds
 /// a namespace, a pod its claims, a claim its volume, the grace period a pod, and finalizers anything.
 /// </summary>
 public static class Deletion
