@@ -21,7 +21,9 @@ public static class ApiServerHosting
             .AddSingleton<NonResourceEndpoints>()
             .AddSingleton<RestApi>()
             // The first that takes a request serves it, so the handlers of stored objects come last.
-            .AddSingleton<IRestHandler, ReviewHandler>()
+            .AddAccessControl()
+            .AddCustomResources()
+            .AddDynamicAdmission()
             .AddSingleton<IRestHandler, PodActionHandler>()
             .AddSingleton<IRestHandler, LogHandler>()
             .AddSingleton<IRestHandler, ExecHandler>()

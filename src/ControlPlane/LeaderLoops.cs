@@ -16,7 +16,8 @@ namespace Orchestrator.ControlPlane;
 
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(
-    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor, TimeProvider clock, ILogger<LeaderLoops> log)
+    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor,
+    IEnumerable<ILeaderTask> tasks, TimeProvider clock, ILogger<LeaderLoops> log)
     : BackgroundService
 {
     /// <summary>The pause after a loop has failed: what failed may fail again.</summary>
@@ -46,23 +47,27 @@ sealed partial class LeaderLoops(
         var writer = new LeaderWriter(pipeline, claim);
         Func<LeaderWriter, CancellationToken, Task>[] loops =
             [(_, token) => events.RunAsync(token), PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, certificates.RunAsync, monitor.RunAsync];
-        await Task.WhenAll(loops.Select(loop => KeepAsync(loop, writer, leading.Token)));
+        var fence = new Fence { LeaderEpoch = claim.Epoch };
+        await Task.WhenAll([
+            .. loops.Select(loop => KeepAsync(token => loop(writer, token), loop.Method.DeclaringType, leading.Token)),
+            .. tasks.Select(task => KeepAsync(token => task.RunAsync(fence, token), task.GetType(), leading.Token)),
+        ]);
     }
 
     /// <summary>Runs a loop until the leadership is over. One that fails begins anew, and the others go on meanwhile.</summary>
-    async Task KeepAsync(Func<LeaderWriter, CancellationToken, Task> loop, LeaderWriter writer, CancellationToken leading)
+    async Task KeepAsync(Func<CancellationToken, Task> loop, Type? owner, CancellationToken leading)
     {
         while (!leading.IsCancellationRequested)
         {
             try
             {
-                await loop(writer, leading);
+                await loop(leading);
                 return;
             }
             catch (Exception failure)
             {
                 if (leading.IsCancellationRequested) return;
-                LoopFailed(failure, loop.Method.DeclaringType?.Name);
+                LoopFailed(failure, owner?.Name);
                 await Task.Delay(AfterFailure, clock, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
@@ -45,6 +46,8 @@ sealed class TestApiServer : IAsyncDisposable
     public string Url => _app.Urls.Single();
 
     public RequestPipeline Pipeline => _app.Services.GetRequiredService<RequestPipeline>();
+
+    public IServiceProvider Services => _app.Services;
 
     public FakeNode Node => _app.Services.GetRequiredService<FakeNode>();
 

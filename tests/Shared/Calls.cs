@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
@@ -23,7 +22,7 @@ sealed class DirectCall : ServerCallContext
     }
 
     public static RequestPipeline PipelineOver(ClusterStore store, TimeProvider? clock = null) =>
-        new(store, new ServedResources(), new ApiServerOptions("s1"), clock ?? TimeProvider.System, NullLogger<RequestPipeline>.Instance);
+        new(store, new ServedResources(), new ApiServerOptions("s1"), clock ?? TimeProvider.System, []);
 
     public static ClusterService ApiOver(ClusterStore store) =>
         new(PipelineOver(store), store, null!, null!, new ApiServerOptions("s1"), TimeProvider.System); // no node is called or measured

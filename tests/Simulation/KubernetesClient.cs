@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Writers;
@@ -45,7 +46,10 @@ sealed class KubernetesClient(SmallCluster cluster)
             Force = type == PatchType.Apply,
             Subresource = subresource,
         };
-        var draft = new Draft(cluster.State, Registry, Origin.Kubernetes, cluster.Now);
+        var draft = new Draft(cluster.State, Registry, Origin.Kubernetes, cluster.Now)
+        {
+            Caller = new Caller("admin", [Caller.Administrators]),
+        };
         new DocumentWriter(draft, target).Patch(type, patch);
         var decision = AdmissionChain.Admit(draft, new AdmissionContext(_ids.Uid));
         Assert.Empty(decision.Problems);

@@ -8,20 +8,10 @@ static class NoEffectWarnings
     static string? Consequence(string kind) =>
         kind switch
         {
-            "Role" or "RoleBinding" or "ClusterRole" or "ClusterRoleBinding" =>
-                "not enforced: RBAC rules neither grant nor restrict access in this cluster",
-            "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration" =>
-                "not enforced: admission webhooks are never called",
-            "ValidatingAdmissionPolicy" or "ValidatingAdmissionPolicyBinding" =>
-                "not enforced: admission policies are never evaluated",
             "FlowSchema" or "PriorityLevelConfiguration" =>
                 "not enforced: requests are not prioritized or limited by it",
             "RuntimeClass" => "not enforced: every pod runs with the default container runtime and its isolation",
-            "ServiceAccount" => "has no effect: pods get no API token and no image pull secrets from it",
-            "CustomResourceDefinition" => "has no effect: custom resources are not served from it",
-            "APIService" => "has no effect: requests are not proxied to extension API servers",
             "ReplicationController" => "creates no pods; use a Deployment",
-            "CertificateSigningRequest" => "has no effect: no certificate is issued for it",
             "CSIDriver" or "CSINode" or "CSIStorageCapacity" or "VolumeAttachment" or "VolumeAttributesClass" =>
                 "has no effect: CSI drivers are not supported",
             "DeviceClass" or "ResourceClaim" or "ResourceClaimTemplate" or "ResourceSlice" =>

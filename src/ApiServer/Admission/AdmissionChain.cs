@@ -12,7 +12,10 @@ using Orchestrator.Reconcile.Services;
 namespace Orchestrator.ApiServer.Admission;
 
 /// <summary>What admission needs besides the state. It has no effects of its own.</summary>
-public sealed record AdmissionContext(Func<string> NewUid, Ipv6Plan? Ipv6 = null, INodeMembership? Members = null);
+public sealed record AdmissionContext(Func<string> NewUid, Ipv6Plan? Ipv6 = null, INodeMembership? Members = null)
+{
+    public IReadOnlyList<IAdmissionPlugin> Plugins { get; init; } = [];
+}
 
 /// <summary>A draft after admission. With any problem nothing is written.</summary>
 public sealed record Decision(IReadOnlyList<WriteStep> Steps, IReadOnlyList<WriteProblem> Problems)
@@ -36,7 +39,7 @@ public sealed class AdmissionChain
 
     AdmissionChain(Draft draft, AdmissionContext context)
     {
-        (_draft, _context, _problems, _services) = (draft, context, [.. draft.Problems], draft.State);
+        (_draft, _context, _problems, _services) = (draft, context, draft.Problems, draft.State);
         _policies = draft
             .Steps.Select(step => step.Resource)
             .Where(resource =>
@@ -63,7 +66,13 @@ public sealed class AdmissionChain
             }
             : step;
 
-    WriteStep Admit(WriteStep step) =>
+    WriteStep Admit(WriteStep step)
+    {
+        step = _context.Plugins.Aggregate(step, (each, plugin) => plugin.Mutate(_draft, each));
+        return _context.Plugins.Aggregate(AdmitOperation(step), (each, plugin) => plugin.Validate(_draft, each));
+    }
+
+    WriteStep AdmitOperation(WriteStep step) =>
         step.Operation switch
         {
             Create create => step with { Operation = new Create(AdmitCreate(step, create.Resource)) },

@@ -1,4 +1,5 @@
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
@@ -30,6 +31,11 @@ public sealed class Draft(ClusterState state, ResourceRegistry registry, Origin 
     /// <summary>The request was applied before and its response was lost: the state has its own changes.</summary>
     public bool IsRepeat { get; init; }
 
+    public required Caller Caller { get; init; }
+
+    /// <summary>The verb and subresource of a request for one object; null for a request of many.</summary>
+    public RequestAttributes? Access { get; init; }
+
     public List<WriteStep> Steps { get; } = [];
 
     public List<WriteProblem> Problems { get; } = [];
@@ -55,6 +61,14 @@ public sealed record WriteStep(int Index, Operation? Operation)
             };
         init;
     }
+
+    public ResourceKey? Key =>
+        Operation switch
+        {
+            Delete delete => delete.Key,
+            Bind bind => bind.Pod,
+            _ => Resource?.Key,
+        };
 
     /// <summary>Preconditions and side effects, committed ahead of the operation.</summary>
     public IReadOnlyList<Operation> Before { get; init; } = [];

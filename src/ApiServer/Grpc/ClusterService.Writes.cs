@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Writers;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Selectors;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;

@@ -1,6 +1,6 @@
-using Microsoft.Extensions.Logging;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -17,7 +17,7 @@ public sealed class RequestPipeline(
     ServedResources resources,
     ApiServerOptions options,
     TimeProvider clock,
-    ILogger<RequestPipeline> log,
+    IEnumerable<IAdmissionPlugin> plugins,
     INodeMembership? members = null
 )
 {
@@ -27,7 +27,10 @@ public sealed class RequestPipeline(
     /// <summary>Every server remembers the ids of recent requests.</summary>
     const int MaxRequestIdLength = 128;
 
-    readonly AdmissionContext _admission = new(static () => Guid.NewGuid().ToString(), options.Ipv6, members);
+    readonly AdmissionContext _admission = new(static () => Guid.NewGuid().ToString(), options.Ipv6, members)
+    {
+        Plugins = [.. plugins],
+    };
 
     /// <summary>Requests that lost a race for the same object take turns, so that one of them wins each round.</summary>
     readonly SemaphoreSlim[] _turns = [.. Enumerable.Range(0, 64).Select(_ => new SemaphoreSlim(1))];
@@ -38,11 +41,8 @@ public sealed class RequestPipeline(
 
     /// <summary>For a read, or for a request that a node serves.</summary>
     /// <exception cref="ApiException">401 or 403.</exception>
-    public void Authorize(Caller caller, RequestAttributes access)
-    {
-        Authorization.Require(caller, access);
-        log.Authorized(caller.Name, access);
-    }
+    public void Authorize(Caller caller, RequestAttributes access) =>
+        Authorization.Require(store.Current, caller, access);
 
     /// <exception cref="ApiException">It is not authorized, or can't be decoded.</exception>
     /// <exception cref="RejectedException">Admission found problems.</exception>
@@ -120,16 +120,15 @@ public sealed class RequestPipeline(
 
     Decision Decide(WriteRequest request, ClusterState state, bool isRepeat)
     {
-        var draft = new Draft(state, Registry, request.Origin, clock.GetUtcNow()) { IsRepeat = isRepeat };
+        var draft = new Draft(state, Registry, request.Origin, clock.GetUtcNow())
+        {
+            IsRepeat = isRepeat,
+            Caller = request.Caller,
+            Access = request.Access,
+        };
         request.Decode(draft);
         if (request is { Access: null, Origin: not Origin.Controller })
-        {
-            foreach (var step in draft.Steps)
-            {
-                if (AccessOf(draft.Registry, step) is { } access)
-                    Authorize(request.Caller, access);
-            }
-        }
+            StepAuthorization.Require(draft);
 
         var decision = AdmissionChain.Admit(draft, _admission);
         return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
@@ -146,9 +145,7 @@ public sealed class RequestPipeline(
             return StateMachine.Apply(state, command).Result;
         if (command is { Operations.Count: 0, Fence: null })
             return new Applied(state.Revision, []);
-        var result = await store.WriteAsync(command, token);
-        log.Committed(command.Author, command.Operations.Count, result.GetType().Name);
-        return result;
+        return await store.WriteAsync(command, token);
     }
 
     async Task<IReadOnlyList<Resource?>> StoredAsync(Decision decision, Applied applied, CancellationToken token)
@@ -170,7 +167,7 @@ public sealed class RequestPipeline(
     static bool HasResult(Operation operation) => operation is not (Expect or ClaimLeadership);
 
     static List<Resource?> StoredIn(ClusterState state, Decision decision) =>
-        [.. decision.Steps.Select(step => (KeyOf(step) is { } key ? state.Find(key) : null) ?? step.Resource)];
+        [.. decision.Steps.Select(step => (step.Key is { } key ? state.Find(key) : null) ?? step.Resource)];
 
     /// <summary>The object that another writer changed meanwhile; null if deciding again would not help.</summary>
     static ResourceKey? Contested(WriteRequest request, ClusterState state, Decision decision, ApplyResult result) =>
@@ -211,26 +208,4 @@ public sealed class RequestPipeline(
         requestId.Length == 0 ? Guid.NewGuid().ToString("N")
         : attempt == 1 ? requestId
         : $"{requestId}/{attempt}";
-
-    static ResourceKey? KeyOf(WriteStep step) =>
-        step.Operation switch
-        {
-            Delete delete => delete.Key,
-            Bind bind => bind.Pod,
-            _ => step.Resource?.Key,
-        };
-
-    static RequestAttributes? AccessOf(ResourceRegistry registry, WriteStep step)
-    {
-        var verb = step.Operation switch
-        {
-            Create => "create",
-            Delete => "delete",
-            null => "get",
-            _ => "update",
-        };
-        return KeyOf(step) is { } key
-            ? new RequestAttributes(verb, registry.FindByStorageName(key.Kind), key.Namespace, key.Name)
-            : null;
-    }
 }

@@ -6,13 +6,7 @@ namespace Orchestrator.ApiServer.Pipeline;
 public sealed class ServedResources
 {
     /// <summary>Upstream's subresources that have no implementation here. Discovery does not list them.</summary>
-    static readonly string[] Unserved =
-    [
-        "nodes/proxy",
-        "pods/ephemeralcontainers",
-        "pods/resize",
-        "serviceaccounts/token",
-    ];
+    static readonly string[] Unserved = ["nodes/proxy", "pods/ephemeralcontainers", "pods/resize"];
 
     readonly Lock _changing = new();
 

@@ -1,3 +1,4 @@
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer.Rest;
@@ -60,7 +61,7 @@ sealed partial class RestApi(
         var path = http.Request.Path.Value is { Length: > 1 } given ? given.TrimEnd('/') : "/";
         if (caller == Caller.Anonymous || RequestPaths.Parse(http, caller, pipeline.Registry) is not { } request)
         {
-            pipeline.Authorize(caller, new RequestAttributes(http.Request.Method.ToLowerInvariant(), null, Name: path));
+            pipeline.Authorize(caller, RequestAttributes.ForPath(http.Request.Method.ToLowerInvariant(), path));
             await flow.RunAsync(http, caller, () => nonResource.ServeAsync(http, path, pipeline.Registry));
             return;
         }

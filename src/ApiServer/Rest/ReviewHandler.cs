@@ -1,11 +1,13 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Access, rules, token and self-subject reviews. Nothing is stored.</summary>
-sealed class ReviewHandler : IRestHandler
+sealed class ReviewHandler(ClusterStore store) : IRestHandler
 {
     public bool Handles(RestRequest request) => request.Kind.Group is "authorization.k8s.io" or "authentication.k8s.io";
 
@@ -26,9 +28,8 @@ sealed class ReviewHandler : IRestHandler
                 ["error"] = "this cluster issues no bearer tokens",
             },
             "SelfSubjectRulesReview" => Rules(caller),
-            "SelfSubjectAccessReview" => Verdict(request, caller, spec),
+            "SelfSubjectAccessReview" => Verdict(caller, spec),
             _ => Verdict(
-                request,
                 new Caller($"{spec?["user"]}", [.. (spec?["groups"]?.AsArray() ?? []).Select(each => $"{each}")]),
                 spec
             ),
@@ -36,23 +37,21 @@ sealed class ReviewHandler : IRestHandler
         await request.Http.Response.WriteJsonAsync(review, 201);
     }
 
-    static JsonObject Verdict(RestRequest request, Caller subject, JsonNode? spec)
+    JsonObject Verdict(Caller subject, JsonNode? spec)
     {
         var access = spec?["resourceAttributes"] is { } asked
             ? new RequestAttributes(
                 $"{asked["verb"]}",
-                request.Registry.All.FirstOrDefault(kind =>
-                    kind.Group == $"{asked["group"]}" && kind.Plural == $"{asked["resource"]}"
-                ),
+                $"{asked["group"]}",
+                $"{asked["resource"]}",
                 $"{asked["namespace"]}",
                 Subresource: $"{asked["subresource"]}"
             )
-            : new RequestAttributes(
+            : RequestAttributes.ForPath(
                 $"{spec?["nonResourceAttributes"]?["verb"]}",
-                null,
-                Name: $"{spec?["nonResourceAttributes"]?["path"]}"
+                $"{spec?["nonResourceAttributes"]?["path"]}"
             );
-        return new JsonObject { ["allowed"] = Authorization.Allows(subject, access) };
+        return new JsonObject { ["allowed"] = Authorization.Allows(store.Current, subject, access) };
     }
 
     static JsonObject Rules(Caller caller)

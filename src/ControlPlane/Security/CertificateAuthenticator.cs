@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
 

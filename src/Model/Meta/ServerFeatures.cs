@@ -24,7 +24,10 @@ public static class ServerFeatures
     /// </summary>
     public const string KubernetesApi = "kubernetes-api";
 
-    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi];
+    /// <summary>Enforces RBAC, revocations and admission, issues service account tokens, and serves custom resources.</summary>
+    public const string AccessControl = "access-control";
+
+    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi, AccessControl];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];
