@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Orchestrator.ApiMachinery.Decoding;
 
-enum QuantityNotation
+public enum QuantityNotation
 {
     DecimalSuffix,
     BinarySuffix,
@@ -13,7 +13,7 @@ enum QuantityNotation
 /// <summary>A quantity with upstream's range, rounding and canonical spelling, which Model's Quantity only approximates.</summary>
 /// <param name="Nanos">The amount in billionths, the smallest unit.</param>
 /// <param name="Spelling">The original text, in the cases where upstream keeps it.</param>
-readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation Notation, string? Spelling = null)
+public readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation Notation, string? Spelling = null)
 {
     /// <summary>Bounds the length and the exponent, and so the cost of arithmetic. Useful amounts have under 30 digits.</summary>
     const int MaxDigits = 200;
