@@ -22,7 +22,8 @@ public sealed class Draft(ClusterState state, ResourceRegistry registry, Origin 
 {
     public ClusterState State => state;
 
-    public ResourceRegistry Registry => registry;
+    /// <summary>Decoding replaces it if the request defines a kind and also uses it.</summary>
+    public ResourceRegistry Registry { get; set; } = registry;
 
     public Origin Origin => origin;
 

@@ -11,9 +11,14 @@ public sealed class NodeCall(ChannelWriter<Frame> toNode, ChannelReader<Frame> f
 {
     public ValueTask DisposeAsync()
     {
+        End();
+        return ValueTask.CompletedTask;
+    }
+
+    internal void End()
+    {
         toNode.TryComplete();
         ended();
-        return ValueTask.CompletedTask;
     }
 
     public async Task WriteAsync(ByteString data, CancellationToken token)

@@ -10,7 +10,7 @@ namespace Orchestrator.NodeAgent.Streams;
 
 /// <summary>
 /// A user's connection to a port of a pod. It is made inside the pod's network namespace to its loopback address, as the field's
-/// port-forward does: what listens on loopback alone can be reached, and network policies have no say.
+/// port-forward does: what listens on loopback alone can be reached, and network policies have no say. Webhook calls ask for the pod's IP instead.
 /// </summary>
 sealed class PodForward(NetworkNamespace home, PodPlaces places)
 {
@@ -23,7 +23,8 @@ sealed class PodForward(NetworkNamespace home, PodPlaces places)
     {
         if (start.Port is 0 or > ushort.MaxValue)
             throw new ArgumentException($"{start.Port} is no port");
-        using var socket = await ConnectAsync(runner, (int)start.Port, cancel);
+        var address = start.ToPodIp && runner.Facts.PodIp is { } podIp ? IPAddress.Parse(podIp) : IPAddress.Loopback;
+        using var socket = await ConnectAsync(runner, address, (int)start.Port, cancel);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = SendAsync();
         var answering = AnswerAsync();
@@ -61,15 +62,15 @@ sealed class PodForward(NetworkNamespace home, PodPlaces places)
         }
     }
 
-    async Task<Socket> ConnectAsync(PodRunner runner, int port, CancellationToken cancel)
+    async Task<Socket> ConnectAsync(PodRunner runner, IPAddress address, int port, CancellationToken cancel)
     {
         var inside = runner.Pod.Spec.HostNetwork ? home : new NetworkNamespace(places.NamespacesOf(runner.Uid).Network);
-        var socket = inside.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+        var socket = inside.Run(() => new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(ConnectTimeout);
         try
         {
-            await socket.ConnectAsync(IPAddress.Loopback, port, limit.Token);
+            await socket.ConnectAsync(address, port, limit.Token);
             return socket;
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancel.IsCancellationRequested))

@@ -1,11 +1,11 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Orchestrator.ApiServer.Nodes;
 
-namespace Orchestrator.ApiServer.Streams;
+namespace Orchestrator.ApiServer.Nodes;
 
-/// <summary>A Forward call as the connection below an HTTP client. Asynchronous only; the call's owner ends it.</summary>
-sealed class NodeCallStream(NodeCall call) : Stream
+/// <summary>A Forward call as the connection below an HTTP client. Asynchronous only.</summary>
+/// <param name="ownsCall">Disposing of the stream ends the call.</param>
+sealed class NodeCallStream(NodeCall call, bool ownsCall = false) : Stream
 {
     // The HTTP client cancels a read or a write by disposing of the stream.
     readonly CancellationTokenSource _disposed = new();
@@ -77,6 +77,8 @@ sealed class NodeCallStream(NodeCall call) : Stream
 
     protected override void Dispose(bool disposing)
     {
+        if (disposing && ownsCall && !_disposed.IsCancellationRequested)
+            call.End();
         if (disposing)
             _disposed.Cancel();
         base.Dispose(disposing);
