@@ -1,4 +1,4 @@
-// Regenerates the tables of upstream types and resources in src/ApiMachinery from the kube-apiserver that ./test.sh
+// Regenerates the tables of upstream types, resources and default roles from the kube-apiserver that ./test.sh
 // installs. Needs root, for a network namespace:
 //
 //   dotnet run --project eng/SchemaExtractor
@@ -26,6 +26,27 @@ foreach (var path in groupVersions)
 
 File.WriteAllText(RepoRoot.Below("src", "ApiMachinery", "Registry", "resources.txt"), header + resources);
 File.WriteAllText(RepoRoot.Below("src", "ApiMachinery", "Schemas", "schemas.txt"), header + schemas);
+
+// Our controllers run inside the server and need no roles. Theirs would only give rights to accounts of those names.
+List<string> policy = [];
+foreach (var kind in (string[])["ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"])
+{
+    var list = await GetAsync($"/apis/rbac.authorization.k8s.io/v1/{kind.ToLowerInvariant()}s");
+    foreach (var item in list["items"]!.AsArray().OfType<JsonObject>())
+    {
+        var metadata = item["metadata"]!.AsObject();
+        foreach (var field in (string[])["uid", "resourceVersion", "creationTimestamp", "managedFields"])
+            metadata.Remove(field);
+        if (item["rules"] is null)
+            item.Remove("rules");
+        item.Insert(0, "apiVersion", "rbac.authorization.k8s.io/v1");
+        item.Insert(1, "kind", kind);
+        if (!$"{metadata["name"]}".StartsWith("system:controller:", StringComparison.Ordinal))
+            policy.Add($"{item.ToJsonString()}\n");
+    }
+}
+
+File.WriteAllText(RepoRoot.Below("src", "ApiServer", "Rbac", "default-policy.txt"), header + string.Concat(policy));
 
 async Task<JsonNode> GetAsync(string path) => JsonNode.Parse(await server.Http.GetStringAsync(path))!;
 

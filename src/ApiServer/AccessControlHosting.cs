@@ -1,5 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Authentication;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Rbac;
 using Orchestrator.ApiServer.Rest;
+using Orchestrator.ApiServer.ServiceAccounts;
+using Orchestrator.ApiServer.SigningRequests;
 
 namespace Orchestrator.ApiServer;
 
@@ -7,5 +13,16 @@ namespace Orchestrator.ApiServer;
 static class AccessControlHosting
 {
     public static IServiceCollection AddAccessControl(this IServiceCollection services) =>
-        services.AddSingleton<IRestHandler, ReviewHandler>();
+        services
+            .AddSingleton<RequestAuthentication>()
+            .AddSingleton<ServiceAccountTokens>()
+            .AddSingleton<IRestHandler, ReviewHandler>()
+            .AddSingleton<IRestHandler, TokenRequestHandler>()
+            .AddSingleton<IApiProxy, IssuerDiscovery>()
+            .AddSingleton<IAdmissionPlugin, RbacAdmission>()
+            .AddSingleton<IAdmissionPlugin, AccountAdmission>()
+            .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
+            .AddSingleton<ILeaderTask, DefaultPolicy>()
+            .AddSingleton<ILeaderTask, RoleAggregation>()
+            .AddSingleton<ILeaderTask, AccountController>();
 }

@@ -50,6 +50,7 @@ static class CommandLine
             DiffCommand.Create(shared),
             RollbackCommand.Create(shared),
             ClusterCommand.Create(shared),
+            UserCommand.Create(shared),
             TokenCommand.Create(shared),
             CaCommand.Create(shared),
             ImageCommand.Create(shared),

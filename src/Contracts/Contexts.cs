@@ -40,6 +40,9 @@ public sealed record Context(IReadOnlyList<string> Servers, string? Namespace = 
     /// <summary>Its private key, PEM.</summary>
     public string? Key { get; init; }
 
+    /// <summary>A bearer token, in place of certificate and key.</summary>
+    public string? Token { get; init; }
+
     /// <summary>The cluster's roots, PEM.</summary>
     public string? Roots { get; init; }
 }

@@ -54,6 +54,11 @@ public static class ControlPlaneHosting
             .AddSingleton<ServerPeerService>() // or it would be created again for each call
             .AddApiServer(new ApiServerOptions(options.ServerName, options.Version, options.Ipv6))
             .AddSingleton<IAuthenticator, CertificateAuthenticator>()
+            .AddSingleton<IClusterTrust, ClusterTrust>()
+            .AddSingleton<GrpcAuthorization>()
+            .AddSingleton<ILeaderTask, CertificateSigner>()
+            .AddSingleton<ILeaderTask, ApiEndpoints>()
+            .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()
             .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())
             .AddSingleton<IClusterMetrics>(static provider => provider.GetRequiredService<ClusterMetrics>())
@@ -78,23 +83,23 @@ public static class ControlPlaneHosting
     public static void MapControlPlane(this WebApplication endpoints)
     {
         endpoints.UseKubernetesApi();
-        var gate = endpoints.Services.GetRequiredService<Gate>();
-        (IEndpointConventionBuilder Calls, Purpose[] Callers)[] services =
+        var authorization = endpoints.Services.GetRequiredService<GrpcAuthorization>();
+        IEndpointConventionBuilder[] services =
         [
-            (endpoints.MapGrpcService<ClusterService>(), [Purpose.User]),
-            (endpoints.MapGrpcService<PlannerService>(), [Purpose.User]),
-            (endpoints.MapGrpcService<AccessService>(), [Purpose.User]),
-            (endpoints.MapGrpcService<MaintenanceService>(), [Purpose.User, Purpose.Server]),
-            (endpoints.MapGrpcService<NodesService>(), [Purpose.Agent, Purpose.Server]),
-            (endpoints.MapGrpcService<RoutesService>(), [Purpose.Ingress, Purpose.Server]),
-            (endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), [Purpose.Server]), // counted by the server that was asked first
-            (endpoints.MapGrpcService<CertificatesService>(), [Purpose.User, Purpose.Agent, Purpose.Ingress, Purpose.Server]),
-            (endpoints.MapGrpcService<JoiningService>(), []), // a token is what the joiner has
+            endpoints.MapGrpcService<ClusterService>(),
+            endpoints.MapGrpcService<PlannerService>(),
+            endpoints.MapGrpcService<AccessService>(),
+            endpoints.MapGrpcService<MaintenanceService>(),
+            endpoints.MapGrpcService<NodesService>(),
+            endpoints.MapGrpcService<RoutesService>(),
+            endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), // counted by the server that was asked first
+            endpoints.MapGrpcService<CertificatesService>(),
+            endpoints.MapGrpcService<JoiningService>(),
         ];
-        foreach (var (calls, callers) in services)
+        foreach (var calls in services)
         {
             calls.BreakOffWhenStopping(endpoints.Services);
-            calls.OnlyFor(gate, callers);
+            calls.Add(authorization.Protect);
         }
     }
 }

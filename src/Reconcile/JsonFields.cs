@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Reconcile;
 
 /// <summary>Writes and reads the fields of objects whose kind has no record.</summary>
-static class JsonFields
+public static class JsonFields
 {
     /// <summary>The fields that <paramref name="write"/> puts into an object.</summary>
     public static Dictionary<string, JsonElement> Build(Action<Utf8JsonWriter> write)
@@ -56,6 +58,21 @@ static class JsonFields
 
     public static string? Text(this JsonElement parent, string name) =>
         parent.Field(name) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
+
+    /// <summary>The strings of a list field.</summary>
+    public static string[] Texts(this JsonElement parent, string name) =>
+        [.. parent.Field(name).Items().Where(each => each.ValueKind == JsonValueKind.String).Select(each => $"{each}")];
+
+    /// <summary>The object with a top-level field replaced, or removed for null.</summary>
+    public static Unstructured WithField(this Unstructured resource, string name, JsonNode? value)
+    {
+        var fields = new Dictionary<string, JsonElement>(resource.OtherFields ?? []);
+        if (value is null)
+            fields.Remove(name);
+        else
+            fields[name] = JsonElement.Parse(value.ToJsonString());
+        return resource with { OtherFields = fields };
+    }
 
     public static IEnumerable<JsonElement> Items(this JsonElement? list) =>
         list is { ValueKind: JsonValueKind.Array } items ? items.EnumerateArray() : Enumerable.Empty<JsonElement>();

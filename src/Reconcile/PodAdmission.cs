@@ -1,17 +1,21 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.ServiceAccounts;
 
 namespace Orchestrator.Reconcile;
 
 /// <summary>The built-in admission of pods. Reconcilers use it too, to see what their pods will be.</summary>
 public static class PodAdmission
 {
-    /// <summary>Adds the priority of its class, the gate of its dependencies and the defaults of LimitRanges. Idempotent.</summary>
+    /// <summary>Adds its token, the priority of its class, the gate of its dependencies and the defaults of LimitRanges. Idempotent.</summary>
     public static Pod Mutate(ClusterState state, Pod pod)
     {
         var priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName));
-        return Limits.Filled(Model.Pods.Dependencies.Gated(priorities.Given(pod)), Limits.Of(state, pod.Namespace));
+        return Limits.Filled(
+            Model.Pods.Dependencies.Gated(priorities.Given(TokenMount.Add(state, pod))),
+            Limits.Of(state, pod.Namespace)
+        );
     }
 
     /// <summary>The bounds of LimitRanges that the pod breaks.</summary>

@@ -31,7 +31,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Impersonation_is_rejected_and_not_ignored()
+    public async Task An_impersonated_user_has_only_their_own_rights()
     {
         await using var server = await TestApiServer.StartAsync();
         using var client = server.ClientAs("user");

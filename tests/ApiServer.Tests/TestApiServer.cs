@@ -30,6 +30,7 @@ sealed class TestApiServer : IAsyncDisposable
 
     readonly WebApplication _app;
     readonly ErrorLog _errors;
+    readonly List<Task> _leading = [];
     readonly Lazy<DirectoryInfo> _cache = new(() => Directory.CreateTempSubdirectory("kubectl-"));
 
     TestApiServer(WebApplication app, ClusterStore store, ErrorLog errors)
@@ -74,6 +75,7 @@ sealed class TestApiServer : IAsyncDisposable
             .Services.AddSingleton(store)
             .AddSingleton(TimeProvider.System)
             .AddSingleton<IAuthenticator, TokenNamesPurpose>()
+            .AddSingleton<IClusterTrust, TestTrust>()
             .AddSingleton<FakeNode>()
             .AddSingleton<INodeGateway>(services => services.GetRequiredService<FakeNode>())
             .AddSingleton<IClusterMetrics>(services => services.GetRequiredService<FakeNode>())
@@ -130,6 +132,15 @@ sealed class TestApiServer : IAsyncDisposable
             $"--cache-dir={_cache.Value.FullName}",
         ];
 
+    /// <summary>Runs these leader tasks until the server is disposed.</summary>
+    public void Lead(params Type[] tasks) =>
+        _leading.AddRange(
+            Services
+                .GetServices<ILeaderTask>()
+                .Where(task => tasks.Contains(task.GetType()))
+                .Select(task => task.RunAsync(new Fence(), _app.Lifetime.ApplicationStopping))
+        );
+
     /// <summary>As a signal does.</summary>
     public void BeginStop() => _app.Lifetime.StopApplication();
 
@@ -138,6 +149,8 @@ sealed class TestApiServer : IAsyncDisposable
     {
         Api.Dispose();
         await _app.StopAsync();
+        foreach (var task in _leading)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task);
         await _app.DisposeAsync();
         await Store.DisposeAsync();
         if (_cache.IsValueCreated)
@@ -156,9 +169,9 @@ sealed class TestApiServer : IAsyncDisposable
 
     sealed class TokenNamesPurpose : IAuthenticator
     {
-        public Identity? Authenticate(HttpContext request) =>
+        public Caller? Authenticate(HttpContext request) =>
             Identity.PurposeOf(request.Request.Headers.Authorization.ToString().Split(' ')[^1]) is { } purpose
-                ? new Identity(purpose, "admin", "")
+                ? Caller.From(new Identity(purpose, "admin", ""))
                 : null;
     }
 

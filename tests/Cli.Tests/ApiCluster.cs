@@ -16,7 +16,6 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Writers;
-using Orchestrator.Contracts.Security;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -60,7 +59,7 @@ sealed class ApiCluster : IAsyncDisposable
         app.Use(
             (http, next) =>
             {
-                http.Items[typeof(Identity)] = new Identity(Purpose.User, "admin", "");
+                http.Items[typeof(Caller)] = new Caller("admin", [Caller.Administrators]);
                 return next(http);
             }
         );

@@ -1,9 +1,11 @@
+using System.Security.Cryptography;
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.IdentityModel.Tokens;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.Contracts.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.Testing;
@@ -17,7 +19,7 @@ sealed class DirectCall : ServerCallContext
     {
         _token = token;
         var http = new DefaultHttpContext();
-        http.Items[typeof(Identity)] = new Identity(Purpose.User, "user", "");
+        http.Items[typeof(Caller)] = new Caller("user", [Caller.Administrators]);
         UserState["__HttpContext"] = http; // where GetHttpContext looks in tests
     }
 
@@ -54,4 +56,18 @@ sealed class Answers<T> : IServerStreamWriter<T>
 
     public Task<T> NextAsync() => _answers.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
 
+}
+
+/// <summary>Keys without a CA behind them. Sealing only reverses the bytes.</summary>
+sealed class TestTrust : IClusterTrust
+{
+    public string RootsPem { get; set; } = "roots";
+
+    public IReadOnlyList<ECDsaSecurityKey> TokenKeys { get => field ??= [NewKey()]; set; }
+
+    public static ECDsaSecurityKey NewKey() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256)) { KeyId = $"{Guid.NewGuid():N}" };
+
+    public byte[] Seal(byte[] plain) => [.. Enumerable.Reverse(plain)];
+
+    public byte[] Open(byte[] sealedBytes) => Seal(sealedBytes);
 }

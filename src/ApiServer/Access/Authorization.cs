@@ -3,20 +3,49 @@ using Orchestrator.Model.State;
 
 namespace Orchestrator.ApiServer.Access;
 
-/// <summary>Decides whether a caller may make a request.</summary>
+/// <summary>Decides by RBAC whether a caller may make a request. What no rule allows is denied.</summary>
 public static class Authorization
 {
     public static bool Allows(ClusterState state, Caller caller, RequestAttributes access) =>
-        caller.Groups.Contains(Caller.Administrators)
-        || access is { Verb: "get", Path: "/version" or "/healthz" or "/livez" or "/readyz" };
+        caller.IsAdministrator || IsPublic(access) || GrantFor(state, caller, access) is not null;
 
+    /// <summary>Also notes the decision in the request's audit event.</summary>
     /// <exception cref="ApiException">401 or 403.</exception>
     public static void Require(ClusterState state, Caller caller, RequestAttributes access)
     {
-        if (Allows(state, caller, access))
-            return;
-        if (!caller.Groups.Contains(Caller.Authenticated))
-            throw new ApiException(401, "Unauthorized", "Unauthorized");
-        throw new ApiException(403, "Forbidden", $"forbidden: User \"{caller.Name}\" cannot {access}");
+        var allowed = Allows(state, caller, access);
+        caller.Audit?.Decided(access, allowed);
+        if (!allowed)
+            throw caller.IsAnonymous
+                ? Unauthorized("Unauthorized")
+                : Forbidden(access, $"User \"{caller.Name}\" cannot {access}");
     }
+
+    public static ApiException Unauthorized(string message) => new(401, "Unauthorized", message);
+
+    public static ApiException Forbidden(RequestAttributes access, string why)
+    {
+        if (access.Path is not null)
+            return new(403, "Forbidden", $"forbidden: {why}");
+        if (access == RequestAttributes.Everything)
+            return new(403, "Forbidden", $"forbidden: this needs the role cluster-admin: {why}");
+        var resource = access.Group.Length == 0 ? access.Resource : $"{access.Resource}.{access.Group}";
+        return new(
+            403,
+            "Forbidden",
+            $"{resource}{(access.Name.Length == 0 ? "" : $" \"{access.Name}\"")} is forbidden: {why}"
+        )
+        {
+            Subject = (access.Group, access.Resource, access.Name),
+        };
+    }
+
+    internal static RbacPolicy.Grant? GrantFor(ClusterState state, Caller caller, RequestAttributes access) =>
+        RbacPolicy
+            .GrantsTo(state, caller, access.Namespace)
+            .FirstOrDefault(grant => RbacPolicy.RulesOf(state.Find(grant.Role)).Any(rule => rule.Allows(access)));
+
+    // Load balancers probe a server before it has any roles.
+    static bool IsPublic(RequestAttributes access) =>
+        access is { Verb: "get", Path: "/version" or "/healthz" or "/livez" or "/readyz" };
 }

@@ -32,17 +32,45 @@ public sealed record Caller(string Name, IReadOnlyList<string> Groups)
 
     public static Caller Anonymous { get; } = new("system:anonymous", ["system:unauthenticated"]);
 
+    /// <summary>Of the request that this caller makes; null if it is not audited.</summary>
+    public AuditEvent? Audit { get; init; }
+
+    /// <summary>Cancelled when the credential is revoked.</summary>
+    public CancellationToken Revoked { get; init; }
+
+    /// <summary>The user who really makes the request, if that is another one.</summary>
+    public string? Impersonator { get; init; }
+
+    /// <summary>As the history names the caller.</summary>
+    public string Author => Impersonator is null ? Name : $"{Impersonator} as {Name}";
+
+    public bool IsAnonymous => Name == Anonymous.Name && Impersonator is null;
+
+    /// <summary>No rule limits this caller, so that a broken policy can always be repaired.</summary>
+    public bool IsAdministrator => Groups.Contains(Administrators);
+
+    /// <summary>A machine is in no group, so what is granted to all users is not granted to a stolen node.</summary>
     public static Caller From(Identity identity) =>
-        identity.Purpose == Purpose.User
-            ? new(identity.Name, [Administrators, Authenticated])
-            : new($"system:{Identity.WordOf(identity.Purpose)}:{identity.Name}", [Authenticated]);
+        identity switch
+        {
+            { Purpose: Purpose.User, Membership: "" } => new(identity.Name, [Administrators, Authenticated]),
+            { Purpose: Purpose.User } => new(identity.Name, [.. identity.Groups, Authenticated]),
+            _ => new($"system:{Identity.WordOf(identity.Purpose)}:{identity.Name}", []),
+        };
 
     public static Caller Controller(string name) => new(name, [Administrators, Authenticated]);
+
+    public static Caller ServiceAccount(string @namespace, string name) =>
+        new(
+            $"system:serviceaccount:{@namespace}:{name}",
+            ["system:serviceaccounts", $"system:serviceaccounts:{@namespace}", Authenticated]
+        );
 }
 
-/// <summary>Tells who sent an HTTP request.</summary>
+/// <summary>Authenticates a request by its client certificate.</summary>
 public interface IAuthenticator
 {
-    /// <summary>Null if the request has no valid credential.</summary>
-    Identity? Authenticate(HttpContext request);
+    /// <summary>Null if the request has none.</summary>
+    /// <exception cref="ApiMachinery.Errors.ApiException">401: it is revoked or has expired.</exception>
+    Caller? Authenticate(HttpContext request);
 }

@@ -28,7 +28,21 @@ public sealed record RequestAttributes(
     /// <summary>As rules name it, such as <c>pods/log</c>.</summary>
     public string FullResource => Subresource.Length == 0 ? Resource : $"{Resource}/{Subresource}";
 
+    /// <summary>Only a rule for all verbs on all resources allows this, as cluster-admin has.</summary>
+    public static RequestAttributes Everything { get; } = new("*", "*", "*");
+
     public static RequestAttributes ForPath(string verb, string path) => new(verb, "", "") { Path = path };
+
+    /// <summary>The one name that a field selector allows, or empty. A rule for that name allows the list.</summary>
+    public static string NameSelectedBy(string fieldSelector) =>
+        fieldSelector.Contains('\\', StringComparison.Ordinal)
+            ? "" // an escaped comma ends no term
+            : fieldSelector
+                .Split(',')
+                .Select(term => term.Split('='))
+                .FirstOrDefault(term => term is ["metadata.name", _] or ["metadata.name", "", _])
+                ?[^1]
+                ?? "";
 
     public override string ToString() =>
         Path is not null

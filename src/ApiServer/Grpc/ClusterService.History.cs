@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
@@ -13,7 +14,7 @@ public sealed partial class ClusterService
 {
     public override Task<HistoryReply> History(HistoryRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, derived: true, request.AnyKind);
+        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, derived: true, request.AnyKind));
         if (request.Limit < 0) throw RpcErrors.Invalid("the limit must not be negative");
         var present = await store.ReadAsync(context.CancellationToken);
         var from = request.From is null ? store.OldestRevision : store.StateAt(PointOf(request.From)).Revision;
@@ -46,7 +47,7 @@ public sealed partial class ClusterService
 
     public override Task<DiffReply> Diff(DiffRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind);
+        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind));
         if (request.From is null) throw RpcErrors.Invalid("from which moment on is missing");
         var present = await store.ReadAsync(context.CancellationToken);
         var from = store.StateAt(PointOf(request.From));
@@ -88,6 +89,8 @@ public sealed partial class ClusterService
     /// <summary>Which objects a look back is about.</summary>
     sealed record Scope(ResourceDefinition? Kind, string Namespace, string Name, bool Derived, bool AnyKind)
     {
+        public Visibility? Visible { get; init; }
+
         public bool Takes(Change change) => Takes(change.After ?? change.Before!); // one of the two is there
 
         public bool Takes(Resource resource) =>
@@ -95,6 +98,7 @@ public sealed partial class ClusterService
             && (Kind is null || resource.Key.Kind == Kind.StorageName)
             && (Namespace.Length == 0 || resource.Namespace == Namespace || (resource is Namespace && resource.Name == Namespace))
             && (Name.Length == 0 || resource.Name == Name)
-            && (Derived || Grpc.Rollback.IsUserWritten(resource));
+            && (Derived || Grpc.Rollback.IsUserWritten(resource))
+            && Visible?.Shows(resource) != false;
     }
 }

@@ -11,8 +11,9 @@ public sealed partial class ClusterService
 {
     public override async Task Logs(LogsRequest request, IServerStreamWriter<LogsReply> responseStream, ServerCallContext context)
     {
+        AuthorizeStream(context, "get", KeyOf(Model.Pods.Pod.KindName, request.Namespace, request.Pod), "log");
         var isRemoved = request.RemovedUid.Length > 0;
-        var (pod, node) = await (isRemoved ? RemovedPodAsync(request, context.CancellationToken) : PlacedAsync(request.Namespace, request.Pod, "it has no logs", context.CancellationToken));
+        var (pod, node) = await (isRemoved ? RemovedPodAsync(request, context) : PlacedAsync(request.Namespace, request.Pod, "it has no logs", context.CancellationToken));
         var asked = request.Clone();
         asked.Namespace = pod.Namespace;
         asked.Container = ContainerOf(pod, asked.Container);

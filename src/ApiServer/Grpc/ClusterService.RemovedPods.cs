@@ -19,7 +19,8 @@ public sealed partial class ClusterService
         RpcErrors.Translated(async () =>
         {
             var owner = KeyOf(request.Kind, request.Namespace, request.Name);
-            var removed = (await RemovedAsync(context.CancellationToken))
+            pipeline.Authorize(context.User(), new("list", KindOf(Pod.KindName), owner.Namespace));
+            var removed = (await RemovedAsync(context))
                 .Where(each => BelongsTo(each.Pod, owner))
                 .GroupBy(each => PodEnding.Of(each.Pod.Status).IsFailure)
                 .SelectMany(group => group.Take(MaxRemovedPods))
@@ -51,10 +52,10 @@ public sealed partial class ClusterService
         });
 
     /// <exception cref="RpcException">The history has no such pod.</exception>
-    async Task<(Pod Pod, string Node)> RemovedPodAsync(LogsRequest request, CancellationToken token)
+    async Task<(Pod Pod, string Node)> RemovedPodAsync(LogsRequest request, ServerCallContext context)
     {
         var key = KeyOf(Pod.KindName, request.Namespace, request.Pod);
-        var removed = await RpcErrors.Translated(() => RemovedAsync(token));
+        var removed = await RpcErrors.Translated(() => RemovedAsync(context));
         var pod = removed
             .Select(each => each.Pod)
             .FirstOrDefault(pod => pod.Key == key && pod.Metadata.Uid == request.RemovedUid)
@@ -63,12 +64,14 @@ public sealed partial class ClusterService
     }
 
     /// <summary>The pods that had a node, newest removal first.</summary>
-    async Task<IEnumerable<(Pod Pod, DateTimeOffset At)>> RemovedAsync(CancellationToken token)
+    async Task<IEnumerable<(Pod Pod, DateTimeOffset At)>> RemovedAsync(ServerCallContext context)
     {
-        var present = await store.ReadAsync(token);
+        var (present, visible) = (await store.ReadAsync(context.CancellationToken), VisibleTo(context));
         return from revision in store.RevisionsBetween(store.OldestRevision, present.Revision).Reverse()
             from change in revision.Changes
-            where change is { Before: Pod { Spec.NodeName: not null }, After: null }
+            where
+                change is { Before: Pod { Spec.NodeName: not null }, After: null }
+                && !visible.IsOfEarlierTenant(change.Before)
             select ((Pod)change.Before!, revision.Time); // matched above
     }
 

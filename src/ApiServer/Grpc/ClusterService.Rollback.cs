@@ -13,7 +13,7 @@ public sealed partial class ClusterService
     {
         if (request.To is null) throw RpcErrors.Invalid("the moment to go back to is missing");
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
-        var scope = ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true);
+        var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true));
         RollbackReply reply = new();
         var write = Write(context, request.RequestId, draft =>
         {
@@ -21,6 +21,8 @@ public sealed partial class ClusterService
             RefuseDerived(scope, draft.State, then);
             var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString());
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) } };
+            if (!draft.Caller.IsAdministrator && Grpc.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "").Steps.Count > decision.Steps.Count)
+                throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
             draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);

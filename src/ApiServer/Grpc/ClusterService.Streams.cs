@@ -20,6 +20,8 @@ public sealed partial class ClusterService
             throw RpcErrors.Invalid("the first message names the pod and the command");
         if (start.Command.Count == 0 && !start.Attach) throw RpcErrors.Invalid("no command is named");
         if (start.Command.Count > 0 && start.Attach) throw RpcErrors.Invalid("who attaches to a container runs no command in it");
+        context.User().Audit?.Annotate("orchestrator/command", string.Join(' ', start.Command));
+        AuthorizeStream(context, "create", KeyOf(Pod.KindName, start.Namespace, start.Pod), start.Attach ? "attach" : "exec");
         var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "no command can run in it", token);
         start.Namespace = pod.Namespace;
         start.Container = ContainerOf(pod, start.Container);
@@ -33,6 +35,7 @@ public sealed partial class ClusterService
         await context.WriteResponseHeadersAsync([]);
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
             throw RpcErrors.Invalid("the first message names the pod and the port");
+        AuthorizeStream(context, "create", KeyOf(Pod.KindName, start.Namespace, start.Pod), "portforward");
         var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "nothing listens in it", token);
         start.Namespace = pod.Namespace;
         await using var call = await calls.StartAsync(node, new Call { Forward = start }, token);

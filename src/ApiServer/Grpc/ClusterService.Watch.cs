@@ -17,6 +17,7 @@ public sealed partial class ClusterService
         {
             var wanted = AuthorizedFilter(context, "watch", request.Kind, request.Namespace, request.Selector, request.FieldSelector);
             using var slot = pipeline.Watches.Take();
+            context.User().Audit?.Write(200, isComplete: false);
             var after = request.AfterRevision;
             if (after == 0)
             {

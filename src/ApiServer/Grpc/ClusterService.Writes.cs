@@ -24,7 +24,7 @@ public sealed partial class ClusterService
             var objects = request.Objects.Select(each => each.Memory).ToList();
             var write = Write(context, request.RequestId, draft => ManifestWrites.Apply(draft, objects));
             var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
-            return outcome.ToApplyReply(clock.GetUtcNow(), stored: !request.DryRun);
+            return outcome.ToApplyReply(clock.GetUtcNow(), stored: !request.DryRun, VisibleTo(context));
         });
 
     public override Task<PatchReply> Patch(PatchRequest request, ServerCallContext context) =>
@@ -92,12 +92,28 @@ public sealed partial class ClusterService
             var key = KeyOf(request.Kind, request.Namespace, request.Name);
             if (request.Replicas < 0)
                 throw RpcErrors.Invalid("the number of replicas must not be negative");
+            var access = new RequestAttributes("patch", KindOf(request.Kind), key.Namespace, key.Name, "scale");
             var write = Write(context, request.RequestId, draft => DecodeScale(draft, key, request)) with
             {
-                Access = new RequestAttributes("update", KindOf(request.Kind), key.Namespace, key.Name, "scale"),
+                Access = Authorization.Allows(store.Current, context.User(), access)
+                    ? access
+                    : access with
+                    {
+                        Verb = "update",
+                    },
             };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
-            return new ScaleReply { Resource = outcome.Stored[0]?.ToUserMessage() };
+            return new ScaleReply
+            {
+                Resource = VisibleTo(context).Shows(key)
+                    ? outcome.Stored[0]?.ToUserMessage()
+                    : new ResourceMessage
+                    {
+                        Kind = key.Kind,
+                        Namespace = key.Namespace,
+                        Name = key.Name,
+                    },
+            };
         });
 
     public override Task<TransactReply> Transact(TransactRequest request, ServerCallContext context) =>
@@ -151,6 +167,8 @@ public sealed partial class ClusterService
 
     void DecodeTransaction(Draft draft, TransactRequest request)
     {
+        foreach (var compared in request.Compare)
+            draft.Authorize("get", KeyOf(compared.Kind, compared.Namespace, compared.Name));
         HashSet<ResourceKey> named = [];
         for (var index = 0; index < request.Operations.Count; index++)
         {

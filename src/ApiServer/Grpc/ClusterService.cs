@@ -23,7 +23,7 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
         pipeline.Authorize(context.User(), new RequestAttributes("get", KindOf(request.Kind), key.Namespace, key.Name));
         var state = await StateAsync(request.At, request.Consistency, context.CancellationToken);
         if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
-        return state.Find(key)?.ToUserMessage() ?? throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
+        return state.Find(key) is { } shown && (request.At is null || !VisibleTo(context).IsOfEarlierTenant(shown)) ? shown.ToUserMessage() : throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
     });
 
     public override Task<VersionReply> Version(VersionRequest request, ServerCallContext context) => Task.FromResult(new VersionReply
@@ -33,8 +33,6 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
         Leader = store.Leader is null ? "" : store.Current.Leader ?? "",
         Revision = store.Current.Revision,
     });
-
-    public override Task<MetricsReply> Metrics(MetricsRequest request, ServerCallContext context) => metrics.GatherAsync(context.CancellationToken);
 
     ResourceKey KeyOf(string kindName, string @namespace, string name)
     {
@@ -51,7 +49,7 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     {
         if (!LabelSelectorText.TryParse(labels, out var selector, out var problem)) throw RpcErrors.Invalid(problem ?? "");
         var kind = KindOf(kindName);
-        pipeline.Authorize(context.User(), new RequestAttributes(verb, kind, @namespace));
+        pipeline.Authorize(context.User(), new RequestAttributes(verb, kind, @namespace) { Name = RequestAttributes.NameSelectedBy(fields) });
         return new ObjectFilter(new ObjectCodec(pipeline.Registry, kind), @namespace, selector.Matches, FieldSelector.Parse(fields, kind));
     }
 }

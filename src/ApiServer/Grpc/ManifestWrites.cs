@@ -1,4 +1,5 @@
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
@@ -27,6 +28,7 @@ public static class ManifestWrites
                 continue;
             }
 
+            draft.Authorize("get", key);
             var live = draft.State.Find(key);
             if (live is not null)
                 CheckVersion(draft, index, wanted.Resource, live);
@@ -59,6 +61,8 @@ public static class ManifestWrites
         if (Read(draft, index, json) is not ({ Resource: var wanted }, _))
             return null;
         var live = draft.State.Find(wanted.Key);
+        if (live is not null || !draft.Allows("create", wanted.Key)) // the error must not tell whether it exists
+            draft.Authorize("update", wanted.Key);
         if (live is not null)
             CheckVersion(draft, index, wanted, live);
         else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)

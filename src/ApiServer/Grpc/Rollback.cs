@@ -1,3 +1,4 @@
+using Orchestrator.ApiServer.Rbac;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
@@ -5,8 +6,10 @@ using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.ServiceAccounts;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -37,7 +40,8 @@ static class Rollback
     /// <summary>Whether an object says what users want, and not what the cluster made of that or found out.</summary>
     public static bool IsUserWritten(Resource resource) =>
         resource is not (Node or PersistentVolume or Record or Secret { Type: HelmRelease }) && !TransientKinds.Has(resource.Key) && resource.Metadata.Controller() is null
-        && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false;
+        && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false
+        && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
     public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid)
     {

@@ -6,7 +6,6 @@ using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
-using Orchestrator.Contracts.Security;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -16,9 +15,8 @@ namespace Orchestrator.ApiServer.Grpc;
 /// <summary>Between the pipeline and the messages of users' gRPC calls.</summary>
 public static class UserMessages
 {
-    /// <summary>The service's endpoint has put the identity there.</summary>
-    public static Caller User(this ServerCallContext call) =>
-        Caller.From((Identity)call.GetHttpContext().Items[typeof(Identity)]!);
+    /// <summary>The service's endpoint has put the caller there.</summary>
+    public static Caller User(this ServerCallContext call) => (Caller)call.GetHttpContext().Items[typeof(Caller)]!;
 
     /// <summary>The object without the bookkeeping of the Kubernetes API.</summary>
     public static ResourceMessage ToUserMessage(this Resource resource)
@@ -35,10 +33,20 @@ public static class UserMessages
     }
 
     /// <param name="stored">False shows the objects as they were decided, for a dry run.</param>
-    public static ApplyReply ToApplyReply(this WriteOutcome outcome, DateTimeOffset now, bool stored) =>
+    public static ApplyReply ToApplyReply(
+        this WriteOutcome outcome,
+        DateTimeOffset now,
+        bool stored,
+        Visibility visible
+    ) =>
         new()
         {
-            Rollouts = { RolloutMessages.Of(outcome.Before, outcome.Decision.Operations, now) },
+            Rollouts =
+            {
+                RolloutMessages
+                    .Of(outcome.Before, outcome.Decision.Operations, now)
+                    .Where(each => visible.Shows(new ResourceKey(each.Kind, each.Namespace, each.Name))),
+            },
             Objects =
             {
                 outcome.Decision.Steps.Select(

@@ -1,10 +1,11 @@
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ApiServer.Pipeline;
 
-/// <summary>Authorizes a request of many objects, one step at a time.</summary>
+/// <summary>Authorizes a request of many objects, one object at a time.</summary>
 static class StepAuthorization
 {
     public static void Require(Draft draft)
@@ -18,12 +19,25 @@ static class StepAuthorization
                 null => "get",
                 _ => "update",
             };
-            if (step.Key is { } key && draft.Registry.FindByStorageName(key.Kind) is { } kind)
-                Authorization.Require(
-                    draft.State,
-                    draft.Caller,
-                    new RequestAttributes(verb, kind, key.Namespace, key.Name)
-                );
+            if (step.Key is { } key)
+                draft.Authorize(verb, key);
         }
     }
+
+    /// <summary>For a decoder, before it reads the stored object. Update and patch have the same power, so either will do.</summary>
+    public static void Authorize(this Draft draft, string verb, ResourceKey key) =>
+        Authorization.Require(
+            draft.State,
+            draft.Caller,
+            AccessTo(draft, verb == "update" && draft.Allows("patch", key) ? "patch" : verb, key)
+        );
+
+    public static bool Allows(this Draft draft, string verb, ResourceKey key) =>
+        Authorization.Allows(draft.State, draft.Caller, AccessTo(draft, verb, key));
+
+    // As over REST, a rule for some names allows no create. No rule can name a kind that is not served.
+    static RequestAttributes AccessTo(Draft draft, string verb, ResourceKey key) =>
+        draft.Registry.FindByStorageName(key.Kind) is { } kind
+            ? new(verb, kind, key.Namespace, verb == "create" ? "" : key.Name)
+            : RequestAttributes.Everything;
 }

@@ -29,7 +29,7 @@ public sealed class FlowControl : IDisposable
     {
         // Programs of one user on one machine differ only in their User-Agent.
         var client =
-            $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller == Caller.Anonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
+            $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller.IsAnonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
         var limiter = Join(client);
         try
         {

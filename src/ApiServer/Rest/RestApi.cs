@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer.Rest;
@@ -10,7 +11,8 @@ namespace Orchestrator.ApiServer.Rest;
 /// <summary>The Kubernetes API: authenticates a request, admits it to the server, and hands it to the first handler that takes it.</summary>
 sealed partial class RestApi(
     RequestPipeline pipeline,
-    IAuthenticator authenticator,
+    RequestAuthentication authentication,
+    IEnumerable<IApiProxy> proxies,
     IEnumerable<IRestHandler> handlers,
     NonResourceEndpoints nonResource,
     FlowControl flow,
@@ -22,12 +24,12 @@ sealed partial class RestApi(
     {
         http.Response.Headers.CacheControl = "no-cache, private";
         http.Response.Headers.XContentTypeOptions = "nosniff";
+        var audit = authentication.BeginAudit(http);
         try
         {
-            await DispatchAsync(
-                http,
-                authenticator.Authenticate(http) is { } identity ? Caller.From(identity) : Caller.Anonymous
-            );
+            var caller = await authentication.AuthenticateAsync(http, audit);
+            await using var revocation = caller.Revoked.Register(http.Abort);
+            await DispatchAsync(http, caller);
         }
         catch (Exception) when (http.RequestAborted.IsCancellationRequested)
         {
@@ -50,23 +52,32 @@ sealed partial class RestApi(
                 known ?? new ApiException(500, "InternalError", "Internal error occurred; see the server's log")
             );
         }
+        finally
+        {
+            audit?.Write(http.Response.StatusCode);
+        }
     }
 
     async Task DispatchAsync(HttpContext http, Caller caller)
     {
-        // Ignoring it would run the request with more rights than the client asked for.
-        if (http.Request.Headers.Keys.Any(name => name.StartsWith("Impersonate-", StringComparison.OrdinalIgnoreCase)))
-            throw new ApiException(403, "Forbidden", "impersonation is not supported");
-
         var path = http.Request.Path.Value is { Length: > 1 } given ? given.TrimEnd('/') : "/";
-        if (caller == Caller.Anonymous || RequestPaths.Parse(http, caller, pipeline.Registry) is not { } request)
+        var resource = ResourcePath.Parse(http.Request);
+        var access = resource?.Access ?? RequestAttributes.ForPath(http.Request.Method.ToLowerInvariant(), path);
+        pipeline.Authorize(caller, access); // first, so that a 404 tells nothing to a caller without rights
+        if (proxies.FirstOrDefault(each => each.Handles(path)) is { } proxy)
         {
-            pipeline.Authorize(caller, RequestAttributes.ForPath(http.Request.Method.ToLowerInvariant(), path));
+            using var proxied = BeginLongRunning(http, caller);
+            await proxy.ServeAsync(http, caller, access);
+            return;
+        }
+
+        if (resource is null)
+        {
             await flow.RunAsync(http, caller, () => nonResource.ServeAsync(http, path, pipeline.Registry));
             return;
         }
 
-        pipeline.Authorize(caller, request.Access);
+        var request = RequestPaths.Resolve(http, caller, pipeline.Registry, resource);
         var handler = handlers.FirstOrDefault(each => each.Handles(request)) ?? throw RequestPaths.NoSuchPath();
         if (!handler.IsLongRunning)
         {
@@ -74,12 +85,22 @@ sealed partial class RestApi(
             return;
         }
 
-        using var slot = pipeline.Watches.Take();
+        using var slot = BeginLongRunning(http, caller);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted,
             lifetime.ApplicationStopping
         );
         await handler.HandleAsync(request with { Token = ended.Token });
+    }
+
+    IDisposable BeginLongRunning(HttpContext http, Caller caller)
+    {
+        http.Response.OnStarting(() =>
+        {
+            caller.Audit?.Write(http.Response.StatusCode, isComplete: false);
+            return Task.CompletedTask;
+        });
+        return pipeline.Watches.Take();
     }
 
     static Task FailAsync(HttpContext http, ApiException failure)

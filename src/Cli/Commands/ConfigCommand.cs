@@ -108,7 +108,7 @@ static class ConfigCommand
 
     static Command Import()
     {
-        var source = new Argument<string>("file") { Description = "a copy of admin.json from the data directory of one of the cluster's servers" };
+        var source = new Argument<string>("file") { Description = "a copy of admin.json from the data directory of one of the cluster's servers, or a kubeconfig" };
         var name = new Option<string>("--name") { Description = "what the cluster is called here; a context of that name is replaced" };
         var command = new Command("import", "Take in another cluster, with the certificate for it.") { source, name };
         command.SetAction(parsed =>

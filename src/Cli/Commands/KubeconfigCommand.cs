@@ -44,6 +44,8 @@ static class KubeconfigCommand
 
     static (KubeconfigEntry Entry, string Expires) EntryOf(ParseResult parsed, SharedOptions shared)
     {
+        if (parsed.GetValue<string>("--kubeconfig") is not null)
+            throw new CliException("this command takes no --kubeconfig; $KUBECONFIG names the file to merge into");
         var named = parsed.GetValue<string>("--context");
         if (ConfigFile.Find(named) is not { Certificate: { } certificate, Key: { } key, Roots: { } roots } context)
             throw new CliException(

@@ -16,28 +16,39 @@ sealed class SharedOptions
 
     readonly Option<string> _context = new("--context") { Description = "the cluster by its name in the config file", Recursive = true };
 
+    readonly Option<string> _kubeconfig = new("--kubeconfig") { Description = "a kubeconfig to use in place of the config file", Recursive = true };
     readonly Option<string> _namespace = new("--namespace", "-n") { Description = "the namespace that is meant", Recursive = true };
 
     public void AddTo(RootCommand root)
     {
         root.Options.Add(_server);
         root.Options.Add(_context);
+        root.Options.Add(_kubeconfig);
         root.Options.Add(_namespace);
     }
 
     /// <exception cref="CliException">The context is not known, or an address can't be read.</exception>
     public ClusterConnection Connect(ParseResult parsed)
     {
-        var context = ConfigFile.Find(parsed.GetValue(_context));
-        var given = parsed.GetValue(_server) ?? (parsed.GetValue(_context) is null ? Environment.GetEnvironmentVariable("ORCH_SERVER") : null);
+        var context = ContextOf(parsed);
+        var given = parsed.GetValue(_server) ?? ((parsed.GetValue(_context) ?? parsed.GetValue(_kubeconfig)) is null ? Environment.GetEnvironmentVariable("ORCH_SERVER") : null);
         var servers = given is not null ? given.Split(',', StringSplitOptions.RemoveEmptyEntries) : context?.Servers ?? [DefaultServer];
-        return new ClusterConnection([.. servers.Select(AddressOf)], CredentialOf(context));
+        return new ClusterConnection([.. servers.Select(AddressOf)], CredentialOf(context)) { Bearer = context is { Certificate: null, Token: { } token, Roots: { } roots } ? new BearerToken(token, roots) : null };
     }
+
+    /// <summary>Null if there is none at all.</summary>
+    public Context? ContextOf(ParseResult parsed) => (parsed.GetValue(_kubeconfig), parsed.GetValue(_context)) switch
+    {
+        ("", _) => throw new CliException("--kubeconfig needs a file"),
+        ({ } path, var name) when ConfigFile.Read(path, name) is var file => ConfigFile.Current(file with { CurrentContext = name ?? file.CurrentContext }) ?? throw new CliException($"{path} has no such context"),
+        (_, null) => ConfigFile.FromKubeconfigVariable() ?? ConfigFile.Find(null),
+        (_, var name) => ConfigFile.Find(name),
+    };
 
     /// <summary>The namespace that was named on this very line, or null.</summary>
     public string? GivenNamespace(ParseResult parsed) => parsed.GetValue(_namespace);
 
-    public string Namespace(ParseResult parsed) => parsed.GetValue(_namespace) ?? ConfigFile.Find(parsed.GetValue(_context))?.Namespace ?? Model.Meta.Namespace.Default;
+    public string Namespace(ParseResult parsed) => parsed.GetValue(_namespace) ?? ContextOf(parsed)?.Namespace ?? Model.Meta.Namespace.Default;
 
     /// <exception cref="CliException">It can't be read.</exception>
     public static Uri AddressOf(string text)
@@ -56,6 +67,7 @@ sealed class SharedOptions
     /// <returns>Whether there was one to replace.</returns>
     public async Task<bool> RenewAsync(ParseResult parsed, ClusterConnection cluster, CancellationToken token)
     {
+        if (parsed.GetValue(_kubeconfig) is not null || ConfigFile.IsKubeconfig) return false;
         var contexts = ConfigFile.Read();
         var name = parsed.GetValue(_context) ?? contexts.CurrentContext;
         if (name is null || !contexts.ByName.TryGetValue(name, out var context) || await cluster.RenewAsync(token) is not var (certificate, key, roots)) return false;

@@ -63,7 +63,7 @@ static class TokenCommand
         return command;
     }
 
-    static string Until(long unixSeconds) => DateTimeOffset.FromUnixTimeSeconds(unixSeconds).ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    internal static string Until(long unixSeconds) => DateTimeOffset.FromUnixTimeSeconds(unixSeconds).ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     /// <exception cref="CliException">It is no duration.</exception>
     internal static long Seconds(string text)

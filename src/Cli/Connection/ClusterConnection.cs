@@ -26,6 +26,12 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     readonly Dictionary<Uri, GrpcChannel> _channels = [];
     int _first;
 
+    /// <summary>In place of a certificate.</summary>
+    public BearerToken? Bearer { get; init; }
+
+    /// <summary>The server that responded last.</summary>
+    public Uri Server => servers[_first];
+
     /// <summary>A request that a server did not take goes to the next one. It is safe to repeat: writes carry a request id.</summary>
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskAsync<T>(Func<Cluster.ClusterClient, Task<T>> ask) => FirstAsync(server => ask(new Cluster.ClusterClient(At(server))));
@@ -153,11 +159,13 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         lock (_channels)
         {
             if (_channels.TryGetValue(server, out var channel)) return channel;
-            if (credential is null && server.Scheme == Uri.UriSchemeHttps)
+            if (credential is null && Bearer is null && server.Scheme == Uri.UriSchemeHttps)
                 throw new NoServerException("there is no certificate to show to the cluster: as root on a server's machine it is found by itself; elsewhere copy admin.json from the server's data directory and take the copy in with `orch config import`");
+            var handler = Handler();
             channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions
             {
-                HttpHandler = Handler(),
+                HttpHandler = handler,
+                Credentials = server.Scheme == Uri.UriSchemeHttps ? Bearer?.Secure(handler) : null,
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = MaxMessageBytes,
             });

@@ -22,19 +22,45 @@ static class ConfigFile
     /// <exception cref="CliException">There is no such context, or the file can't be read.</exception>
     public static Context? Find(string? name)
     {
-        var contexts = Read();
+        var contexts = File.Exists(Path) ? Read(Path, name) : new Contexts();
         name ??= contexts.CurrentContext;
         if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && CanRead(OfThisMachine) && Current(Read(OfThisMachine)) is { } local ? local with { Namespace = contexts.LocalNamespace ?? local.Namespace } : null;
         return contexts.ByName.TryGetValue(name, out var context) ? context : throw new CliException($"there is no context {name} in {Path}; `orch config get-contexts` lists them");
     }
 
+    /// <summary>
+    /// The context of the first file in $KUBECONFIG, if that is for a cluster of ours and orch has no context of its own. Otherwise root on a server would act as admin while
+    /// kubectl acts as another user.
+    /// </summary>
+    public static Context? FromKubeconfigVariable()
+    {
+        if (Environment.GetEnvironmentVariable("ORCH_CONFIG") is not null || Environment.GetEnvironmentVariable("KUBECONFIG")?.Split(':')[0] is not { Length: > 0 } path) return null;
+        return Read().CurrentContext is null && CanRead(path) && AsKubeconfig(File.ReadAllText(path))?.IsForOrchestrator() == true ? Current(Read(path)) : null;
+    }
+
+    /// <summary>Whether ORCH_CONFIG names a kubeconfig, which orch only reads.</summary>
+    public static bool IsKubeconfig => File.Exists(Path) && AsKubeconfig(File.ReadAllText(Path)) is not null;
+
     public static void Write(Contexts contexts)
     {
+        if (IsKubeconfig) throw new CliException($"{Path} is a kubeconfig; change it with `kubectl config`");
         Directory.CreateDirectory(System.IO.Path.GetDirectoryName(Path) ?? ".");
         contexts.Write(Path);
     }
 
-    static Context? Current(Contexts contexts) => contexts.CurrentContext is { } name ? contexts.ByName.GetValueOrDefault(name) : null;
+    static Kubeconfig? AsKubeconfig(string text)
+    {
+        try
+        {
+            return text.Contains("clusters", StringComparison.Ordinal) && Kubeconfig.Parse(text) is { HasClusters: true } config ? config : null;
+        }
+        catch (FormatException)
+        {
+            return null; // Read reports it
+        }
+    }
+
+    public static Context? Current(Contexts contexts) => contexts.CurrentContext is { } name ? contexts.ByName.GetValueOrDefault(name) : null;
 
     static bool CanRead(string path)
     {
@@ -50,11 +76,20 @@ static class ConfigFile
     }
 
     /// <exception cref="CliException">It can't be read.</exception>
-    public static Contexts Read(string path)
+    /// <param name="name">The context to take from a kubeconfig; null for its current one.</param>
+    public static Contexts Read(string path, string? name = null)
     {
         try
         {
-            return Contexts.Parse(File.ReadAllText(path));
+            var text = File.ReadAllText(path);
+            if (!text.Contains("clusters", StringComparison.Ordinal) || (text.TrimStart().StartsWith('{') && AsKubeconfig(text) is null)) return Contexts.Parse(text);
+            var config = Kubeconfig.Parse(text);
+            name ??= config.CurrentContext ?? throw new FormatException("it has no current-context; name one with --context");
+            return new Contexts { CurrentContext = name, ByName = new Dictionary<string, Context> { [name] = config.ReadContext(name, System.IO.Path.GetDirectoryName(path) ?? ".") } };
+        }
+        catch (FormatException failure)
+        {
+            throw new CliException($"kubeconfig {path}: {failure.Message}");
         }
         catch (JsonException failure)
         {

@@ -18,7 +18,7 @@ sealed record KubeconfigEntry(
 );
 
 /// <summary>A kubeconfig as a YAML tree, so that all but its comments is written back as it was read.</summary>
-sealed class Kubeconfig
+sealed partial class Kubeconfig
 {
     const string Cluster = "cluster",
         User = "user",

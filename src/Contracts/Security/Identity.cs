@@ -22,13 +22,17 @@ public enum Purpose
 /// <summary>Who a certificate of the cluster was made for: the subject <c>CN=name, OU=purpose, SERIALNUMBER=membership</c>.</summary>
 /// <param name="Membership">
 /// Greater each time that somebody joins under a name (ordinal comparison), and the same when a certificate is renewed: what was removed stays out when its
-/// name is given again, and whoever knows an older membership knows that it is not up to date. Empty for users.
+/// name is given again, and whoever knows an older membership knows that it is not up to date. For a user it grows with each revocation, and is empty in the first admin certificates.
 /// </param>
 public sealed record Identity(Purpose Purpose, string Name, string Membership)
 {
     const string SerialNumber = "2.5.4.5"; // RFC 4519, 2.31
     const string CommonName = "2.5.4.3"; // RFC 4519, 2.3
     const string Unit = "2.5.4.11"; // RFC 4519, 2.20
+    const string Organization = "2.5.4.10"; // RFC 4519, 2.19
+
+    /// <summary>Of a user. As in Kubernetes, each is an O of the subject.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
 
     /// <param name="after">The last one of the same name; null for the first.</param>
     public static string NewMembership(DateTimeOffset now, string? after)
@@ -53,13 +57,16 @@ public sealed record Identity(Purpose Purpose, string Name, string Membership)
     {
         ArgumentNullException.ThrowIfNull(certificate);
         var parts = new Dictionary<string, string>(StringComparer.Ordinal);
+        List<string> groups = [];
         foreach (var part in certificate.SubjectName.EnumerateRelativeDistinguishedNames())
         {
-            if (part.HasMultipleElements || part.GetSingleElementValue() is not { } value || !parts.TryAdd(part.GetSingleElementType().Value ?? "", value)) return null;
+            if (part.HasMultipleElements || part.GetSingleElementValue() is not { } value) return null;
+            if (part.GetSingleElementType().Value == Organization) groups.Add(value);
+            else if (!parts.TryAdd(part.GetSingleElementType().Value ?? "", value)) return null;
         }
 
         return PurposeOf(parts.GetValueOrDefault(Unit)) is { } purpose && parts.GetValueOrDefault(CommonName) is { Length: > 0 } name
-            ? new Identity(purpose, name, parts.GetValueOrDefault(SerialNumber) ?? "")
+            ? new Identity(purpose, name, parts.GetValueOrDefault(SerialNumber) ?? "") { Groups = groups.ToArray() }
             : null;
     }
 
@@ -69,6 +76,7 @@ public sealed record Identity(Purpose Purpose, string Name, string Membership)
         subject.AddCommonName(Name);
         subject.AddOrganizationalUnitName(WordOf(Purpose));
         if (Membership.Length > 0) subject.Add(SerialNumber, Membership);
+        foreach (var group in Groups) subject.AddOrganizationName(group);
         return subject.Build();
     }
 

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model;
@@ -24,7 +25,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// hears of its pods and of the other nodes.
 /// </summary>
 sealed partial class AgentSession(
-    ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, ControlPlaneOptions options, TimeProvider clock, ILogger<AgentSession> log)
+    ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, PodTokens tokens, ControlPlaneOptions options, TimeProvider clock, ILogger<AgentSession> log)
 {
     /// <summary>Messages waiting to be sent; an agent that does not read them is hung up on.</summary>
     const int Window = 256;
@@ -44,18 +45,18 @@ sealed partial class AgentSession(
     /// <summary>From the hello. It is stripped from the log while an older server is a member, so heartbeats write it again.</summary>
     int? _movableFenceSeconds;
 
-    /// <param name="caller">The name in the agent's certificate: the only node that it may speak for.</param>
-    public async Task RunAsync(string caller, IAsyncStreamReader<AgentMessage> incoming, IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
+    /// <param name="caller">The agent's certificate. It names the only node that it may speak for.</param>
+    public async Task RunAsync(Identity caller, IAsyncStreamReader<AgentMessage> incoming, IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
     {
         if (!await incoming.MoveNext(token) || incoming.Current.Hello?.Node is not { } hello)
             throw RpcErrors.Invalid("the first message of a session is the hello");
         if (!sessions.CanRenew) throw NoLeases();
-        if (hello.Name != caller) throw NotYours($"node {hello.Name} is not {caller}: an agent speaks for its own node only");
-        var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller), incoming.Current.Hello.Starts, token));
+        if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent speaks for its own node only");
+        var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, token));
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        using var feed = new PodFeed(store, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock);
+        using var feed = new PodFeed(store, tokens, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock);
         var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try
         {
@@ -98,16 +99,20 @@ sealed partial class AgentSession(
 
     static Dictionary<string, Quantity> Amounts(IReadOnlyDictionary<string, Quantity> said) => said.Where(each => each.Value.Value >= 0).ToDictionary(StringComparer.Ordinal);
 
-    async Task<NodeSession> OpenAsync(Node said, bool starts, CancellationToken token)
+    async Task<NodeSession> OpenAsync(Node said, bool isServer, bool starts, CancellationToken token)
     {
         _movableFenceSeconds = said.Status.MovableFenceSeconds;
         var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still run on the machine that was {said.Name} before; this one is let in when that is over");
         var known = state.Find<Node>(Node.KindName, "", said.Name);
-        var node = said with { Metadata = said.Metadata with { Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
-        var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{said.Name}") { Operations = [.. starts ? NodeDrain.Undo(state, said.Name) : [], new OpenSession(node)] };
+        var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
+        var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
+        if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
+        IReadOnlyList<Operation> updates = starts && NodeDrain.Undo(state.With(node), said.Name) is [_, ..] undone ? undone : known is null || ReferenceEquals(node, known) ? [] : [new Update(node)];
+        var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{said.Name}") { Operations = known is null ? [new Expect(node.Key, 0), new OpenSession(node)] : [.. updates, new OpenSession(unlabelled)] };
         var result = await store.WriteAsync(command, token);
+        if (result is Conflict) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
         if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is behind the others; another one knows the node's pods"); // an old list would end some and revive others
         await sessions.OpenAsync(said.Name, applied.Revision, token);
@@ -252,6 +257,9 @@ sealed partial class AgentSession(
 
     [LoggerMessage(EventIds.NodePressed, LogLevel.Warning, "Node {Node} is pressed by {Pressures}")]
     partial void Pressed(string node, string pressures);
+
+    [LoggerMessage(2120, LogLevel.Warning, "Node {Node} may not set these labels, which are protected or an administrator's: {Labels}. Use `orch label node`")]
+    partial void LabelsRejected(string node, string labels);
 
     [LoggerMessage(EventIds.NodeSkewed, LogLevel.Warning, "Node {Node}: {What}")]
     partial void Skewed(string node, string what);

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
@@ -12,14 +13,14 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The API for node agents.</summary>
-sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
+sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ServiceAccountTokens tokens, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
     : Contracts.Nodes.NodesBase
 {
     public override async Task Session(
         IAsyncStreamReader<AgentMessage> requestStream, IServerStreamWriter<ServerMessage> responseStream, ServerCallContext context)
     {
-        var session = new AgentSession(store, sessions, calls, peers, metrics, options, clock, logs.CreateLogger<AgentSession>());
-        await session.RunAsync(context.Caller().Name, requestStream, responseStream, context.CancellationToken);
+        var session = new AgentSession(store, sessions, calls, peers, metrics, new PodTokens(tokens, clock), options, clock, logs.CreateLogger<AgentSession>());
+        await session.RunAsync(context.Caller(), requestStream, responseStream, context.CancellationToken);
     }
 
     public override Task Serve(IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream, ServerCallContext context) =>

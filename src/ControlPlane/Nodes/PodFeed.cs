@@ -1,15 +1,18 @@
 using System.Threading.Channels;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>Tells the agent of one session what its pods are, and what they refer to.</summary>
-sealed class PodFeed(ClusterStore store, string node, bool takesChanges, ChannelWriter<ServerMessage> outgoing, TimeProvider clock) : IDisposable
+sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool takesChanges, ChannelWriter<ServerMessage> outgoing, TimeProvider clock) : IDisposable
 {
     /// <summary>How long changes are gathered before the agent hears of them.</summary>
     static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
@@ -25,7 +28,7 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         while (true)
         {
             var (revision, references) = await TellAsync(token);
-            await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)), token);
+            await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)), tokens.UntilRenewal, clock, token);
             await Task.Delay(Gathering, clock, token);
         }
     }
@@ -42,19 +45,20 @@ sealed class PodFeed(ClusterStore store, string node, bool takesChanges, Channel
         {
             var state = store.Current;
             var placed = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod)).ToList();
-            var references = placed.SelectMany(pod => pod.Contents(state)).ToHashSet();
+            var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
 
             // First, so that no pod begins without what it refers to.
             var contents = ContentsOf(state, references);
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
-            if (_pods.Next(state.Revision, placed) is { } pods)
+            if (_pods.Next(state.Revision, tokens.AddTo(state, placed)) is { } pods)
             {
                 pods.Policies = NewestPolicy(state, placed);
                 await outgoing.WriteAsync(new ServerMessage { Pods = pods }, token);
             }
 
             Interlocked.Exchange(ref _toldUpTo, state.Revision);
+            references.UnionWith(placed.Select(pod => pod.ServiceAccountKey()).Append(IClusterTrust.Key)); // watched for the tokens, and never sent
             return (state.Revision, references);
         }
         finally

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using Grpc.Core;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
@@ -18,11 +19,17 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
     /// <summary>So many pods move in one rebalancing when nobody says how many.</summary>
     const int UsualMoves = 20;
 
+    /// <summary>What a response gives away that names nodes and the pods on them.</summary>
+    static readonly RequestAttributes[] WholeCluster = [new("list", "", "nodes"), new("list", "", "pods")];
+
     public override Task<WhyReply> Why(WhyRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var state = await store.ReadAsync(context.CancellationToken);
         var key = new ResourceKey(Pod.KindName, request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Pod);
+        pipeline.Authorize(context.User(), new("get", "", "pods", key.Namespace, key.Name));
         if (state.Find(key) is not Pod pod) throw RpcErrors.NotFound(key);
+        if (pod.Spec.NodeName is null && !WholeCluster.All(access => Authorization.Allows(state, context.User(), access)))
+            return new WhyReply { Summary = $"{pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message ?? "it is not scheduled yet"} (details by node need the right to list nodes and all pods)" };
         var explanation = Scheduler.Explaining.Why.Explain(state, pod);
         var reply = new WhyReply { Summary = explanation.Summary, Node = explanation.Node ?? "" };
         reply.Refusals.AddRange(explanation.Refusals.Select(each => new NodeRefusal { Node = each.Node, Rule = each.Filter, Detail = each.Detail }));
@@ -33,6 +40,7 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
     public override Task<PlanReply> Plan(PlanRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var objects = request.SuppositionCase == PlanRequest.SuppositionOneofCase.Objects ? Objects(request.Objects.Objects) : [];
+        if (objects.Count == 0) AuthorizeWholeCluster(context);
         var tried = objects.Count == 0 ? null : await pipeline.WriteAsync(new WriteRequest(context.User(), Origin.Orch, draft => ManifestWrites.Apply(draft, objects)) { DryRun = true }, context.CancellationToken);
         var state = tried?.Before ?? await store.ReadAsync(context.CancellationToken);
         var change = request.SuppositionCase switch
@@ -47,7 +55,8 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
         var reply = new PlanReply { Id = PlanId(state, objects), Incomplete = !foresight.IsComplete };
         var edited = change.Select(Resource).OfType<Resource>().Where(each => objects.Count > 0 || each is not Pod); // a drain's evictions show as pods
         foreach (var resource in edited) reply.Changes.AddRange(Difference.OfFields(state.Find(resource.Key), resource));
-        reply.Pods.AddRange(PodOutcomes.Of(state, foresight));
+        var visible = new Visibility(state, pipeline.Registry, context.User());
+        reply.Pods.AddRange(PodOutcomes.Of(state, foresight).Where(pod => visible.Lists(Pod.KindName, pod.Namespace)));
         return reply;
     });
 
@@ -56,23 +65,26 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
         var objects = Objects(request.Objects);
         var write = new WriteRequest(context.User(), Origin.Orch, draft =>
         {
+            ManifestWrites.Apply(draft, objects);
             if (PlanId(draft.State, objects) != request.Id && !draft.IsRepeat) // else it is this request that has moved it
                 throw new RpcException(new Status(StatusCode.FailedPrecondition, $"the cluster has moved since plan {request.Id} was made; plan again"));
-            ManifestWrites.Apply(draft, objects);
         });
         var outcome = await pipeline.WriteAsync(write with { RequestId = request.RequestId }, context.CancellationToken);
-        return outcome.ToApplyReply(clock.GetUtcNow(), stored: false);
+        return outcome.ToApplyReply(clock.GetUtcNow(), stored: false, new Visibility(outcome.Before, pipeline.Registry, context.User()));
     });
 
     public override Task<RebalanceReply> Rebalance(RebalanceRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var state = await store.ReadAsync(context.CancellationToken);
+        AuthorizeWholeCluster(context);
         var moves = Scheduler.Rebalancing.Rebalance.Find(state, request.MostMoves > 0 ? request.MostMoves : UsualMoves);
         var reply = new RebalanceReply { NodesInUse = moves.NodesInUse };
         reply.Freed.AddRange(moves.Freed);
         reply.Moves.AddRange(moves.All.Select(move => new PodMove { Namespace = move.Pod.Namespace, Pod = move.Pod.Name, From = move.From, To = move.To }));
         return reply;
     });
+
+    void AuthorizeWholeCluster(ServerCallContext context) => Array.ForEach(WholeCluster, access => pipeline.Authorize(context.User(), access));
 
     static List<ReadOnlyMemory<byte>> Objects(Google.Protobuf.Collections.RepeatedField<Google.Protobuf.ByteString> objects) =>
         objects.Count > 0 ? [.. objects.Select(each => each.Memory)] : throw RpcErrors.Invalid("the request holds no object");

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Peering;
@@ -9,7 +10,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Security;
 
 /// <summary>Who may come in, for whoever runs the cluster.</summary>
-sealed class AccessService(ClusterStore store, ClusterAuthority authority, ControlPlaneOptions options, TimeProvider clock) : Access.AccessBase
+sealed partial class AccessService(ClusterStore store, RequestPipeline pipeline, ClusterAuthority authority, ControlPlaneOptions options, TimeProvider clock) : Access.AccessBase
 {
     static readonly TimeSpan LongestLife = TimeSpan.FromDays(365);
 

@@ -9,12 +9,11 @@ namespace Orchestrator.ControlPlane.Security;
 
 /// <summary>
 /// Keeps <c>admin.json</c> in the data directory: the context that root on this server's machine works with, written anew when its certificate has lived two thirds of its
-/// life, the roots are others, or the servers are.
+/// life or is revoked, the roots are others, or the servers are.
 /// </summary>
 sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, ControlPlaneOptions options, TimeProvider clock, ILogger<AdminFile> log) : BackgroundService
 {
     const string ContextName = "default";
-    const string UserName = "admin";
 
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -56,7 +55,7 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
         {
             if (!File.Exists(path) || Contexts.Parse(File.ReadAllText(path)).ByName.GetValueOrDefault(ContextName) is not { Certificate: { } certificate, Key: { } key, Roots: { } roots } context) return false;
             var credential = Credential.FromPem(certificate, key, roots);
-            return roots == record.RootsPem && servers.SequenceEqual(context.Servers)
+            return roots == record.RootsPem && servers.SequenceEqual(context.Servers) && !UserRecord.IsRevoked(store.Current, credential.Identity)
                 && Credential.Judge(credential.Certificate, [record.Signer], out _) is not null && clock.GetUtcNow() < Renewal.Due(credential.Certificate, Renewal.Middle);
         }
         catch (Exception broken) when (broken is System.Text.Json.JsonException or System.Security.Cryptography.CryptographicException)
@@ -70,7 +69,7 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
         using var key = CredentialFiles.NewKey();
         var context = new Context(servers)
         {
-            Certificate = authority.Sign(CredentialFiles.RequestFor(key), new Identity(Purpose.User, UserName, "")),
+            Certificate = authority.Sign(CredentialFiles.RequestFor(key), UserRecord.AdminIdentity(store.Current)),
             Key = key.ExportPkcs8PrivateKeyPem(),
             Roots = record.RootsPem,
         };

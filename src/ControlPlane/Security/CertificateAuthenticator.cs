@@ -1,18 +1,24 @@
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiServer.Access;
-using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 
-/// <summary>Takes the identity from the client certificate that was verified when the connection was made.</summary>
-sealed class CertificateAuthenticator(Gate gate) : IAuthenticator
+/// <summary>Checks a connection's certificate for each request, because the connection may outlive it.</summary>
+sealed class CertificateAuthenticator(Gate gate, ClusterStore store, TimeProvider clock) : IAuthenticator
 {
-    public Identity? Authenticate(HttpContext request) =>
-        request.Features.Get<IConnectionItemsFeature>()?.Items.TryGetValue(Doors.IdentityItem, out var item) is true
-        && item is Identity identity
-        && !gate.IsRemoved(identity)
-            ? identity
-            : null;
+    public Caller? Authenticate(HttpContext request)
+    {
+        if (ClientCertificate.Of(request) is not var (identity, expires, revoked))
+            return null;
+        if (identity.Purpose == Purpose.User ? UserRecord.IsRevoked(store.Current, identity) : gate.IsRemoved(identity))
+            throw Authorization.Unauthorized($"the certificate of {identity} has been revoked");
+        return expires < clock.GetUtcNow()
+            ? throw Authorization.Unauthorized($"the certificate of {identity} has expired")
+            : Caller.From(identity) with
+            {
+                Revoked = revoked,
+            };
+    }
 }

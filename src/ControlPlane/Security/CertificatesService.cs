@@ -9,7 +9,7 @@ using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 
-/// <summary>Certificates for those who have one: the same identity, a new key and time; and the roots, while they change.</summary>
+/// <summary>Certificates for those who have one: the same identity, a new key and time; and the roots, while they change. A user's keeps its expiry, or a stolen one would never end.</summary>
 sealed class CertificatesService(ClusterStore store, ClusterAuthority authority, TimeProvider clock) : Certificates.CertificatesBase
 {
     /// <summary>Of a note that lost against another write, before it is looked at again.</summary>
@@ -17,10 +17,18 @@ sealed class CertificatesService(ClusterStore store, ClusterAuthority authority,
 
     public override Task<JoinReply> Renew(RenewRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        await store.ReadAsync(context.CancellationToken); // a server that lags could sign with a root that is needed no more
+        var state = await store.ReadAsync(context.CancellationToken); // a server that lags could sign with a root that is needed no more
+        var (identity, expires, _) = CertificateOf(context);
+        var isUser = identity.Purpose == Purpose.User;
+        if (isUser && UserRecord.Find(state, identity.Name) is { Expires: not null } user && user.Signer != authority.Record.SignerDigest && !UserRecord.IsRevoked(state, identity))
+        {
+            var noted = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), identity.Name) { Operations = [user.Issued([], expires, authority.Record.SignerDigest).Put(state)] };
+            if (await store.WriteAsync(noted, context.CancellationToken) is not Applied and var rejected) throw RpcErrors.Of(rejected);
+        }
+
         try
         {
-            var reply = new JoinReply { Certificate = authority.Sign(request.SigningRequest.ToByteArray(), context.Caller()), Roots = authority.Record.RootsPem };
+            var reply = new JoinReply { Certificate = authority.Sign(request.SigningRequest.ToByteArray(), identity, isUser ? expires - clock.GetUtcNow() : null), Roots = authority.Record.RootsPem };
             reply.Servers.AddRange(ServerInfo.All(store.Current).Select(server => server.Api));
             return reply;
         }
@@ -32,7 +40,7 @@ sealed class CertificatesService(ClusterStore store, ClusterAuthority authority,
 
     public override Task Follow(FollowRequest request, IServerStreamWriter<AuthorityNews> responseStream, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        await NoteAsync(request, context.Caller(), context.CancellationToken);
+        if (CertificateOf(context).Identity is { Purpose: not Purpose.User } machine) await NoteAsync(request, machine, context.CancellationToken);
         while (true)
         {
             var revision = store.Current.Revision;
@@ -47,6 +55,9 @@ sealed class CertificatesService(ClusterStore store, ClusterAuthority authority,
             await store.ChangeAsync(revision, static change => change.Key == AuthorityRecord.Key, context.CancellationToken);
         }
     });
+
+    static ClientCertificate CertificateOf(ServerCallContext context) =>
+        ClientCertificate.Of(context.GetHttpContext()) ?? throw new RpcException(new Status(StatusCode.PermissionDenied, "this call needs a client certificate, not a token"));
 
     /// <summary>Keeps what a member says of itself, if it is another thing than before: the change to a new CA waits for that.</summary>
     async Task NoteAsync(FollowRequest request, Identity caller, CancellationToken token)

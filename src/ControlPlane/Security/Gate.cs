@@ -25,7 +25,7 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
     public bool IsRemoved(Identity identity)
     {
         ArgumentNullException.ThrowIfNull(identity);
-        return identity.Purpose != Purpose.User && _store?.Current is { } state && MemberRecord.Of(state, identity.Name) is { } member && member.Excludes(identity);
+        return _store?.Current is { } state && (identity.Purpose == Purpose.User ? UserRecord.IsRevoked(state, identity) : MemberRecord.Of(state, identity.Name)?.Excludes(identity) == true);
     }
 
     /// <summary>Who shows a certificate; null for a stranger. Whether it was removed is another question, so that it can be told.</summary>
@@ -80,7 +80,7 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
                 entry.BreakOff();
             }
 
-            await store.ChangeAsync(revision, static change => MemberRecord.Is(change.Key), token);
+            await store.ChangeAsync(revision, static change => MemberRecord.Is(change.Key) || UserRecord.Is(change.Key), token);
         }
     }
 

@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Services;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 
@@ -19,12 +21,21 @@ public sealed partial class ServerCertificate(
     Credential? _checked;
     string? _loggedProblem;
 
+    /// <summary>Tells the address of the <c>kubernetes</c> Service, which is not the usual one in every cluster.</summary>
+    public ClusterStore? Store { get; set; }
+
     /// <summary>
     /// Replaces the current certificate if its SANs differ. A server that has just joined lacks the CA's key until its
     /// store has caught up, so the caller repeats this, though never while the certificate is being renewed.
     /// </summary>
     public void Update()
     {
+        if (
+            Store is not null
+            && KubernetesService.Find(Store.Current.Find)?.Spec.ClusterIp is { } address
+            && !names.All.Contains(address)
+        )
+            (names, _checked) = (names.With(address), null);
         if (files.Current == _checked)
             return;
         try

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.ControlPlane.Security;
 
@@ -18,6 +19,7 @@ public sealed partial class SubjectAltNames
         "localhost",
         "127.0.0.1",
         "::1",
+        KubernetesService.UsualAddress,
         "kubernetes",
         "kubernetes.default",
         "kubernetes.default.svc",
@@ -62,6 +64,8 @@ public sealed partial class SubjectAltNames
 
         return text.Length <= MaxDnsLength && DnsName().IsMatch(text) ? text.ToLowerInvariant() : null;
     }
+
+    public SubjectAltNames With(string name) => new([.. All, name]);
 
     public bool AreIn(X509Certificate2 certificate) => All.SequenceEqual(Of(certificate).All);
 

@@ -17,12 +17,14 @@ static class DevCommand
         history.AddTo(command);
         var addresses = new AddressOptions();
         addresses.AddTo(command);
+        var access = new AccessOptions();
+        access.AddTo(command);
         var sans = TlsSanOption.Create();
         command.Options.Add(sans);
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) =>
         {
-            var settings = addresses.With(parsed, shared.Read(parsed, fallback: IPAddress.Loopback));
+            var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed, fallback: IPAddress.Loopback)));
             return OrchdHost.RunAsync(settings with
             {
                 Server = true,

@@ -36,10 +36,12 @@ static class ServerCommand
         var history = new HistoryOptions();
         history.AddTo(command);
         addresses.AddTo(command);
+        var access = new AccessOptions();
+        access.AddTo(command);
         shared.AddTo(command);
         command.SetAction((parsed, token) =>
         {
-            var settings = addresses.With(parsed, shared.Read(parsed)) with { Server = true, Agent = parsed.GetValue(agent), History = history.Read(parsed), TunnelsAll = parsed.GetValue(vxlan) == "always" };
+            var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed))) with { Server = true, Agent = parsed.GetValue(agent), History = history.Read(parsed), TunnelsAll = parsed.GetValue(vxlan) == "always" };
             var hours = parsed.GetValue(life);
             if (hours is not (> 0 and <= MaxCertificateHours)) throw new StartException($"--certificate-hours {hours}: more than 0 and at most {MaxCertificateHours}, which is 90 days");
             var seconds = parsed.GetValue(lease);

@@ -1,5 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Peering;
@@ -27,6 +29,7 @@ static partial class OrchdHost
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
+        using var audit = settings is { Server: true, Audit.Files: > 0 } ? new AuditFile(settings, log) : null;
         var membership = await Membership.PrepareAsync(settings, TimeProvider.System, log, token);
         var certificate = settings.Server ? new ServerCertificate(membership.Files, SubjectAltNames.ForServer(settings.Name, settings.Advertise, settings.TlsSans), logs.CreateLogger<ServerCertificate>()) : null;
         await using var edge = new EdgeSupervisor(settings, log);
@@ -34,9 +37,10 @@ static partial class OrchdHost
         using var peers = new PeerClients(membership.Files);
         var gate = new Gate(membership.Files, logs);
         var store = settings.Server ? await OpenStoreAsync(settings, membership, gate, peers, agent, logs, token) : null;
+        certificate?.Store = store;
         certificate?.Update(); // after the store, which rejects a start at a wrong address
         Announce(log, settings);
-        await using var app = Build(settings, membership, certificate, gate, store, peers, agent, log);
+        await using var app = Build(settings, membership, certificate, gate, store, peers, agent, audit, log);
         app.MapHealth(settings, edge);
         await edge.Started.WaitAsync(token);
         await app.StartAsync(token);
@@ -68,7 +72,7 @@ static partial class OrchdHost
         await app.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    static WebApplication Build(ServerSettings settings, Membership membership, ServerCertificate? certificate, Gate gate, ClusterStore? store, PeerClients peers, AgentHost? agent, Serilog.ILogger log)
+    static WebApplication Build(ServerSettings settings, Membership membership, ServerCertificate? certificate, Gate gate, ClusterStore? store, PeerClients peers, AgentHost? agent, AuditFile? audit, Serilog.ILogger log)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
@@ -87,7 +91,7 @@ static partial class OrchdHost
             {
                 listen.Protocols = HttpProtocols.Http1AndHttp2; // exec and port-forward upgrade an HTTP/1.1 connection
                 listen.UseTcpKeepAlive();
-                listen.UseHttps(Doors.Tls(gate));
+                listen.UseHttps(ApiTls.Options(gate));
             });
             kestrel.Listen(settings.Health, listen => listen.Protocols = HttpProtocols.Http1);
         });
@@ -105,6 +109,8 @@ static partial class OrchdHost
                 Learner = settings.Learner,
                 AdminFile = Path.Combine(settings.DataDirectory, "admin.json"),
             };
+            if (audit is not null) builder.Services.AddSingleton<AuditSink>(audit.Write);
+            if (settings.Oidc is { } oidc) builder.Services.AddSingleton(oidc).AddSingleton<OidcTokens>();
             builder.Services.AddControlPlane(store, peers, gate, membership.Servers, options, new SiloEndpoint(new IPEndPoint(settings.Advertise, settings.Ports.Silo)));
         }
 
@@ -206,6 +212,8 @@ static partial class OrchdHost
         }
 
         log.Information("health and metrics, for this machine only, on {Health}", settings.Health);
+        foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
+            log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);
         if (settings.Ingress is { } ingress) log.Information("takes requests from outside on {Ingress}", ingress);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Orchestrator.ApiServer.Authentication;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane;
 using Orchestrator.NodeAgent.Pressure;
@@ -32,6 +33,11 @@ sealed record ServerSettings
 
     /// <summary>DNS names and addresses for this server's certificate, beyond those that every server has.</summary>
     public IReadOnlyList<string> TlsSans { get; init; } = [];
+
+    /// <summary>Null if no provider authenticates users.</summary>
+    public OidcOptions? Oidc { get; init; }
+
+    public AuditSettings Audit { get; init; } = new();
 
     /// <summary>Whether the control plane runs here.</summary>
     public bool Server { get; init; }

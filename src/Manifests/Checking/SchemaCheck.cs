@@ -130,6 +130,12 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             return wrong.Count == 0;
         }
 
+        if (ExtensionFieldsAttribute.Has(schema.Type, entry.Key))
+        {
+            problems.AddRange(wrong.Select(each => new Problem(entry.Place, Field.Below(path, each.Path), each.Message)));
+            return wrong.Count == 0;
+        }
+
         // Released manifests may have any value in such a field.
         var dropped = wrong.Count == 0 ? "" : $", and is left out: {wrong[0].Path}: {wrong[0].Message}";
         warnings.Add(new Problem(entry.Place, below, $"is a Kubernetes field that has no effect here yet{dropped}"));

@@ -75,6 +75,13 @@ static class VolumeValidation
 
     static void Projection(Findings findings, string path, VolumeProjection source)
     {
+        if (TokenProjection.In(source) is { } token)
+        {
+            findings.Require(source is { ConfigMap: null, Secret: null, DownwardApi: null }, path, "has more than one source; keep one");
+            findings.Require(token.HasSafePath, $"{path}.{TokenProjection.Field}.path", "must be a relative path without ..");
+            findings.Require(token.ExpirationSeconds is >= TokenProjection.MinSeconds and <= TokenProjection.MaxSeconds, $"{path}.{TokenProjection.Field}.expirationSeconds", "must be from 600 to 2^32 seconds");
+        }
+
         if (source is { ConfigMap: null, Secret: null, DownwardApi: null, OtherFields.Count: > 0 }) return; // one that has no effect, which is warned of
         PodActionValidation.OneOf(findings, path, ("configMap", source.ConfigMap), ("secret", source.Secret), ("downwardAPI", source.DownwardApi));
         if (source.ConfigMap is { } map) Items(findings, $"{path}.configMap", map.Items);

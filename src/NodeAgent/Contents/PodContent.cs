@@ -13,7 +13,7 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
     public static bool IsIn(Volume volume) => volume is { ConfigMap: not null } or { Secret: not null } or { DownwardApi: not null } or { Projected: not null };
 
     /// <summary>True when its files may be secret: they are kept in memory.</summary>
-    public static bool IsSecret(Volume volume) => volume.Secret is not null || volume.Projected?.Sources.Any(source => source.Secret is not null) == true;
+    public static bool IsSecret(Volume volume) => volume.Secret is not null || volume.Projected?.Sources.Any(source => source.Secret is not null || TokenProjection.In(source) is not null) == true;
 
     /// <summary>The files of a volume, by their paths inside it; a later source wins.</summary>
     /// <exception cref="MissingContentException">Something it refers to is not there.</exception>
@@ -29,6 +29,7 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
                 { ConfigMap: { } map } => Keys(ConfigMap.KindName, map.Name, map.Items, map.Optional, projected.DefaultMode),
                 { Secret: { } secret } => Keys(Secret.KindName, secret.Name, secret.Items, secret.Optional, projected.DefaultMode),
                 { DownwardApi: { } fields } => Fields(fields.Items, projected.DefaultMode),
+                _ when TokenProjection.In(source) is { } token => [TokenFile(token, projected.DefaultMode)],
                 _ => [],
             }),
             _ => [],
@@ -64,6 +65,11 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         { SecretKeyRef: { } secret } => Text(Contents.Of(Pod, Secret.KindName, secret.Name, secret.Key, secret.Optional)),
         _ => null,
     };
+
+    ContentFile TokenFile(TokenProjection token, int mode) =>
+        !token.HasSafePath ? throw new IOException($"token path \"{token.Path}\" must be relative and without ..")
+        : token.Token.Length == 0 ? throw new MissingContentException($"serviceaccount \"{Pod.Spec.ServiceAccountName()}\" not found")
+        : new ContentFile(token.Path, Encoding.ASCII.GetBytes(token.Token), mode);
 
     IEnumerable<ContentFile> Keys(string kind, string name, IReadOnlyList<KeyToPath> items, bool optional, int mode)
     {

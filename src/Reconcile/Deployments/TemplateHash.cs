@@ -9,9 +9,16 @@ static class TemplateHash
 {
     public const string Label = "pod-template-hash";
 
-    // Without the fields that release 8d8d701 dropped, so that applying the same manifest after an upgrade restarts nothing.
+    // Without the fields that have no effect, so that applying the same manifest after an upgrade restarts nothing.
     public static string Of(PodTemplate template) =>
-        ShortHash.Of(ModelJson.EncodeDeclared(template with { Metadata = template.Metadata with { Finalizers = [], GenerateName = null } }));
+        ShortHash.Of([.. ModelJson.EncodeDeclared(template with { Metadata = template.Metadata with { Finalizers = [], GenerateName = null } }), .. Identity(template.Spec)]);
+
+    /// <summary>Pods get another identity only by being replaced. Empty for the default one.</summary>
+    static byte[] Identity(PodSpec spec) => System.Text.Encoding.UTF8.GetBytes(string.Concat([
+        spec.ServiceAccountName() is not PodIdentity.DefaultAccount and var account ? account : "",
+        PodIdentity.Automount(spec) is { } automount ? $"\n{automount}" : "",
+        .. spec.Tokens().Select(token => $"\n{token.Path} {token.Audience} {token.ExpirationSeconds}"),
+    ]));
 
     /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>
     public static string? On(ReplicaSet set) => set.Spec.Template.Metadata.Labels.GetValueOrDefault(Label);

@@ -13,7 +13,7 @@ namespace Orchestrator.Reconcile.Services;
 /// </summary>
 static class EndpointsMirror
 {
-    const string SkipLabel = "endpointslice.kubernetes.io/skip-mirror";
+    public const string SkipLabel = "endpointslice.kubernetes.io/skip-mirror";
     const int MaxLabelLength = 63;
 
     public static List<EndpointGroup> Groups(ClusterState state, Service service, IpFamily family)

@@ -27,14 +27,28 @@ public sealed class PodFeedTests
         await WriteAsync(new Create(pod), new Delete(pod.Key));
         var messages = Channel.CreateUnbounded<ServerMessage>();
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var feed = new PodFeed(store, "n1", takesChanges: true, messages.Writer, TimeProvider.System);
+        using var feed = new PodFeed(
+            store,
+            new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System),
+            "n1",
+            takesChanges: true,
+            messages.Writer,
+            TimeProvider.System
+        );
         var following = feed.FollowAsync(stop.Token);
         Assert.Single((await NextPodsAsync()).Pods_);
 
         await WriteAsync(new UpdateStatus(pod with { Status = new() { Phase = PodPhase.Succeeded } }));
         Assert.Equal(["u"], (await NextPodsAsync()).Removed);
 
-        using var next = new PodFeed(store, "n1", takesChanges: true, messages.Writer, TimeProvider.System);
+        using var next = new PodFeed(
+            store,
+            new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System),
+            "n1",
+            takesChanges: true,
+            messages.Writer,
+            TimeProvider.System
+        );
         await next.TellUpToAsync(store.Current.Revision, stop.Token);
         Assert.Empty((await NextPodsAsync()).Pods_);
         Assert.NotNull(store.Current.Find(pod.Key));

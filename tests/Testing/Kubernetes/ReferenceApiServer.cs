@@ -33,6 +33,8 @@ public sealed class ReferenceApiServer : IAsyncDisposable
         Etcd = new HttpClient(network.Handler()) { BaseAddress = new Uri(EtcdUrl) };
     }
 
+    public NetworkNamespace Network => _network;
+
     /// <summary>A client with all rights.</summary>
     public HttpClient Http { get; }
 
@@ -93,6 +95,7 @@ public sealed class ReferenceApiServer : IAsyncDisposable
             $"--tls-cert-file={PathOf("tls.crt")}",
             $"--tls-private-key-file={PathOf("tls.key")}",
             $"--token-auth-file={PathOf("tokens.csv")}",
+            "--authorization-mode=RBAC",
             "--allow-privileged",
             "--watch-cache=false", // with etcd 3.4 the cache rejects sendInitialEvents
             "--disable-admission-plugins=ServiceAccount", // no controller creates the accounts

@@ -1,0 +1,135 @@
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Protocols;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.Contracts.Security;
+using Orchestrator.Reconcile;
+
+namespace Orchestrator.ApiServer.Authentication;
+
+/// <summary>Verifies the ID tokens of an OpenID Connect provider. Its keys are fetched on first use.</summary>
+public sealed partial class OidcTokens : IDisposable
+{
+    static readonly string[] Algorithms =
+    [
+        "RS256",
+        "RS384",
+        "RS512",
+        "PS256",
+        "PS384",
+        "PS512",
+        "ES256",
+        "ES384",
+        "ES512",
+    ];
+
+    /// <summary>Between two fetches that tokens cause: anyone can send one with an unknown key.</summary>
+    static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
+
+    static readonly TimeSpan MaxKeyAge = TimeSpan.FromHours(1);
+
+    readonly OidcOptions _options;
+    readonly TimeProvider _clock;
+    readonly ILogger _log;
+    readonly HttpClient _http;
+    readonly Lock _lock = new();
+    volatile OpenIdConnectConfiguration? _provider;
+    (Task Done, long Started)? _fetch;
+
+    public OidcTokens(OidcOptions options, TimeProvider clock, ILogger<OidcTokens> log)
+    {
+        (_options, _clock, _log) = (options, clock, log);
+        var handler = new SocketsHttpHandler();
+        if (options.Roots is { } roots)
+            handler.SslOptions.CertificateChainPolicy = OfflineChain.Policy(roots);
+        _http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = 1 << 20 };
+    }
+
+    public string Issuer => _options.IssuerUrl;
+
+    public void Dispose() => _http.Dispose();
+
+    /// <exception cref="ApiMachinery.Errors.ApiException">401.</exception>
+    internal async Task<Caller> VerifyAsync(JsonWebToken token, CancellationToken cancel)
+    {
+        var isKnown = _provider?.SigningKeys.Any(key => key.KeyId == token.Kid) == true;
+        var refreshed = RefreshAsync(isKnown ? MaxKeyAge : RefreshInterval);
+        if (!isKnown)
+            await refreshed.WaitAsync(cancel);
+        var keys = _provider?.SigningKeys
+            ?? throw Authorization.Unauthorized("the OIDC provider's keys can't be fetched; see the server's log");
+        return UserOf(
+            await Jwt.ValidateAsync(
+                token,
+                new()
+                {
+                    ValidIssuer = Issuer,
+                    ValidAudience = _options.ClientId,
+                    IssuerSigningKeys = keys,
+                    ValidAlgorithms = Algorithms,
+                },
+                _clock
+            )
+        );
+    }
+
+    // IdentityModel's ConfigurationManager refreshes in the background only, which fails the first token of a new key.
+    Task RefreshAsync(TimeSpan maxAge)
+    {
+        lock (_lock)
+        {
+            if (_fetch is not var (done, started) || (done.IsCompleted && _clock.GetElapsedTime(started) >= maxAge))
+                _fetch = (done = FetchAsync(), _clock.GetTimestamp());
+            return done;
+        }
+    }
+
+    async Task FetchAsync()
+    {
+        try
+        {
+            var address = $"{Issuer.TrimEnd('/')}/.well-known/openid-configuration";
+            var provider = await OpenIdConnectConfigurationRetriever.GetAsync(
+                address,
+                new HttpDocumentRetriever(_http),
+                CancellationToken.None
+            );
+            _provider =
+                provider.Issuer == Issuer
+                    ? provider
+                    : throw new IOException($"its discovery document names the issuer \"{provider.Issuer}\"");
+        }
+        catch (Exception failure) when (failure is IOException or ArgumentException or JsonException)
+        {
+            FetchFailed(Issuer, failure.GetBaseException().Message);
+        }
+    }
+
+    Caller UserOf(JsonElement claims)
+    {
+        var isEmail = _options.UsernameClaim == "email";
+        if (claims.Text(_options.UsernameClaim) is not { Length: > 0 } name)
+            throw Authorization.Unauthorized($"the token has no claim \"{_options.UsernameClaim}\"");
+        if (isEmail && claims.Field("email_verified") is { ValueKind: not JsonValueKind.True })
+            throw Authorization.Unauthorized("the token's email address is not verified");
+        foreach (var required in _options.RequiredClaims.Where(each => claims.Text(each.Name) != each.Value))
+            throw Authorization.Unauthorized($"the token lacks the required value of claim \"{required.Name}\"");
+
+        name = (_options.UsernamePrefix is "-" ? "" : _options.UsernamePrefix ?? (isEmail ? "" : $"{Issuer}#")) + name;
+        var named =
+            _options.GroupsClaim is not { } claim ? []
+            : claims.Text(claim) is { } one ? [one]
+            : claims.Texts(claim);
+        string[] groups = [.. named.Select(group => _options.GroupsPrefix + group)];
+
+        // Or anyone who can name a group at the provider could join system:masters.
+        return groups.Append(name).Any(each => each.StartsWith("system:", StringComparison.Ordinal))
+            ? throw Authorization.Unauthorized("the token names a user or group with the reserved prefix \"system:\"")
+            : new Caller(name, [.. groups, Caller.Authenticated]);
+    }
+
+    [LoggerMessage(2100, LogLevel.Warning, "Failed to fetch the keys of OIDC provider {Issuer}: {Problem}")]
+    partial void FetchFailed(string issuer, string problem);
+}

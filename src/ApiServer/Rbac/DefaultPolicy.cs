@@ -1,0 +1,82 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
+using Orchestrator.Store;
+
+namespace Orchestrator.ApiServer.Rbac;
+
+/// <summary>Creates the default roles and bindings. Each new leader puts back what is missing of them.</summary>
+sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimeProvider clock)
+    : ReconcileTask("bootstrap", store, pipeline, clock)
+{
+    public const string Label = "kubernetes.io/bootstrapping";
+    const string AutoUpdate = "rbac.authorization.kubernetes.io/autoupdate";
+
+    /// <summary>In Kubernetes, metrics-server brings such a role.</summary>
+    const string MetricsReader = """
+        {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
+         "metadata":{"name":"orchestrator:metrics-reader","labels":{
+           "kubernetes.io/bootstrapping":"rbac-defaults","rbac.authorization.k8s.io/aggregate-to-view":"true"}},
+         "rules":[{"verbs":["get","list"],"apiGroups":["metrics.k8s.io"],"resources":["pods","nodes"]}]}
+        """;
+
+    protected override bool Concerns(Change change) =>
+        change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } };
+
+    protected override IEnumerable<Operation> Decide(ClusterState state, Ids ids)
+    {
+        foreach (var wanted in Load())
+        {
+            if (
+                wanted.Namespace.Length > 0
+                && state.Find<Namespace>(Namespace.KindName, "", wanted.Namespace)?.IsBeingDeleted() != false
+            )
+                continue;
+            if (state.Find(wanted.Key) is not Unstructured live)
+                yield return new Create(wanted with { Metadata = wanted.Metadata with { Uid = ids.Uid() } });
+            else if (
+                live.Metadata.Annotations.GetValueOrDefault(AutoUpdate) != "false"
+                && Completed(live, wanted) is { } completed
+            )
+                yield return new Update(completed);
+        }
+    }
+
+    static Unstructured? Completed(Unstructured live, Unstructured wanted)
+    {
+        if (live.Field("aggregationRule") is not null || RbacPolicy.RoleOf(live) != RbacPolicy.RoleOf(wanted))
+            return null;
+        var field = wanted.Field("roleRef") is null ? "rules" : "subjects";
+        var present = live.Field(field).Items().ToList();
+        var missing = wanted
+            .Field(field)
+            .Items()
+            .Where(each => !present.Exists(other => JsonElement.DeepEquals(each, other)))
+            .ToList();
+        return missing.Count == 0
+            ? null
+            : live.WithField(
+                field,
+                new JsonArray([.. present.Concat(missing).Select(each => JsonNode.Parse(each.GetRawText()))])
+            );
+    }
+
+    static IEnumerable<Unstructured> Load()
+    {
+        using var table = new StreamReader(
+            typeof(DefaultPolicy).Assembly.GetManifestResourceStream("default-policy.txt")!
+        ); // embedded by the project file
+        return table
+            .ReadToEnd()
+            .Split('\n')
+            .Where(line => line.StartsWith('{'))
+            .Append(MetricsReader)
+            .Select(json => (Unstructured)ModelJson.DecodeResource(Encoding.UTF8.GetBytes(json)));
+    }
+}

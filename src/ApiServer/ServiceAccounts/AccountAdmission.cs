@@ -1,0 +1,67 @@
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.ServiceAccounts;
+
+namespace Orchestrator.ApiServer.ServiceAccounts;
+
+/// <summary>A pod's ServiceAccount must exist, and its identity never changes.</summary>
+sealed class AccountAdmission : IAdmissionPlugin
+{
+    const string Field = $"spec.{PodIdentity.AccountField}";
+
+    public WriteStep Validate(Draft draft, WriteStep write)
+    {
+        if (write is not { Operation: Create or Update, Resource: { } resource } || SpecOf(resource) is not { } spec)
+            return write;
+        if (write.Operation is Update && draft.State.Find(resource.Key) is Pod live)
+        {
+            // A pod of an earlier release has no token, and lost the name that its manifest has.
+            if (
+                !spec.Tokens().SequenceEqual(live.Spec.Tokens())
+                || (live.Spec.Tokens().Any() && spec.ServiceAccountName() != live.Spec.ServiceAccountName())
+            )
+                draft.Problems.Add(
+                    new(write.Index, "spec", "the service account and tokens of a pod can't be changed")
+                    {
+                        Key = live.Key,
+                    }
+                );
+            return write;
+        }
+
+        var pod = new Pod { Metadata = resource.Metadata, Spec = spec };
+        if (
+            !TokenMount.LacksAccount(draft.State, pod)
+            || draft.Steps.Exists(step => step.Resource?.Key == pod.ServiceAccountKey())
+        )
+            return write;
+        var missing = $"serviceaccount \"{spec.ServiceAccountName()}\" not found";
+
+        // Released manifests ran without the accounts that they named.
+        if (resource.Metadata.Behavior != WorkloadBehavior.Kubernetes)
+            return write with
+            {
+                Warnings =
+                [
+                    .. write.Warnings,
+                    $"{PodIdentity.AccountField}: {missing}; pods that start without it get no API token",
+                ],
+            };
+        if (resource is Pod)
+            draft.Problems.Add(new(write.Index, Field, missing, ProblemKind.Forbidden) { Key = resource.Key });
+        return write;
+    }
+
+    static PodSpec? SpecOf(Resource resource) =>
+        resource switch
+        {
+            Pod pod => pod.Spec,
+            DaemonSet set => set.Spec.Template.Spec,
+            Job job => job.Spec.Template.Spec,
+            CronJob cron => cron.Spec.JobTemplate.Spec.Template.Spec,
+            _ => Scale.Of(resource)?.Template.Spec,
+        };
+}

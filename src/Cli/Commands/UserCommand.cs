@@ -1,0 +1,157 @@
+using System.CommandLine;
+using Google.Protobuf;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Output;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
+
+namespace Orchestrator.Cli.Commands;
+
+/// <summary><c>orch user</c>: the people and programs that have a client certificate.</summary>
+static class UserCommand
+{
+    public static Command Create(SharedOptions shared) =>
+        new("user", "Add, list and revoke users.") { Add(shared), List(shared), Revoke(shared) };
+
+    static Command Add(SharedOptions shared)
+    {
+        var name = new Argument<string>("name");
+        var roles = new Option<string[]>("--role")
+        {
+            Description = "a role to bind, such as view, edit, admin or cluster-admin; may be given several times",
+        };
+        var everywhere = new Option<bool>("--all-namespaces", "-A")
+        {
+            Description = "bind the roles in the whole cluster",
+        };
+        var groups = new Option<string[]>("--group")
+        {
+            Description = "a group of the user; may be given several times",
+        };
+        var ttl = new Option<string>("--ttl")
+        {
+            Description = "how long the certificate is valid, such as 8h or 365d; 90d by default",
+        };
+        var command = new Command(
+            "add",
+            "Issue a certificate and print a kubeconfig for kubectl and orch.\nExample: orch user add deploy --role edit -n shop > deploy.yaml"
+        )
+        {
+            name,
+            roles,
+            everywhere,
+            groups,
+            ttl,
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                var @namespace = shared.GivenNamespace(parsed) is { Length: > 0 } given ? given : null;
+                var bound = parsed.GetValue(roles) ?? [];
+                if (
+                    parsed.GetValue(everywhere)
+                        ? @namespace is not null
+                        : @namespace is null && bound is not ([] or ["cluster-admin"])
+                )
+                    throw new CliException(
+                        "say where the role applies: either -n NAMESPACE, or -A for the whole cluster"
+                    );
+                using var key = CredentialFiles.NewKey();
+                var request = new AddUserRequest
+                {
+                    Name = parsed.GetRequiredValue(name),
+                    SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
+                    Groups = { parsed.GetValue(groups) ?? [] },
+                    Roles = { bound },
+                    Namespace = @namespace ?? "",
+                    TtlSeconds = parsed.GetValue(ttl) is { } life ? TokenCommand.Seconds(life) : 0,
+                };
+                using var cluster = shared.Connect(parsed);
+                var reply = await cluster.AskAccessAsync(client =>
+                    client.AddUserAsync(request, cancellationToken: token).ResponseAsync
+                );
+                var server = cluster.Server.GetLeftPart(UriPartial.Authority);
+                Console.Write(
+                    Kubeconfig.Of(
+                        new(
+                            $"orch-{request.Name}",
+                            server,
+                            reply.Roots,
+                            reply.Certificate,
+                            key.ExportPkcs8PrivateKeyPem(),
+                            @namespace
+                        )
+                    )
+                );
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    static Command List(SharedOptions shared)
+    {
+        var command = new Command("ls", "List the users with certificates, and their roles.\nExample: orch user ls")
+        {
+            Aliases = { "list" },
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                using var cluster = shared.Connect(parsed);
+                var reply = await cluster.AskAccessAsync(client =>
+                    client.ListUsersAsync(new ListUsersRequest(), cancellationToken: token).ResponseAsync
+                );
+                Console.Write(
+                    TextTable.Text(["NAME", "STATUS", "ROLES", "GROUPS", "EXPIRES"], [.. reply.Users.Select(Row)])
+                );
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    static Command Revoke(SharedOptions shared)
+    {
+        var name = new Argument<string>("name");
+        var command = new Command(
+            "revoke",
+            "Revoke all certificates of a user, and end their open streams.\nExample: orch user revoke deploy"
+        )
+        {
+            name,
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                using var cluster = shared.Connect(parsed);
+                var request = new RevokeUserRequest { Name = parsed.GetRequiredValue(name) };
+                var reply = await cluster.AskAccessAsync(client =>
+                    client.RevokeUserAsync(request, cancellationToken: token).ResponseAsync
+                );
+                Console.WriteLine($"user {request.Name} revoked");
+                if (request.Name == "admin")
+                    Console.WriteLine(
+                        "Each server writes a new admin.json. Import it again elsewhere, and run `orch kubeconfig --merge`."
+                    );
+                if (reply.RemainingRoles.Count > 0)
+                    await Console.Error.WriteLineAsync(
+                        $"warning: a new user of this name would still get: {Listed(reply.RemainingRoles)}"
+                    );
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    static string[] Row(UserSummary user) =>
+        [
+            user.Name,
+            user.Status,
+            Listed(user.Roles),
+            Listed(user.Groups),
+            user.ExpiresUnixSeconds == 0 ? "-" : TokenCommand.Until(user.ExpiresUnixSeconds),
+        ];
+
+    static string Listed(IEnumerable<string> names) => string.Join(',', names.DefaultIfEmpty("<none>"));
+}
