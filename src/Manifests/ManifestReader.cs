@@ -13,10 +13,10 @@ namespace Orchestrator.Manifests;
 /// Turns the text of manifests into objects, or into every problem they have: syntax, schema, rules between fields, duplicates. The CLI and the API
 /// use the same function, so that they never disagree.
 /// </summary>
-public sealed class ManifestReader
+public sealed partial class ManifestReader
 {
     readonly string _namespace;
-    readonly ResourceRegistry _registry;
+    ResourceRegistry _registry;
     readonly List<ManifestObject> _objects = [];
     readonly List<Problem> _problems = [];
     readonly List<Problem> _warnings = [];
@@ -26,17 +26,22 @@ public sealed class ManifestReader
 
     /// <param name="files">The files in the order in which their objects are applied.</param>
     /// <param name="namespace">The namespace of objects that don't name one.</param>
-    public static ManifestSet Read(IReadOnlyList<ManifestFile> files, string @namespace = Namespace.Default, ResourceRegistry? registry = null)
+    /// <param name="discover">Gets the cluster's kinds, or null if it serves no custom ones. Called only if an object is not of a built-in group.</param>
+    public static ManifestSet Read(IReadOnlyList<ManifestFile> files, string @namespace = Namespace.Default, Func<ResourceRegistry?>? discover = null)
     {
-        var reader = new ManifestReader(@namespace, registry);
+        var reader = new ManifestReader(@namespace, null);
+        List<Node> all = [];
         foreach (var file in files)
         {
             var before = reader._problems.Count;
             var documents = YamlText.Read(file.Name, file.Text, reader._problems);
             if (documents.Count == 0 && reader._problems.Count == before)
                 reader._problems.Add(new Problem(new Place(file.Name, 0, 0), "", "holds no object; a manifest starts with apiVersion and kind"));
-            foreach (var document in documents) reader.Document(document, "");
+            all.AddRange(documents);
         }
+
+        if (discover is not null) reader.AddCustomKinds(all, discover);
+        foreach (var document in all) reader.Document(document, "");
 
         return reader.Result();
     }
@@ -90,7 +95,7 @@ public sealed class ManifestReader
         }
 
         var check = new SchemaCheck(_problems, _warnings, kind.Kind!); // a document is a list or of a kind
-        var json = check.CheckDocument(mapping, path);
+        var json = kind.Kind is { Custom: { } custom } ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
         if (json is not null) Name(mapping, json, kind.Kind!);
         if (json is null || _problems.Count > before) Findings(mapping, path, json, kind.Kind!, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
         else Accept(mapping, path, json, kind.Kind!);
@@ -108,7 +113,7 @@ public sealed class ManifestReader
         if (kind.Namespaced && json["metadata"] is JsonObject metadata && !metadata.ContainsKey("namespace")) metadata["namespace"] = _namespace;
         if (Decoded(json, kind) is not { } written || !Report(mapping, path, written, kind)) return;
         foreach (var (below, message) in AnnotationWarnings.Of(written)) _warnings.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
-        PlainText.PutIntoData(json);
+        if (kind.IsBuiltIn) PlainText.PutIntoData(json);
         if (Decoded(json, kind) is { } resource) _objects.Add(new ManifestObject(mapping.Place, json, resource) { Source = mapping });
     }
 
@@ -145,6 +150,7 @@ public sealed class ManifestReader
         var version = Said("apiVersion");
         var name = Said("kind");
         if (version is null || name is null) return null;
+        if (_registry.FindByKind(version.Text, name.Text) is { Custom: not null } custom) return (custom, null);
         if (name.Text == "List" && mapping.Find("items") is SequenceNode items) return (null, items);
         var stored = _registry.All.Where(each => each.Kind == name.Text && _registry.FindByStorageName(each.StorageName) == each).ToList();
         var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();

@@ -12,9 +12,10 @@ namespace Orchestrator.Manifests;
 /// <summary>Turns a whole object in JSON, with its status and system fields, into the record that is stored.</summary>
 public static class StoredForm
 {
-    /// <summary>The record of a kind, or <see cref="Unstructured"/>.</summary>
+    /// <summary>The record that a kind's objects are read into: <see cref="Unstructured"/> if it has none, or has a CRD.</summary>
     public static JsonTypeInfo RecordOf(this ResourceDefinition kind) =>
-        Kinds.Find(kind.ApiVersion, kind.Kind)?.Schema ?? ModelJson.SchemaOf<Unstructured>();
+        (kind.Custom is null ? Kinds.Find(kind.ApiVersion, kind.Kind)?.Schema : null)
+        ?? ModelJson.SchemaOf<Unstructured>();
 
     /// <summary>The JSON that the record can be deserialized from; null if there are problems.</summary>
     public static JsonObject? Check(JsonObject json, ResourceDefinition kind, out IReadOnlyList<Problem> problems)

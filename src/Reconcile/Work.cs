@@ -72,6 +72,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             && earlier.Controller() is { } former && former.Uid != later.Controller()?.Uid && ControllerOf(former.Kind) is { } bereft)
             yield return new Work(bereft, resource.Namespace, former.Name); // it has one object less
         if (resource is Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or EndpointSlice or Pod) yield return Waiting(resource.Namespace); // pods may wait for it
+        if (change.Key == ControllerSwitches.Key) yield return Balanced;
+        if (change.Key == ControllerSwitches.Key || change.Key.Kind == Crds.StorageName) yield return Gateways;
         switch (resource)
         {
             case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):
@@ -252,7 +254,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Dependencies => DependencyReconciler.Reconcile(state, Namespace, now),
         Controller.Ingresses => IngressReconciler.Reconcile(state, now),
         Controller.Gateways => GatewayReconciler.Reconcile(state, now),
-        Controller.LoadBalancers => LoadBalancerReconciler.Reconcile(state, ipv6),
+        Controller.LoadBalancers => ControllerSwitches.IsOn(state, ControllerSwitches.MetalLb) ? LoadBalancerReconciler.Reconcile(state, ipv6) : LoadBalancerHandover.Reconcile(state, now),
         Controller.Volumes => ClaimReconciler.Phases(state),
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => TaintReconciler.Reconcile(state, now),

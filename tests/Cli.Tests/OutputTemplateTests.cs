@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Testing;
@@ -74,7 +75,7 @@ public sealed class OutputTemplateTests : IDisposable
     public async Task What_kubectl_rejects_is_rejected(string output)
     {
         Assert.NotEqual(0, (await KubectlAsync(output)).ExitCode);
-        Assert.Throws<CliException>(() => Ours(output));
+        Assert.True(Xunit.Record.Exception(() => Ours(output)) is CliException or ApiException);
     }
 
     [Fact]
@@ -97,7 +98,7 @@ public sealed class OutputTemplateTests : IDisposable
             for (var changes = random.Next(1, 4); changes > 0; changes--)
                 text[random.Next(text.Length)] = Characters[random.Next(Characters.Length)];
             var failure = Record.Exception(() => Ours($"jsonpath={new string(text)}"));
-            Assert.True(failure is null or CliException, $"{new string(text)}: {failure}");
+            Assert.True(failure is null or CliException or ApiException, $"{new string(text)}: {failure}");
         }
     }
 

@@ -19,14 +19,14 @@ public sealed class ObjectDecoder
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
     );
 
-    readonly FieldPathStack _path = new();
+    readonly FieldPathStack _path;
     ReportedPaths? _unknown;
 
     // The decoded fields of the structs that are being decoded, by position. Entries from _top on are null.
     JsonNode?[] _slots = new JsonNode?[128];
     int _top;
 
-    ObjectDecoder(ReportedPaths? unknown) => _unknown = unknown;
+    ObjectDecoder(FieldPathStack path, ReportedPaths? unknown) => (_path, _unknown) = (path, unknown);
 
     /// <summary>
     /// Returns a new tree: unknown fields pruned, omitempty fields without a value dropped, all others filled in, fields in Go's order,
@@ -36,11 +36,16 @@ public sealed class ObjectDecoder
     /// <exception cref="ApiException">400: a value has the wrong type.</exception>
     public static JsonObject Decode(JsonObject input, Schema schema, ICollection<string>? unknownFields = null)
     {
+        if (schema.Structural is { } custom)
+            return CustomObjectDecoder.Decode(input, custom, unknownFields)!.AsObject(); // an object stays one
         var unknown = unknownFields is null ? null : new ReportedPaths();
-        var decoded = new ObjectDecoder(unknown).DecodeValue(input, schema)!.AsObject(); // an object stays one
+        var decoded = DecodeAt(new FieldPathStack(), input, schema, unknown);
         unknown?.All.ForEach(unknownFields!.Add); // null together
         return decoded;
     }
+
+    internal static JsonObject DecodeAt(FieldPathStack path, JsonNode input, Schema schema, ReportedPaths? unknown) =>
+        new ObjectDecoder(path, unknown).DecodeValue(input, schema)!.AsObject(); // an object stays one
 
     /// <returns>Null for a zero time or an empty union.</returns>
     JsonNode? DecodeValue(JsonNode node, Schema schema)

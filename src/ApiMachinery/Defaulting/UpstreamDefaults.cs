@@ -15,8 +15,13 @@ public static class UpstreamDefaults
 
     /// <summary>In place, and idempotent.</summary>
     /// <param name="decoded">As ObjectDecoder returns it. It stays in that form.</param>
-    public static void Apply(JsonObject decoded, Schema schema) =>
-        Plans.GetValue(schema, each => Compile(each, [])).Run(decoded);
+    public static void Apply(JsonObject decoded, Schema schema)
+    {
+        if (schema.Structural is { } custom)
+            new SchemaDefaults().Apply(decoded, custom);
+        else
+            Plans.GetValue(schema, each => Compile(each, [])).Run(decoded);
+    }
 
     static Plan Compile(Schema schema, Dictionary<Schema, Plan?> compiled)
     {

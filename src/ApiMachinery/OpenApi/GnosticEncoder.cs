@@ -5,7 +5,7 @@ namespace Orchestrator.ApiMachinery.OpenApi;
 
 /// <summary>
 /// Encodes an OpenAPI 2 document as the protobuf message <c>openapi.v2.Document</c> of the gnostic project, the only form in which
-/// client-go reads it. It covers the keywords that <see cref="OpenApiDocuments"/> produces.
+/// client-go reads it. It covers the keywords that kubectl validates and explains with.
 /// </summary>
 static class GnosticEncoder
 {
@@ -73,8 +73,9 @@ static class GnosticEncoder
         new Message()
             .Text(1, schema["$ref"])
             .Text(2, schema["format"])
+            .Text(4, schema["description"])
             .Text(19, schema["required"])
-            .Add(21, schema["additionalProperties"], each => Wrap(1, Schema(each)))
+            .Add(21, schema["additionalProperties"] as JsonObject, each => Wrap(1, Schema(each)))
             .Add(22, schema["type"], each => new Message().Text(1, each))
             .Add(23, schema["items"], each => Wrap(1, Schema(each)))
             .Add(25, schema["properties"], each => new Message().Named(1, each, Schema))

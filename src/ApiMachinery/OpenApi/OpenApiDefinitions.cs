@@ -25,22 +25,30 @@ sealed class OpenApiDefinitions(bool isV3)
 
     /// <summary>A reference to the schema of a kind.</summary>
     public JsonObject Kind(string apiVersion, string kind, Schema schema) =>
-        DefineKind(NameOf(apiVersion, kind, schema), apiVersion, kind, () => Describe(schema));
+        DefineKind(NameOf(apiVersion, kind, schema), apiVersion, kind, () =>
+            schema.Structural is { } custom ? Publish(custom) : Describe(schema)
+        );
 
     /// <summary>A reference to the schema of the list of a kind.</summary>
-    public JsonObject List(string apiVersion, string kind, Schema schema) =>
-        DefineKind($"{NameOf(apiVersion, kind, schema)}List", apiVersion, $"{kind}List", () => new()
-            {
-                ["type"] = "object",
-                ["required"] = Texts(["items"]),
-                ["properties"] = new JsonObject
+    public JsonObject List(string apiVersion, string kind, string listKind, Schema schema) =>
+        DefineKind(
+            schema.Name is { } name ? $"{name}List" : NameOf(apiVersion, listKind, schema),
+            apiVersion,
+            listKind,
+            () =>
+                new()
                 {
-                    ["apiVersion"] = Type("string"),
-                    ["items"] = new JsonObject { ["type"] = "array", ["items"] = Kind(apiVersion, kind, schema) },
-                    ["kind"] = Type("string"),
-                    ["metadata"] = Use(UpstreamSchemas.ListMeta),
-                },
-            });
+                    ["type"] = "object",
+                    ["required"] = Texts(["items"]),
+                    ["properties"] = new JsonObject
+                    {
+                        ["apiVersion"] = Type("string"),
+                        ["items"] = new JsonObject { ["type"] = "array", ["items"] = Kind(apiVersion, kind, schema) },
+                        ["kind"] = Type("string"),
+                        ["metadata"] = Use(UpstreamSchemas.ListMeta),
+                    },
+                }
+        );
 
     public static JsonObject Type(string type, string? format = null) =>
         format is null ? new() { ["type"] = type } : new() { ["type"] = type, ["format"] = format };
@@ -109,6 +117,50 @@ sealed class OpenApiDefinitions(bool isV3)
         if (isV3 && schema.EnumValues.Count > 0)
             described["enum"] = Texts(schema.EnumValues);
         return described;
+    }
+
+    /// <summary>A CRD's own schema. Version 2 leaves out what it can't express, so that clients reject no valid object.</summary>
+    JsonObject Publish(StructuralSchema schema)
+    {
+        var published = new JsonObject(
+            schema
+                .Json.Where(each =>
+                    each is { Value: not null, Key: not ("properties" or "items") }
+                    && (isV3 || each.Key is not ("allOf" or "anyOf" or "oneOf" or "not" or "nullable" or "default"))
+                )
+                .Select(each => KeyValuePair.Create(each.Key, each.Value?.DeepClone()))
+        );
+        if (schema.AdditionalProperties is { } values)
+            published["additionalProperties"] = Publish(values);
+        if (
+            !isV3
+            && published.Remove("required")
+            && schema.Required.Where(name => schema.ForField(name)?.IsNullable != true).ToJsonStrings()
+                is { Count: > 0 } required
+        )
+            published["required"] = required;
+        if (!isV3 && (schema.IsNullable || schema.PreservesUnknownFields || schema is { Type: "array", Items: null }))
+        {
+            if (!schema.IsRoot)
+                published.Remove("type");
+            return published;
+        }
+
+        if (schema.Items is { } items)
+            published["items"] = Publish(items);
+        var properties = new JsonObject(
+            schema.Properties.Select(each => KeyValuePair.Create(each.Key, (JsonNode?)Publish(each.Value)))
+        );
+        if (schema.IsResource)
+        {
+            properties.TryAdd("apiVersion", Type("string"));
+            properties.TryAdd("kind", Type("string"));
+            properties["metadata"] = Use(UpstreamSchemas.ObjectMeta);
+        }
+
+        if (properties.Count > 0)
+            published["properties"] = properties;
+        return published;
     }
 
     JsonObject DescribeArray(Schema schema)

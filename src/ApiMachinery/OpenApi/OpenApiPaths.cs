@@ -54,7 +54,7 @@ sealed class OpenApiPaths(OpenApiDefinitions definitions, bool isV3)
     {
         var root = $"/{GroupVersionPath(resource)}";
         var collection = $"{root}{(resource.Namespaced ? "/namespaces/{namespace}" : "")}/{resource.Plural}";
-        var body = new Body(resource.ApiVersion, resource.Kind, resource.Schema, resource.IsBuiltIn);
+        var body = new Body(resource.ApiVersion, resource.Kind, resource.Schema, resource.IsBuiltIn, resource.ListKind);
         foreach (var verb in resource.Verbs.Where(each => each != "watch"))
             AddOperation(
                 verb is "list" or "create" or "deletecollection" ? collection : $"{collection}/{{name}}",
@@ -121,7 +121,7 @@ sealed class OpenApiPaths(OpenApiDefinitions definitions, bool isV3)
                 );
 
             var response =
-                verb == "list" ? definitions.List(body.ApiVersion, body.Kind, schema)
+                verb == "list" ? definitions.List(body.ApiVersion, body.Kind, body.ListKind, schema)
                 : method == "delete" ? definitions.Kind("v1", "Status", UpstreamSchemas.Status)
                 : Object();
             AddResponse(operation, Json, response);
@@ -193,5 +193,5 @@ sealed class OpenApiPaths(OpenApiDefinitions definitions, bool isV3)
         return parameter;
     }
 
-    sealed record Body(string ApiVersion, string Kind, Schema? Schema, bool IsBuiltIn);
+    sealed record Body(string ApiVersion, string Kind, Schema? Schema, bool IsBuiltIn, string ListKind = "");
 }

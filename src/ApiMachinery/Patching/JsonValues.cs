@@ -7,7 +7,7 @@ using Orchestrator.ApiMachinery.Errors;
 namespace Orchestrator.ApiMachinery.Patching;
 
 /// <summary>Reads, compares and copies JSON nodes the same way whether they were parsed or built.</summary>
-static class JsonValues
+public static class JsonValues
 {
     /// <summary>The default limit of the JSON parser. It bounds the recursion over a request body.</summary>
     public const int MaxInputDepth = 64;

@@ -5,7 +5,11 @@ public static class KindLookup
 {
     /// <summary>The kinds whose objects are stored, each in its stored version.</summary>
     public static IEnumerable<ResourceDefinition> Stored(this ResourceRegistry registry) =>
-        registry.All.Where(kind => kind.StoredAs is null && kind.Verbs.Contains("get"));
+        registry
+            .All.Where(kind => kind.Verbs.Contains("get"))
+            .Select(registry.StoredVersionOf)
+            .OfType<ResourceDefinition>()
+            .Distinct();
 
     /// <summary>Whether the word is a released name of EndpointSlices. Kubernetes means Endpoints by it.</summary>
     public static bool IsEndpointSliceAlias(string word) => Same(word, "endpoints") || Same(word, "ep");
@@ -22,11 +26,22 @@ public static class KindLookup
             && (parts is not [_, var qualifier] || IsIn(kind, qualifier))
             && kind.Verbs.Contains("get")
         );
-        return found?.StoredAs is { } version ? registry.FindByKind(version, found.Kind) : found;
+        // A word keeps its built-in meaning when another group defines a kind of the same name.
+        if (registry != registry.BuiltIn && registry.BuiltIn.FindByWord(word) is { } own)
+            found = registry.FindByKind(own.ApiVersion, own.Kind);
+        return found is null ? null : registry.StoredVersionOf(found);
     }
 
+    static ResourceDefinition? StoredVersionOf(this ResourceRegistry registry, ResourceDefinition kind) =>
+        kind.StoredAs is { } version
+            ? registry.FindByKind(version, kind.Kind) ?? registry.FindByStorageName(kind.StorageName)
+            : kind;
+
     static bool IsNamed(ResourceDefinition kind, string name) =>
-        Same(kind.Plural, name) || Same(kind.Kind, name) || kind.ShortNames.Any(each => Same(each, name));
+        Same(kind.Plural, name)
+        || Same(kind.Kind, name)
+        || Same(kind.Singular, name)
+        || kind.ShortNames.Any(each => Same(each, name));
 
     static bool IsIn(ResourceDefinition kind, string qualifier) =>
         Same(qualifier, kind.Group)

@@ -12,7 +12,20 @@ public sealed record ResourceDefinition(string Group, string Version, string Kin
 
     public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";
 
-    public string Singular => Kind.ToLowerInvariant();
+    public string Singular
+    {
+        get => field ?? Kind.ToLowerInvariant();
+        init;
+    }
+
+    public string ListKind
+    {
+        get => field ?? $"{Kind}List";
+        init;
+    }
+
+    /// <summary>Set if a CustomResourceDefinition defines it.</summary>
+    public CustomVersion? Custom { get; init; }
 
     /// <summary>As errors name it: <c>deployments.apps</c>, <c>pods</c>.</summary>
     public string GroupResource => Group.Length == 0 ? Plural : $"{Plural}.{Group}";

@@ -5,10 +5,10 @@ public sealed class ResourceRegistry(IReadOnlyList<ResourceDefinition> definitio
 {
     // Each index is built on first use, so that a command which only needs names starts fast.
     Dictionary<(string, string), ResourceDefinition> ByPlural =>
-        field ??= definitions.ToDictionary(each => (each.ApiVersion, each.Plural));
+        field ??= All.ToDictionary(each => (each.ApiVersion, each.Plural));
 
     Dictionary<(string, string), ResourceDefinition> ByKind =>
-        field ??= definitions.ToDictionary(each => (each.ApiVersion, each.Kind));
+        field ??= All.ToDictionary(each => (each.ApiVersion, each.Kind));
 
     Dictionary<string, ResourceDefinition> ByStorageName =>
         field ??= definitions
@@ -16,7 +16,28 @@ public sealed class ResourceRegistry(IReadOnlyList<ResourceDefinition> definitio
             .ToDictionary(each => each.StorageName, StringComparer.Ordinal);
 
     /// <summary>In the order of discovery: a group's preferred version comes first.</summary>
-    public IReadOnlyList<ResourceDefinition> All => definitions;
+    public IReadOnlyList<ResourceDefinition> All =>
+        field ??= [.. definitions.Where(each => each.Custom?.IsServed != false)];
+
+    /// <summary>This registry as it is without any CustomResourceDefinition.</summary>
+    public ResourceRegistry BuiltIn
+    {
+        get => field ?? this;
+        init;
+    }
+
+    HashSet<string> ReservedGroups =>
+        field ??= [
+            .. definitions.Where(each => each.IsBuiltIn || !each.Verbs.Contains("create")).Select(each => each.Group),
+        ];
+
+    /// <summary>Whether the group is one of Kubernetes itself, which no CustomResourceDefinition may add to.</summary>
+    public bool IsReserved(string group) => BuiltIn.ReservedGroups.Contains(group);
+
+    /// <summary>The version of a kind that an object is in, also if that is not served. Null if it is not defined.</summary>
+    public ResourceDefinition? FindFor(Model.Meta.Resource resource) =>
+        FindByKind(resource.ApiVersion, resource.Kind)
+        ?? definitions.FirstOrDefault(each => each.Kind == resource.Kind && each.ApiVersion == resource.ApiVersion);
 
     public ResourceDefinition? FindByPlural(string apiVersion, string plural) =>
         ByPlural.GetValueOrDefault((apiVersion, plural));

@@ -39,6 +39,9 @@ public sealed class Schema
     /// <summary>The types that an <see cref="SchemaType.Any"/> is limited to, in the order of their protobuf numbers.</summary>
     public IReadOnlyList<Schema> Alternatives { get; init; } = [];
 
+    /// <summary>Set at the root of a custom resource, which is decoded, defaulted and published by it.</summary>
+    public StructuralSchema? Structural { get; init; }
+
     internal StructLayout Layout => field ??= new(Fields);
 }
 

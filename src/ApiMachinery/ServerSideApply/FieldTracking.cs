@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
 
 namespace Orchestrator.ApiMachinery.ServerSideApply;
 
@@ -15,8 +16,6 @@ public static class FieldTracking
     const string BeforeFirstApply = "before-first-apply";
 
     const string ScaleVersion = "autoscaling/v1";
-
-    static readonly FieldSet Replicas = FieldSet.OfPaths("spec.replicas");
 
     /// <summary>Records a create, update or patch. Both objects are decoded and defaulted.</summary>
     /// <param name="live">Null for a create.</param>
@@ -92,16 +91,24 @@ public static class FieldTracking
 
     /// <summary>Records a write to <c>/scale</c> in the parent object.</summary>
     /// <param name="owner">Only its manager counts: the entry has the parent's version and, as in Kubernetes, no time.</param>
-    public static JsonObject Scale(JsonObject live, JsonObject updated, FieldOwner owner, bool apply, bool force)
+    public static JsonObject Scale(
+        JsonObject live,
+        JsonObject updated,
+        FieldOwner owner,
+        bool apply,
+        bool force,
+        string path = ".spec.replicas"
+    )
     {
+        var replicas = FieldSet.OfPaths(path.TrimStart('.'));
         var version = JsonValues.TextOf(live["apiVersion"]) ?? owner.ApiVersion;
-        var writer = ManagedEntry.Of(owner with { ApiVersion = version, Subresource = "scale" }, apply, Replicas) with
+        var writer = ManagedEntry.Of(owner with { ApiVersion = version, Subresource = "scale" }, apply, replicas) with
         {
             Time = null,
         };
         var entries = ManagedFields.Read(live);
-        var isOwned = entries.Exists(entry => !entry.Fields.Intersect(Replicas).IsEmpty);
-        var taken = new FieldChanges(Replicas, FieldSet.Empty);
+        var isOwned = entries.Exists(entry => !entry.Fields.Intersect(replicas).IsEmpty);
+        var taken = new FieldChanges(replicas, FieldSet.Empty);
         // A Scale omits zero replicas. Scaling to zero therefore removes the field, and applying zero adds it.
         var (before, after) = (ReplicasOf(live), ReplicasOf(updated));
         if (!apply)
@@ -117,13 +124,12 @@ public static class FieldTracking
         {
             var others = entries.Where(entry => entry.Id != writer.Id);
             if (!force)
-                ApplyConflicts.RequireNone(others.Select(entry => entry with { ApiVersion = ScaleVersion }), Replicas);
+                ApplyConflicts.RequireNone(others.Select(entry => entry with { ApiVersion = ScaleVersion }), replicas);
             entries = entries.Without(taken);
         }
         return ManagedFields.Write(updated, entries.With(writer));
 
-        static string ReplicasOf(JsonObject parent) =>
-            JsonValues.Canonical(JsonValues.Field(parent["spec"], "replicas") ?? 0);
+        string ReplicasOf(JsonObject parent) => JsonValues.Canonical(parent.Descendant(path) ?? 0);
     }
 
     /// <summary>The live object itself if only the times in managedFields differ, so that nothing is written.</summary>

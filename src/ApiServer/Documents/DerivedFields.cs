@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -31,6 +33,18 @@ static class DerivedFields
                 break;
             case Node { Status.NodeInfo.AgentVersion: { } version }:
                 At(json, "status", "nodeInfo").TryAdd("kubeletVersion", KubernetesVersion.Of(version));
+                break;
+            case IpAddressPool { Spec.AutoAssign: false }:
+                At(json, "spec").TryAdd("autoAssign", false); // a record leaves false out, and the real CRD defaults to true
+                break;
+            case Gateway or HttpRoute:
+                foreach (
+                    var condition in json["status"]
+                        .ObjectsIn("parents")
+                        .Append(json["status"])
+                        .SelectMany(each => each.ObjectsIn("conditions"))
+                )
+                    condition.TryAdd("message", ""); // the real CRDs require one
                 break;
             case Service service:
                 AddToService(service.Spec, At(json, "spec"));

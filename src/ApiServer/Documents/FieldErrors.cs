@@ -9,6 +9,7 @@ static class FieldErrors
         message switch
         {
             "is required" => FieldError.Required(path),
+            _ when UpstreamReason(message) is { } reason => new(reason, path, message),
             _ when message.StartsWith("can't be changed", StringComparison.Ordinal) => FieldError.Invalid(
                 path,
                 "Invalid value: field is immutable" // operators and Helm look for these words
@@ -19,5 +20,21 @@ static class FieldErrors
                 $"Duplicate value: {message}"
             ),
             _ => FieldError.Invalid(path, $"Invalid value: {message}"),
+        };
+
+    /// <summary>Of a message that has upstream's form already.</summary>
+    static string? UpstreamReason(string message) =>
+        message.Split(':', 2)[0] switch
+        {
+            "Invalid value" when message.Contains(" in body must be of type ", StringComparison.Ordinal) =>
+                "FieldValueTypeInvalid",
+            "Invalid value" => "FieldValueInvalid",
+            "Required value" => "FieldValueRequired",
+            "Unsupported value" => "FieldValueNotSupported",
+            "Duplicate value" => "FieldValueDuplicate",
+            "Forbidden" => "FieldValueForbidden",
+            "Too long" => "FieldValueTooLong",
+            "Too many" => "FieldValueTooMany",
+            _ => null,
         };
 }

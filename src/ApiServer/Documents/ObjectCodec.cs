@@ -13,7 +13,7 @@ using Orchestrator.Model.Meta;
 namespace Orchestrator.ApiServer.Documents;
 
 /// <summary>Converts between stored records and the objects that Kubernetes clients see, for one served version of a kind.</summary>
-public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition served)
+public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefinition served)
 {
     static readonly string[] Parts = ["spec", "status"];
 
@@ -25,7 +25,9 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
     /// <param name="version">In place of the object's own.</param>
     public JsonObject Present(Resource resource, ResourceVersion? version = null)
     {
-        var document = Convert(Show(resource, Raw(resource)), served);
+        var document = served.Custom is { } custom
+            ? ShowCustom(resource, custom)
+            : Convert(Show(resource, Raw(resource)), served);
         var metadata = (document["metadata"] ??= new JsonObject()).AsObject();
         if (resource.Metadata.ResourceVersion is not null)
             metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
@@ -42,6 +44,8 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
     /// <exception cref="ApiException">A record can't hold it.</exception>
     public Resource Store(JsonObject document, (Resource Resource, JsonObject Document)? live)
     {
+        if (served.Custom is not null || SourceForm.IsIn(live?.Resource)) // the latter has outlived its CRD
+            return StoreCustom(document, live?.Resource);
         var wanted = Convert(document, _stored);
         var before = live is null ? null : Convert(live.Value.Document, _stored);
         var json = live is null ? wanted : KeepUnchanged(wanted, before!, Raw(live.Value.Resource), _stored.Schema); // both or neither
@@ -98,9 +102,9 @@ public sealed class ObjectCodec(ResourceRegistry registry, ResourceDefinition se
     {
         var bytes = ModelJson.Encode(resource);
         var json = JsonNode.Parse(bytes)!.AsObject(); // a record is an object
-        if (ExactValues.MayBeIn(bytes))
+        if (resource is not Unstructured && ExactValues.MayBeIn(bytes))
             ExactValues.Resolve(json, ModelJson.SchemaOf(resource.GetType()), apply: true);
-        return json;
+        return SourceForm.Restore(resource, json);
     }
 
     /// <summary>

@@ -22,10 +22,17 @@ sealed class ObjectFilter(
     public bool HasSelector => labels is not null || !fields.IsEmpty;
 
     public bool Takes(Resource resource) =>
+        MayTake(resource) && (fields.IsEmpty || fields.Matches(resource, each => codec.Present(each)));
+
+    /// <summary>The objects that <see cref="From"/> may have to present to match their fields.</summary>
+    public IEnumerable<Resource> Examined(ClusterState state) =>
+        fields.IsEmpty ? [] : Candidates(state, null).Where(MayTake);
+
+    /// <summary>By all but the field selector.</summary>
+    public bool MayTake(Resource resource) =>
         resource.Key.Kind == StorageName
         && (_namespace.Length == 0 || resource.Namespace == _namespace)
-        && labels?.Invoke(resource.Metadata.Labels) != false
-        && (fields.IsEmpty || fields.Matches(resource, each => codec.Present(each)));
+        && labels?.Invoke(resource.Metadata.Labels) != false;
 
     /// <summary>Sorted by namespace and name.</summary>
     /// <param name="after">Only objects that are sorted after this one.</param>

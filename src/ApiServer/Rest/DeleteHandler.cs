@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Meta;
@@ -9,7 +10,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Delete and deletecollection.</summary>
-sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimeProvider clock) : IRestHandler
+sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimeProvider clock, VersionConverter converter)
+    : IRestHandler
 {
     /// <summary>Objects of a collection that go in one command: a revision keeps all of them as they were.</summary>
     const int BatchSize = 250;
@@ -18,7 +20,7 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
 
     public async Task HandleAsync(RestRequest request)
     {
-        var view = new ObjectView(request, clock);
+        var view = new ObjectView(request, clock, converter);
         var body = await RequestBody.ReadAsync(request);
         var options = DeleteOptions.From(request, body.Json is null ? null : body.AsObject());
         await (
@@ -43,15 +45,15 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
         var outcome = await pipeline.WriteAsync(write, request.Token);
         var live = outcome.Before.Find(request.Key)!; // the step was made of it
         request.Http.Response.Warn(outcome.Decision.Steps[0].Warnings);
-        await request.Http.Response.WriteJsonAsync(
+        await (
             outcome.Stored[0] switch
             {
-                { } marked => view.Of(write.DryRun ? WriteHandler.WithVersionOf(marked, live) : marked),
-                null when request.Kind.ReturnsDeletedObject => view.Of(
+                { } marked => view.WriteAsync(write.DryRun ? WriteHandler.WithVersionOf(marked, live) : marked),
+                null when request.Kind.ReturnsDeletedObject => view.WriteAsync(
                     AsDeleted(live),
-                    write.DryRun ? null : ResourceVersion.EndOf(outcome.Revision)
+                    version: write.DryRun ? null : ResourceVersion.EndOf(outcome.Revision)
                 ),
-                null => Deleted(request, live),
+                null => request.Http.Response.WriteJsonAsync(Deleted(request, live)),
             }
         );
     }
@@ -60,6 +62,7 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
     {
         var filter = request.Filter();
         var state = await store.ReadAsync(request.Token);
+        await view.PrepareAsync(filter.Examined(state));
         var found = filter
             .From(state)
             .Take(request.Number("limit") is > 0 and < int.MaxValue and var limit ? (int)limit : int.MaxValue)

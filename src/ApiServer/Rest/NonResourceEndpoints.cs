@@ -42,8 +42,11 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
             _ => DiscoveryAsync(response, path, accept, registry),
         };
 
-        OpenApiDocuments OpenApi() => _openApi.GetValue(registry, each => new OpenApiDocuments(each));
+        OpenApiDocuments OpenApi() => OpenApiOf(registry);
     }
+
+    internal OpenApiDocuments OpenApiOf(ResourceRegistry registry) =>
+        _openApi.GetValue(registry, each => new OpenApiDocuments(each));
 
     JsonObject Version() =>
         new()
@@ -60,19 +63,28 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
         };
 
     // A client that gets another version of aggregated discovery than it asked for finds no resources at all.
-    static Task DiscoveryAsync(HttpResponse response, string path, string accept, ResourceRegistry registry)
+    internal static async Task DiscoveryAsync(
+        HttpResponse response,
+        string path,
+        string accept,
+        ResourceRegistry registry,
+        Func<string?, Task<JsonObject?>>? find = null
+    )
     {
         var aggregated = MediaRange
             .Parse(path is "/api" or "/apis" ? accept : "")
             .FirstOrDefault(range => range is { IsJson: true, As: "APIGroupDiscoveryList", Version: "v2" or "v2beta1" })
             ?.Version;
-        var document = DiscoveryDocuments.Find(registry, path, aggregated) ?? throw RequestPaths.NoSuchPath();
-        return aggregated is null
-            ? response.WriteJsonAsync(document)
-            : response.WriteJsonAsync(
-                document,
-                contentType: $"application/json;g=apidiscovery.k8s.io;v={aggregated};as=APIGroupDiscoveryList"
-            );
+        var document = (find is null ? DiscoveryDocuments.Find(registry, path, aggregated) : await find(aggregated))
+            ?? throw RequestPaths.NoSuchPath();
+        await (
+            aggregated is null
+                ? response.WriteJsonAsync(document)
+                : response.WriteJsonAsync(
+                    document,
+                    contentType: $"application/json;g=apidiscovery.k8s.io;v={aggregated};as=APIGroupDiscoveryList"
+                )
+        );
     }
 
     static Task TextAsync(HttpResponse response, int code, string text)

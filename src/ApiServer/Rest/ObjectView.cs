@@ -1,8 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Tables;
 
@@ -22,9 +25,11 @@ sealed class ObjectView
     readonly string _as;
     readonly string _metaVersion;
     readonly IReadOnlyList<Column> _columns;
+    readonly IReadOnlyList<PrinterColumn>? _customColumns;
+    readonly VersionConverter _converter;
 
     /// <exception cref="ApiException">406.</exception>
-    public ObjectView(RestRequest request, TimeProvider clock)
+    public ObjectView(RestRequest request, TimeProvider clock, VersionConverter converter)
     {
         var wanted = MediaRange
             .Parse(request.Http.Request.Headers.Accept.ToString())
@@ -42,12 +47,31 @@ sealed class ObjectView
         (_request, _clock, _metaVersion) = (request, clock, $"meta.k8s.io/{wanted.Version}");
         _as = wanted.As.StartsWith(MetadataKind, StringComparison.Ordinal) ? MetadataKind : wanted.As;
         _columns = _as == TableKind ? Table.Of(request.Kind.StorageName) : [];
+        _customColumns = _as == TableKind && request.Kind.Custom is { } custom ? PrinterColumn.Of(custom) : null;
+        _converter = converter;
+        request.Http.Response.Warn(request.Kind.Custom?.Warnings ?? []);
         if (_as == TableKind && request.Query("includeObject") is not ("" or "None" or "Metadata" or "Object"))
             throw ApiException.BadRequest("includeObject must be None, Metadata or Object");
     }
 
     /// <summary>Whether objects look the same to every client of this kind and version.</summary>
     public bool IsWhole => _as.Length == 0;
+
+    /// <summary>Call it before objects are filtered by their fields or shown: they may need a conversion webhook.</summary>
+    public Task PrepareAsync(params IEnumerable<Resource> resources) =>
+        _converter.PrepareAsync(_request.Codec, resources, _request.Token);
+
+    /// <summary>Responds with one object, or with its scale.</summary>
+    public async Task WriteAsync(Resource resource, int code = 200, ResourceVersion? version = null)
+    {
+        await PrepareAsync(resource);
+        await _request.Http.Response.WriteJsonAsync(
+            _request.Subresource == "scale"
+                ? ScaleWriter.Present(_request.Codec.Present(resource), _request.Kind)
+                : Of(resource, version),
+            code
+        );
+    }
 
     public JsonObject Of(Resource resource, ResourceVersion? version = null) =>
         _as switch
@@ -70,13 +94,18 @@ sealed class ObjectView
 
     public async Task WriteListAsync(JsonObject metadata, IEnumerable<Resource> items)
     {
+        await PrepareAsync(items);
+        if (IsWhole && _request.Kind.Custom is not null)
+            metadata.TryAdd("continue", "");
         var response = _request.Http.Response;
         response.BeginJson();
         await using var writer = new Utf8JsonWriter(response.BodyWriter, Responses.JsonOptions);
         writer.WriteStartObject();
         writer.WriteString(
             "kind",
-            _as == TableKind ? TableKind : $"{(IsWhole ? _request.Kind.Kind : MetadataKind)}List"
+            _as == TableKind ? TableKind
+                : IsWhole ? _request.Kind.ListKind
+                : $"{MetadataKind}List"
         );
         writer.WriteString("apiVersion", IsWhole ? _request.Kind.ApiVersion : _metaVersion);
         writer.WritePropertyName("metadata");
@@ -139,25 +168,30 @@ sealed class ObjectView
 
     JsonArray ColumnDefinitions() =>
         new([
-            .. _columns.Select(column => new JsonObject
-            {
-                ["name"] =
-                    column.Name == "IP"
-                        ? "IP"
-                        : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
-                ["type"] = "string",
-                ["format"] = column.Name == "NAME" ? "name" : "",
-                ["description"] = "",
-                ["priority"] = column.Wide ? 1 : 0,
-            }),
+            .. _customColumns?.Select(column => column.ToDefinition())
+                ?? _columns.Select(column => new JsonObject
+                {
+                    ["name"] =
+                        column.Name == "IP"
+                            ? "IP"
+                            : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
+                    ["type"] = "string",
+                    ["format"] = column.Name == "NAME" ? "name" : "",
+                    ["description"] = "",
+                    ["priority"] = column.Wide ? 1 : 0,
+                }),
         ]);
 
     JsonObject Row(Resource resource, ResourceVersion? version)
     {
         var now = _clock.GetUtcNow();
+        var cells =
+            _customColumns is not null && _request.Codec.Present(resource, version) is var document
+                ? _customColumns.Select(column => column.Cell(document, now))
+                : _columns.Select(column => (JsonNode?)column.Cell(resource, now));
         return new JsonObject
         {
-            ["cells"] = new JsonArray([.. _columns.Select(column => (JsonNode)column.Cell(resource, now))]),
+            ["cells"] = new JsonArray([.. cells]),
             ["object"] = _request.Query("includeObject") switch
             {
                 "None" => null,

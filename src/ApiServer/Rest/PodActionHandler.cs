@@ -15,7 +15,9 @@ namespace Orchestrator.ApiServer.Rest;
 sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
 {
     public bool Handles(RestRequest request) =>
-        request is { Verb: "create" } and ({ Subresource: "eviction" or "binding" } or { Kind.Plural: "bindings" });
+        request
+            is { Verb: "create", Kind.Group: "" }
+                and ({ Subresource: "eviction" or "binding" } or { Kind.Plural: "bindings" });
 
     public async Task HandleAsync(RestRequest request)
     {

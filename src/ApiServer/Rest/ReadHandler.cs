@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
-using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -9,7 +9,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Get and list. All pages of a list are of one revision.</summary>
-sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
+sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverter converter) : IRestHandler
 {
     public bool Handles(RestRequest request) =>
         request is { Verb: "get" or "list", Subresource: "" or "status" or "approval" or "scale" };
@@ -18,17 +18,15 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
 
     async Task GetAsync(RestRequest request)
     {
-        var view = new ObjectView(request, clock);
+        var view = new ObjectView(request, clock, converter);
         var found = (await request.ReadAsync(store)).Find(request.Key)
             ?? throw ApiException.NotFound(request.Kind, request.Name);
-        await request.Http.Response.WriteJsonAsync(
-            request.Subresource == "scale" ? ScaleWriter.Present(request.Codec.Present(found)) : view.Of(found)
-        );
+        await view.WriteAsync(found);
     }
 
     async Task ListAsync(RestRequest request)
     {
-        var (view, filter) = (new ObjectView(request, clock), request.Filter());
+        var (view, filter) = (new ObjectView(request, clock, converter), request.Filter());
         var limit = request.Number("limit") is > 0 and < int.MaxValue and var asked ? (int)asked : 0;
         var start = request.Query("continue") is { Length: > 0 } text ? ContinueToken.Parse(text) : null;
         ClusterState state;
@@ -51,6 +49,7 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock) : IRestHandler
             return;
         }
 
+        await view.PrepareAsync(filter.Examined(state));
         var items = filter.From(
             state,
             start is null ? null : new ResourceKey(filter.StorageName, start.Namespace, start.Name)

@@ -5,14 +5,17 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Meta;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Watch. It reads the store's buffer at the client's pace, so a client that stops reading holds nothing.</summary>
-sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
+sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConverter converter, ServedResources resources)
+    : IRestHandler
 {
     /// <summary>For a client that names no timeout, and the most that one may ask for.</summary>
     static readonly TimeSpan UsualTimeout = TimeSpan.FromHours(1),
@@ -34,7 +37,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
 
     public async Task HandleAsync(RestRequest request)
     {
-        var (view, filter) = (new ObjectView(request, clock), request.Filter());
+        var (view, filter) = (new ObjectView(request, clock, converter), request.Filter());
         var sendsInitial = SendsInitialEvents(request);
         var timeout = request.Number("timeoutSeconds") is > 0 and var seconds
             ? TimeSpan.FromSeconds(Math.Min(seconds, MaxTimeout.TotalSeconds))
@@ -45,6 +48,13 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
                 ? given
                 : ResourceVersion.EndOf(state.Revision);
 
+        if (sendsInitial)
+        {
+            await view.PrepareAsync(filter.Examined(state));
+            await view.PrepareAsync(filter.From(state));
+        }
+
+        await using var definition = new DefinitionWatch(store, resources, request.Kind);
         using var late = new CancellationTokenSource(timeout, clock);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Token, late.Token);
         var stream = new EventStream(this, request, view, ended.Token);
@@ -56,7 +66,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
             if (request.Flag("sendInitialEvents"))
                 stream.Bookmark(position, endsInitialEvents: true);
             await stream.FlushAsync();
-            await FollowAsync(filter, stream, position, ended.Token);
+            await FollowAsync(filter, stream, position, definition.Changed, ended.Token);
         }
         catch (CompactedException compacted)
         {
@@ -65,6 +75,10 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
                     $"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"
                 )
             );
+        }
+        catch (ApiException failure)
+        {
+            stream.Error(failure);
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
@@ -83,15 +97,21 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         return isGiven ? request.Flag("sendInitialEvents") : (request.Version() ?? default) == default;
     }
 
-    async Task FollowAsync(ObjectFilter filter, EventStream stream, ResourceVersion start, CancellationToken token)
+    async Task FollowAsync(
+        ObjectFilter filter,
+        EventStream stream,
+        ResourceVersion start,
+        CancellationToken redefined,
+        CancellationToken token
+    )
     {
         // From within a revision, that revision is read again.
         var after = Math.Max(0, start.IsEnd ? start.Revision : start.Revision - 1);
         var position = start;
-        while (true)
+        while (!redefined.IsCancellationRequested)
         {
             using var due = new CancellationTokenSource(BookmarkInterval, clock);
-            using var round = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token);
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token, redefined);
             try
             {
                 await foreach (var revision in store.WatchAsync(after, filter.StorageName, round.Token))
@@ -106,6 +126,12 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
                 await stream.FlushAsync();
             }
         }
+
+        // What came before the end is still sent, such as the deletions of a deleted CRD's objects.
+        var last = store.Current.Revision;
+        await using var rest = store.WatchAsync(after, token).GetAsyncEnumerator(token);
+        for (; after < last && await rest.MoveNextAsync(); after = rest.Current.Revision)
+            await SendAsync(filter, stream, start, rest.Current);
     }
 
     static async Task SendAsync(
@@ -115,6 +141,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         RevisionChanges revision
     )
     {
+        await stream.PrepareAsync(filter, revision);
         for (var index = 0; index < revision.Changes.Length; index++)
         {
             if (!start.Covers(revision.Revision, index) && filter.Sees(revision.Changes[index]) is var (type, resource))
@@ -160,6 +187,16 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock) : IRestHandler
         long _pending;
 
         public bool HasPending => _pending > 0;
+
+        public Task PrepareAsync(ObjectFilter filter, RevisionChanges revision) =>
+            request.Kind.Custom is null
+                ? Task.CompletedTask
+                : view.PrepareAsync(
+                    revision
+                        .Changes.SelectMany(change => new[] { change.Before, change.After })
+                        .OfType<Resource>()
+                        .Where(filter.MayTake)
+                );
 
         public Task WriteAsync(WatchEventType type, Resource resource, ResourceVersion version)
         {

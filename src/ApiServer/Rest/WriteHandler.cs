@@ -1,4 +1,5 @@
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
@@ -7,7 +8,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Create, update and patch of an object, its status or its scale.</summary>
-sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestHandler
+sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock, VersionConverter converter) : IRestHandler
 {
     public bool Handles(RestRequest request) =>
         request
@@ -19,7 +20,7 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestH
 
     public async Task HandleAsync(RestRequest request)
     {
-        var view = new ObjectView(request, clock);
+        var view = new ObjectView(request, clock, converter);
         var write = request.Write(await DecoderAsync(request));
         var outcome = await pipeline.WriteAsync(write, request.Token);
         var step = outcome.Decision.Steps[0];
@@ -27,10 +28,7 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock) : IRestH
         if (write.DryRun)
             written = WithVersionOf(written, outcome.Before.Find(written.Key));
         request.Http.Response.Warn(step.Warnings);
-        await request.Http.Response.WriteJsonAsync(
-            request.Subresource == "scale" ? ScaleWriter.Present(request.Codec.Present(written)) : view.Of(written),
-            step.Operation is Create ? 201 : 200
-        );
+        await view.WriteAsync(written, step.Operation is Create ? 201 : 200);
     }
 
     static async Task<Action<Draft>> DecoderAsync(RestRequest request)

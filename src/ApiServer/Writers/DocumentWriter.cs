@@ -75,6 +75,19 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 
     public void Patch(PatchType type, JsonNode? patch)
     {
+        // gRPC shows a custom resource in the version that it is stored in, so its patches are of that version.
+        if (
+            draft.Origin == Origin.Orch
+            && Kind.Custom is not null
+            && draft.State.Find(target.Key) is { } stored
+            && stored.ApiVersion != Kind.ApiVersion
+            && draft.Registry.FindFor(stored) is { } own
+        )
+        {
+            new DocumentWriter(draft, target with { Kind = own }).Patch(type, patch);
+            return;
+        }
+
         if (type == PatchType.Apply)
         {
             Apply(patch as JsonObject ?? throw ApiException.BadRequest("an apply patch must be an object"));
@@ -107,7 +120,9 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 
     internal void AddUpdate(Resource live, JsonObject before, JsonObject after)
     {
-        if (JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
+        // Writing a custom resource back unchanged is how it is migrated to a new storage version.
+        var isOutdated = Kind.Custom is not null && live.ApiVersion != (Kind.StoredAs ?? Kind.ApiVersion);
+        if (!isOutdated && JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
         {
             Add(new WriteStep(0, null) { Resource = live });
             return;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Writers;
@@ -11,12 +12,7 @@ namespace Orchestrator.ApiServer.Writers;
 static class IneffectiveFields
 {
     /// <summary>Features that are always off here. Charts often turn them off, and so get what they ask for.</summary>
-    static readonly string[] AlwaysOff =
-    [
-        "automountServiceAccountToken",
-        "enableServiceLinks",
-        "shareProcessNamespace",
-    ];
+    static readonly string[] AlwaysOff = ["enableServiceLinks", "shareProcessNamespace"];
 
     /// <summary>Each with its value, so that a caller can tell a new one from one that was there.</summary>
     public static IEnumerable<(string Path, string Value)> In(JsonObject document, JsonTypeInfo record) =>
@@ -33,7 +29,10 @@ static class IneffectiveFields
                 continue;
             if (value.GetValueKind() == JsonValueKind.False && AlwaysOff.Contains(name))
                 continue;
-            if (!record.Properties.Any(property => property.Name == name))
+            if (
+                !record.Properties.Any(property => property.Name == name)
+                && !ExtensionFieldsAttribute.Has(record.Type, name)
+            )
                 yield return (prefix + name, value.ToJsonString());
             if (ExactValues.RecordAt(record, name) is not { } inner)
                 continue;

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Admission;
@@ -15,24 +17,33 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
     readonly DocumentWriter _parent = new(draft, target);
     readonly BodyDecoder _decoder = new(target, ApiVersion, Kind, UpstreamSchemas.Find(ApiVersion, Kind)!); // it is built in
 
-    public static JsonObject Present(JsonObject parent)
+    static readonly ScalePaths OfWorkloads = new(".spec.replicas", ".status.replicas", "");
+
+    public static JsonObject Present(JsonObject parent, ResourceDefinition kind)
     {
+        var paths = kind.Custom?.Scale ?? OfWorkloads;
+        var status = new JsonObject { ["replicas"] = ReplicasAt(parent, paths.Status) };
+        var selector = kind.Custom is null
+            ? SelectorText(parent["spec"]?["selector"] as JsonObject ?? [])
+            : parent.Descendant(paths.Selector).AsString();
+        if (selector is { Length: > 0 })
+            status["selector"] = selector;
         var metadata = new JsonObject();
         foreach (var name in (string[])["name", "namespace", "uid", "resourceVersion", "creationTimestamp"])
-            metadata[name] = parent["metadata"]?[name]?.DeepClone();
+        {
+            if (parent["metadata"]?[name] is { } value)
+                metadata[name] = value.DeepClone();
+        }
+
         return new JsonObject
         {
             ["kind"] = Kind,
             ["apiVersion"] = ApiVersion,
             ["metadata"] = metadata,
-            ["spec"] = ReplicasIn(parent["spec"]) is not 0 and var replicas
+            ["spec"] = ReplicasAt(parent, paths.Spec) is not 0 and var replicas
                 ? new JsonObject { ["replicas"] = replicas }
                 : [],
-            ["status"] = new JsonObject
-            {
-                ["replicas"] = ReplicasIn(parent["status"]),
-                ["selector"] = SelectorText(parent["spec"]?["selector"] as JsonObject ?? []),
-            },
+            ["status"] = status,
         };
     }
 
@@ -48,9 +59,9 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
     void Write(Func<JsonObject, JsonObject> change, bool isApply)
     {
         var (live, before) = _parent.Live();
-        var scale = change(Present(before));
+        var scale = change(Present(before, target.Kind));
         _parent.CheckVersion(live, scale);
-        var replicas = ReplicasIn(scale["spec"]);
+        var replicas = ReplicasAt(scale, OfWorkloads.Spec);
         if (replicas < 0)
             throw ApiException.Invalid(
                 "autoscaling",
@@ -58,17 +69,31 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
                 target.Name,
                 [FieldError.Invalid("spec.replicas", $"Invalid value: {replicas}: must be greater than or equal to 0")]
             );
-        var after = before.DeepClone().AsObject();
-        after["spec"]!["replicas"] = replicas; // what can be scaled has a spec
+        var path = (target.Kind.Custom?.Scale ?? OfWorkloads).Spec;
+        var after = WithReplicas(before, target.Kind, replicas);
         var owner = new FieldOwner(target.Manager, target.Kind.ApiVersion, target.Subresource, draft.Now);
-        _parent.AddUpdate(live, before, FieldTracking.Scale(before, after, owner, isApply, target.Force));
+        _parent.AddUpdate(live, before, FieldTracking.Scale(before, after, owner, isApply, target.Force, path));
         draft.Steps[^1] = draft.Steps[^1] with { Warnings = _decoder.Warnings };
     }
 
-    static int ReplicasIn(JsonNode? part) =>
-        part?["replicas"] is { } number
-            ? int.Parse(number.ToJsonString(), System.Globalization.CultureInfo.InvariantCulture)
-            : 0;
+    static int ReplicasAt(JsonObject json, string path) => (int)(json.Descendant(path).AsDouble() ?? 0);
+
+    internal static JsonObject WithReplicas(JsonObject parent, ResourceDefinition kind, int replicas)
+    {
+        var path = (kind.Custom?.Scale ?? OfWorkloads).Spec;
+
+        // A CRD may have been stored unchecked, and the right to scale must reach nothing but the spec.
+        if (path.Split('.') is not ["", "spec", _, ..] names || names.Length > JsonBody.MaxDepth)
+            throw ApiException.BadRequest($"the specReplicasPath {path} is not a field below .spec");
+        var changed = parent.DeepClone().AsObject();
+        var holder = names[1..^1]
+            .Aggregate(changed, (json, name) =>
+                (json[name] ??= new JsonObject()) as JsonObject
+                ?? throw ApiException.BadRequest($"{name} in {path} is not an object")
+            );
+        holder[names[^1]] = replicas;
+        return changed;
+    }
 
     static string SelectorText(JsonObject selector)
     {

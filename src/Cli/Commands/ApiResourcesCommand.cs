@@ -5,7 +5,7 @@ using Orchestrator.Cli.Output;
 
 namespace Orchestrator.Cli.Commands;
 
-/// <summary><c>orch api-resources</c>: the kinds that commands can name. Needs no cluster.</summary>
+/// <summary><c>orch api-resources</c>: the kinds that commands can name. Without a cluster, the built-in ones.</summary>
 static class ApiResourcesCommand
 {
     public static Command Create()
@@ -31,7 +31,7 @@ static class ApiResourcesCommand
         command.SetAction(parsed =>
         {
             var kinds = KnownKinds
-                .All.Where(kind =>
+                .Served.Where(kind =>
                     (parsed.GetValue(group) ?? kind.Group) == kind.Group
                     && (parsed.GetValue(namespaced) ?? kind.Namespaced) == kind.Namespaced
                 )

@@ -65,7 +65,8 @@ static class DeleteCommand
                     if (parsed.GetValue(targets) is [var word, ..]) throw new CliException($"name objects or give -f, not both: {word}");
                     if (parsed.GetValue(fields) is not null) throw new CliException("give either -f or --field-selector");
                     var set = await ManifestFiles.CheckedAsync(paths, parsed.GetValue(recursive), shared, parsed, token);
-                    return set?.Objects.Reverse().Select(each => (KnownKinds.Of(each.Resource.Key.Kind), each.Resource.Namespace, each.Resource.Name)).ToList();
+                    // The objects of a kind that only the files define went with its definition.
+                    return set?.Objects.Reverse().Where(each => KnownKinds.Find(each.Resource.Key.Kind) is not null).Select(each => (KnownKinds.Of(each.Resource.Key.Kind), each.Resource.Namespace, each.Resource.Name)).ToList();
                 }
 
                 var wanted = Target.Read(parsed.GetValue(targets) ?? []);

@@ -19,7 +19,7 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     // What both have changed and was told: who saves again wants it so.
     readonly HashSet<string> _told = new(StringComparer.Ordinal);
 
-    readonly Resource _opened = stored.ToResource().WithoutStatus();
+    readonly Resource _opened = Editable(stored);
     ResourceMessage _live = stored; // as it was last seen
 
     /// <summary>What the editor is opened with.</summary>
@@ -28,12 +28,12 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     /// <returns>What is wrong with it, a line each; empty when it is in the cluster.</returns>
     public async Task<string> PutAsync(ManifestFile written, CancellationToken token)
     {
-        var set = ManifestReader.Read([written], _opened.Namespace);
+        var set = ManifestReader.Read([written], _opened.Namespace, () => KindDiscovery.Kinds);
         if (!set.IsRight) return string.Join('\n', set.Problems);
         if (set.Objects is not [{ Resource: var edited }] || edited.Key != _opened.Key) return $"it has to stay one object, {_opened.Key}";
         for (var attempt = 1; ; attempt++)
         {
-            var (merged, contested) = Rebase.Onto(_live.ToResource().WithoutStatus(), _opened, edited.WithoutStatus());
+            var (merged, contested) = Rebase.Onto(Editable(_live), _opened, edited.WithoutStatus());
             if (contested.Select(Told).Where(_told.Add).ToList() is { Count: > 0 } news) return string.Join('\n', news);
             try
             {
@@ -54,15 +54,16 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
 
     async Task WriteAsync(Resource merged, CancellationToken token)
     {
-        var live = _live.ToResource().WithoutStatus();
+        var live = Editable(_live);
         var change = MergePatch.Create(JsonOf(live), JsonOf(merged with { Metadata = merged.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }));
         if (change.Count == 0) return;
-        var changed = MergePatch.Apply(_live.ToJson(), change);
+        var shown = live is Unstructured ? new ResourceMessage(_live) { Json = Google.Protobuf.ByteString.CopyFrom(ModelJson.Encode(live)) } : _live;
+        var changed = MergePatch.Apply(shown.ToJson(), change);
 
         // A record leaves out false and zero, where a patch would get Kubernetes' default instead.
         if (live is Unstructured || change.All(field => field.Key == "metadata"))
         {
-            await cluster.SendPatchAsync(_live, changed, token);
+            await cluster.SendPatchAsync(shown, changed, token);
             return;
         }
 
@@ -76,8 +77,16 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     /// <summary>Only of what the edit has added: every stored object has fields that a manifest is warned of.</summary>
     async Task WarnAsync(ManifestSet written)
     {
-        var known = ManifestReader.Read([new ManifestFile("", Text)], _opened.Namespace).Warnings.Select(each => (each.Path, each.Message));
+        var known = ManifestReader.Read([new ManifestFile("", Text)], _opened.Namespace, () => KindDiscovery.Kinds).Warnings.Select(each => (each.Path, each.Message));
         foreach (var (path, message) in written.Warnings.Select(each => (each.Path, each.Message)).Except(known)) await Console.Error.WriteLineAsync($"Warning: {path}: {message}");
+    }
+
+    /// <summary>Under its real CRD, a kind is edited as plain JSON: its record can't hold every value.</summary>
+    static Resource Editable(ResourceMessage message)
+    {
+        var resource = message.ToResource();
+        var isExtended = SourceForm.IsIn(resource) || (SourceForm.SpecOf(resource) is not null && KindDiscovery.Kinds?.FindFor(resource)?.Custom is not null);
+        return (isExtended ? ModelJson.Decode<Unstructured>(System.Text.Encoding.UTF8.GetBytes(SourceForm.JsonOf(resource).ToJsonString())) : resource).WithoutStatus();
     }
 
     static JsonObject JsonOf(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(); // a record is an object

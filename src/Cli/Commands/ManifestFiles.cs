@@ -40,7 +40,9 @@ static class ManifestFiles
     /// <exception cref="CliException">An object names another namespace than the command line.</exception>
     public static async Task<ManifestSet?> CheckedAsync(IReadOnlyList<string> paths, bool recursive, SharedOptions shared, ParseResult parsed, CancellationToken token)
     {
-        var set = ManifestReader.Read(Read(paths, recursive), shared.Namespace(parsed));
+        var set = ManifestReader.Read(Read(paths, recursive), shared.Namespace(parsed), () => KindDiscovery.Kinds);
+        // Whether a kind is unknown or left out depends on the cluster's definitions.
+        if (KindDiscovery.Failure is { } why && set.Problems.Concat(set.Warnings).Any(each => each.Path.EndsWith("kind", StringComparison.Ordinal))) await Console.Error.WriteLineAsync($"Warning: custom kinds can't be looked up: {why}");
         if (set.Objects.Any(each => KindNames.WasLeftOut(each.Resource.Kind)))
         {
             using var cluster = shared.Connect(parsed);

@@ -62,7 +62,7 @@ static class PendingDeletion
     static async Task<List<string>> HeldInAsync(ClusterConnection cluster, string @namespace, CancellationToken token)
     {
         List<string> held = [];
-        foreach (var kind in KnownKinds.All.Where(kind => kind.Namespaced))
+        foreach (var kind in KnownKinds.Served.Where(kind => kind.Namespaced))
         {
             var objects = await new Query(@namespace, "").FindIfServedAsync(cluster, kind, token);
             held.AddRange(

@@ -51,8 +51,9 @@ sealed record Target(ResourceDefinition Kind, string? Name)
     public static ResourceDefinition KindOf(string word)
     {
         if (KnownKinds.Named(word) is { } kind) return kind;
-        var known = KnownKinds.All.SelectMany(each => each.ShortNames.Append(each.Plural).Append(each.Singular));
+        var known = KnownKinds.Served.SelectMany(each => each.ShortNames.Append(each.Plural).Append(each.Singular));
         var near = Spelling.Nearest(word, known);
+        if (near is null && KindDiscovery.Failure is { } why) throw new CliException($"there is no kind of object {word} built in, and custom kinds can't be looked up: {why}");
         throw new CliException($"there is no kind of object {word}{(near is null ? "" : $"; did you mean {near}?")}");
     }
 

@@ -11,13 +11,19 @@ static class KnownKinds
 
     public static IEnumerable<ResourceDefinition> All => BuiltInResources.Registry.Stored();
 
+    /// <summary>With the cluster's custom kinds.</summary>
+    public static IEnumerable<ResourceDefinition> Served => KindDiscovery.Kinds?.Stored() ?? All;
+
     /// <summary>The kind that a user means by a word, or null.</summary>
-    public static ResourceDefinition? Named(string word) => BuiltInResources.Registry.FindByWord(word);
+    public static ResourceDefinition? Named(string word) =>
+        BuiltInResources.Registry.FindByWord(word) ?? KindDiscovery.Kinds?.FindByWord(word);
+
+    public static ResourceDefinition? Find(string storageName) =>
+        BuiltInResources.Registry.FindByStorageName(storageName) ?? KindDiscovery.Kinds?.FindByStorageName(storageName);
 
     /// <exception cref="CliException">A newer server has sent a kind that this program lacks.</exception>
     public static ResourceDefinition Of(string storageName) =>
-        BuiltInResources.Registry.FindByStorageName(storageName)
-        ?? throw new CliException($"this orch does not know the kind {storageName}; upgrade it");
+        Find(storageName) ?? throw new CliException($"this orch does not know the kind {storageName}; upgrade it");
 
     /// <summary>False for a server of an earlier release, which stores only the kinds that have a record.</summary>
     public static async Task<bool> StoresEveryKindAsync(this ClusterConnection cluster, CancellationToken token)
@@ -47,7 +53,7 @@ static class KnownKinds
     public static string NameOf(string storageName, string name)
     {
         var kind = BuiltInResources.Registry.FindByStorageName(storageName);
-        return $"{(kind is null ? storageName : Unambiguous(kind, kind.Singular))}/{name}";
+        return $"{(kind is null ? storageName.ToLowerInvariant() : Unambiguous(kind, kind.Singular))}/{name}";
     }
 
     /// <summary>The word, with the version behind it if it would mean another kind without.</summary>

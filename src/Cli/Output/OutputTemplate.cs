@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.JsonPaths;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output.JsonPaths;
 

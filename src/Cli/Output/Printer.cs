@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests.Text;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Tables;
 
@@ -87,7 +87,7 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
 
     string Table(ResourceDefinition kind, IReadOnlyList<Resource> resources, bool wide, bool withKind)
     {
-        var columns = Model.Tables.Table.Of(kind.StorageName).Where(column => wide || !column.Wide).ToList();
+        var columns = ColumnsOf(kind).Where(column => wide || !column.Wide).ToList();
         var named = showNamespace && kind.Namespaced;
         List<string> titles = [.. named ? ["NAMESPACE"] : Array.Empty<string>(), .. columns.Select(column => column.Name), .. ShowLabels ? ["LABELS"] : Array.Empty<string>()];
         var now = clock.GetUtcNow();
@@ -97,6 +97,12 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
 
         string Cell(Column column, Resource resource) => withKind && column.Name == "NAME" ? $"{kind.Singular}/{resource.Name}" : column.Cell(resource, now);
     }
+
+    static IEnumerable<Column> ColumnsOf(ResourceDefinition kind) => kind.Custom is { } version
+        ? PrinterColumn.Of(version).Select(column => new Column(column.Name.ToUpperInvariant(), (resource, now) => Printable($"{column.Cell(SourceForm.JsonOf(resource), now)}"), Wide: column.Priority > 0))
+        : Model.Tables.Table.Of(kind.StorageName);
+
+    static string Printable(string text) => string.Concat(text.Select(each => char.IsControl(each) ? ' ' : each));
 
     static string Labels(Resource resource) =>
         resource.Metadata.Labels.Count == 0 ? "<none>" : string.Join(',', resource.Metadata.Labels.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}={each.Value}"));
@@ -115,7 +121,7 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
         };
     }
 
-    static JsonNode? One(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource));
+    static JsonNode? One(Resource resource) => SourceForm.JsonOf(resource);
 
     public static string Indent(JsonNode? json)
     {

@@ -36,7 +36,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
         Dictionary<CertificateOrder, (DateTimeOffset Until, TimeSpan Pause)> asked = [];
-        await ForgetAsync(store.Current.All<Challenge>(Challenge.KindName).Select(each => each.Key).ToList(), writer, token); // of a leader before
+        await ForgetAsync(store.Current.All<Challenge>(Challenge.KindName).Where(each => each.IsOurs()).Select(each => each.Key).ToList(), writer, token); // of a leader before
         while (true)
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
@@ -65,7 +65,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token);
         try
         {
-            await store.ChangeAsync(revision, static change => change.Key.Kind is Ingress.KindName or ClusterIssuer.KindName or Secret.KindName, limit.Token);
+            await store.ChangeAsync(revision, static change => change.Key.Kind is Ingress.KindName or ClusterIssuer.KindName or Secret.KindName || change.Key == ControllerSwitches.Key, limit.Token);
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {

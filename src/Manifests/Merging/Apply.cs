@@ -57,6 +57,17 @@ public static class Apply
         return ModelJson.Same(resource, live) ? new Unchanged(live) : new ToUpdate(resource);
     }
 
+    /// <summary>The same merge for a custom resource, on JSON. Its lists are replaced whole, as by kubectl.</summary>
+    /// <param name="live">In the manifest's version; null if there is none.</param>
+    /// <exception cref="JsonException">The annotation with the last manifest is not JSON.</exception>
+    public static JsonObject MergeCustom(JsonObject written, JsonObject? live)
+    {
+        var before = (string?)live?["metadata"]?["annotations"]?[LastApplied] is { Length: > 0 } text ? JsonNode.Parse(text) : null;
+        var merged = ThreeWayMerge.Merge(before, written, live, typeof(Unstructured))!.AsObject(); // an object stays one
+        ((merged["metadata"] ??= new JsonObject())["annotations"] ??= new JsonObject())[LastApplied] = Remembered(written).ToJsonString();
+        return merged;
+    }
+
     // A manifest seldom says since when a taint is there, and the cluster has noted it.
     static Taint Dated(Taint taint, Node live) => taint.TimeAdded is null ? live.Spec.Taints.FirstOrDefault(known => known with { TimeAdded = null } == taint) ?? taint : taint;
 

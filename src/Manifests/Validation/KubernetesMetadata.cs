@@ -1,3 +1,4 @@
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
@@ -8,8 +9,12 @@ static class KubernetesMetadata
 {
     const int MaxAnnotationBytes = 256 << 10;
 
-    public static void Check(Findings findings, ObjectMeta metadata)
+    public static bool IsCustom(Resource resource) =>
+        BuiltInResources.Registry.FindByStorageName(resource.Key.Kind) is not { IsBuiltIn: true };
+
+    public static void Check(Findings findings, Resource resource)
     {
+        var metadata = resource.Metadata;
         foreach (var key in metadata.Annotations.Keys)
             Names.LabelName(findings, "metadata.annotations", key.ToLowerInvariant());
         findings.Require(
@@ -19,7 +24,9 @@ static class KubernetesMetadata
         );
         foreach (var finalizer in metadata.Finalizers.Where(each => !each.Contains('/', StringComparison.Ordinal)))
             findings.Require(
-                finalizer is "kubernetes" or Deletion.ForegroundFinalizer or Deletion.OrphanFinalizer,
+                finalizer is "kubernetes" or Deletion.ForegroundFinalizer or Deletion.OrphanFinalizer
+                    || resource.Key.Kind == Crds.StorageName
+                    || IsCustom(resource),
                 "metadata.finalizers",
                 $"\"{finalizer}\" needs a domain, such as example.com/{finalizer}"
             );

@@ -19,9 +19,10 @@ static class ObjectValidation
     public static Findings Check(Resource resource, bool namespaced, bool asUpstream = false)
     {
         var findings = new Findings(asUpstream);
-        if (asUpstream) KubernetesMetadata.Check(findings, resource.Metadata);
+        if (asUpstream) KubernetesMetadata.Check(findings, resource);
         Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);
+        if (SourceForm.IsIn(resource)) return findings; // its CRD has the rules, and the record only what is implemented
         switch (resource)
         {
             case Pod pod:
@@ -116,5 +117,5 @@ static class ObjectValidation
     }
 
     static bool HasFreeName(Resource resource) =>
-        resource is Unstructured && (resource.Kind is "Event" or "IPAddress" or "APIService" or "CSIDriver" or "CertificateSigningRequest" || resource.ApiVersion.StartsWith("rbac.", StringComparison.Ordinal));
+        resource is Unstructured && !KubernetesMetadata.IsCustom(resource) && (resource.Kind is "Event" or "IPAddress" or "APIService" or "CSIDriver" or "CertificateSigningRequest" || resource.ApiVersion.StartsWith("rbac.", StringComparison.Ordinal));
 }

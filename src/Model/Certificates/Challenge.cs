@@ -10,6 +10,9 @@ namespace Orchestrator.Model.Certificates;
 public sealed record Challenge() : Resource<ChallengeSpec, ChallengeStatus>("acme.cert-manager.io/v1", KindName)
 {
     public const string KindName = "Challenge";
+
+    /// <summary>False for one of cert-manager itself, which has more fields than this record.</summary>
+    public bool IsOurs() => !SourceForm.IsIn(this);
 }
 
 public sealed record ChallengeSpec : Extensible

@@ -50,7 +50,11 @@ public abstract record Operation;
 public sealed record Create(Resource Resource) : Operation;
 
 /// <summary>Replaces an object's spec and metadata; its status stays. Its resourceVersion, when set, must be the stored one.</summary>
-public sealed record Update(Resource Resource) : Operation;
+public sealed record Update(Resource Resource) : Operation
+{
+    /// <summary>Also takes the status and the generation as they are given. For custom resources, whose definition says what counts as a change of the spec.</summary>
+    public bool Verbatim { get; init; }
+}
 
 /// <summary>Replaces an object's status only. Its resourceVersion, when set, must be the stored one.</summary>
 public sealed record UpdateStatus(Resource Resource) : Operation

@@ -89,7 +89,7 @@ public static class StateMachine
         if (Checked(state, resource, out var stored) is { } refused) return Step.Refuse(refused);
         var sameSpec = resource.SameSpecAs(stored!);
         if (!sameSpec && resource is Service service && state.Claims.HeldByAnother(service) is { } holder) return Step.Refuse(Taken(resource.Key, holder));
-        var next = resource.WithStatusOf(stored!);
+        var next = update.Verbatim ? resource : resource.WithStatusOf(stored!);
         next = next with
         {
             Metadata = next.Metadata with
@@ -98,12 +98,13 @@ public static class StateMachine
                 CreationTimestamp = stored.Metadata.CreationTimestamp,
                 DeletionTimestamp = stored.Metadata.DeletionTimestamp,
                 DeletionGracePeriodSeconds = stored.Metadata.DeletionGracePeriodSeconds,
-                Generation = sameSpec ? stored.Metadata.Generation : stored.Metadata.Generation + 1,
+                Generation = update.Verbatim ? resource.Metadata.Generation : sameSpec ? stored.Metadata.Generation : stored.Metadata.Generation + 1,
                 ResourceVersion = stored.Metadata.ResourceVersion,
                 ChangeIndex = stored.Metadata.ChangeIndex,
             },
         };
         if (Deletion.IsFinalized(state, stored, next)) return Step.To(state.Without(stored.Key), stored.Key);
+        if (update.Verbatim && (next.ApiVersion != stored.ApiVersion || !next.SameStatusAs(stored))) return Stored(state, next, version);
         return sameSpec && ModelJson.Same(next.Metadata, stored.Metadata) && SameOtherFields(next, stored) ? Step.To(state, stored.Key) : Stored(state, next, version);
     }
 

@@ -31,7 +31,7 @@ public static class CertificateOrders
     {
         List<CertificateOrder> due = [];
         DateTimeOffset? next = null;
-        foreach (var order in Wanted(state))
+        foreach (var order in ControllerSwitches.IsOn(state, ControllerSwitches.CertManager) ? Wanted(state) : [])
         {
             if (state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName) is not { } secret)
             {

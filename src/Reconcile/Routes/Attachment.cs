@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -17,11 +18,13 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
     /// <summary>Null for a gateway of another class, which is somebody else's.</summary>
     public static Attachment? Of(ClusterState state, HttpRoute route, ParentRef parent)
     {
+        if (!ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)) return null;
         var @namespace = parent.Namespace ?? route.Namespace;
         if (state.Find<Gateway>(Gateway.KindName, @namespace, parent.Name) is not { } gateway) return Refused("NoMatchingParent", $"there is no gateway {@namespace}/{parent.Name}");
         if (!gateway.IsOurs) return null;
         var named = gateway.Spec.Listeners.Where(listener => parent.SectionName is null || listener.Name == parent.SectionName).ToList();
         if (named.Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no listener {parent.SectionName}");
+        if (PortOf(state, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");
         var open = named.Where(listener => Allows(state, gateway, listener, route)).ToList();
         if (open.Count == 0) return Refused("NotAllowedByListeners", $"gateway {gateway.Namespace}/{gateway.Name} takes no routes of namespace {route.Namespace}: its listeners' allowedRoutes say so");
         var attached = open.Select(listener => new AttachedListener(listener, Hosts(listener.Hostname, route.Spec.Hostnames))).Where(each => each.Hosts.Count > 0).ToList();
@@ -31,6 +34,10 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
 
         Attachment Refused(string reason, string problem) => new(parent, [], reason, problem);
     }
+
+    // Without the real CRD the field is announced as having no effect, and routes may rely on that.
+    static int? PortOf(ClusterState state, ParentRef parent) =>
+        parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null ? port : null;
 
     static bool Allows(ClusterState state, Gateway gateway, GatewayListener listener, HttpRoute route) => listener.AllowedRoutes?.Namespaces switch
     {

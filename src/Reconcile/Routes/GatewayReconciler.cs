@@ -19,7 +19,7 @@ public static class GatewayReconciler
             .. state.All<Node>(Node.KindName).Where(node => node.Metadata.Labels.ContainsKey(Node.IngressRole)).Select(node => node.Status.InternalIp()).OfType<string>()
                 .Order(StringComparer.Ordinal).Select(address => new GatewayAddress { Value = address }),
         ];
-        foreach (var gateway in state.All<Gateway>(Gateway.KindName).Where(gateway => gateway.IsOurs))
+        foreach (var gateway in GatewayRoutes.OwnGateways(state))
         {
             var status = Status(state, gateway, addresses, now);
             if (!ModelJson.Same(status, gateway.Status)) operations.Add(new UpdateStatus(gateway with { Status = status }));
@@ -29,11 +29,14 @@ public static class GatewayReconciler
         foreach (var route in GatewayRoutes.OldestFirst(state))
         {
             var status = Status(state, route, string.Join("; ", blocks.Explain(route).Select(each => each.Message)), now);
-            if (!ModelJson.Same(status, route.Status)) operations.Add(new UpdateStatus(route with { Status = status }));
+            if (!ModelJson.Same(Own(status), Own(route.Status))) operations.Add(new UpdateStatus(route with { Status = status }));
         }
 
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations);
     }
+
+    // Other controllers write their entries into the same list, in any order.
+    static HttpRouteStatus Own(HttpRouteStatus status) => new() { Parents = [.. status.Parents.Where(each => each.ControllerName == RouteParentStatus.Controller)] };
 
     static GatewayStatus Status(ClusterState state, Gateway gateway, IReadOnlyList<GatewayAddress> addresses, DateTimeOffset now)
     {
@@ -42,11 +45,14 @@ public static class GatewayReconciler
                         let secret = state.Find<Secret>(Secret.KindName, gateway.Namespace, reference.Name)
                         where secret?.Type != SecretTypes.Tls
                         select secret is null ? $"there is no secret {reference.Name} with a certificate" : $"secret {reference.Name} is of type {secret.Type}, not {SecretTypes.Tls}").Distinct().ToList();
+        if (gateway.Spec.Listeners.Count == 0) problems.Add("no listener can be served");
         return new GatewayStatus
         {
             Addresses = addresses,
             Conditions = gateway.Status.Conditions
-                .With(Holds(GatewayStatus.Accepted, true, "Accepted", OtherPorts(gateway), now))
+                .With(gateway.Spec.WhyUnsupported() is { } why
+                    ? Holds(GatewayStatus.Accepted, gateway.Spec.Listeners.Count > 0, "ListenersNotValid", why, now)
+                    : Holds(GatewayStatus.Accepted, true, "Accepted", OtherPorts(gateway), now))
                 .With(Holds(GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
         };
     }
@@ -67,10 +73,11 @@ public static class GatewayReconciler
         {
             Parents =
             [
+                .. route.Status.Parents.Where(each => each.ControllerName != RouteParentStatus.Controller),
                 .. from parent in route.Spec.ParentRefs
                    let attachment = Attachment.Of(state, route, parent)
                    where attachment is not null
-                   let before = route.Status.Parents.FirstOrDefault(each => each.ParentRef == parent)?.Conditions ?? []
+                   let before = Own(route.Status).Parents.FirstOrDefault(each => ModelJson.EncodeDeclared(each.ParentRef).SequenceEqual(ModelJson.EncodeDeclared(parent)) && PortOf(each.ParentRef) == PortOf(parent))?.Conditions ?? []
                    select new RouteParentStatus
                    {
                        ParentRef = parent,
@@ -84,6 +91,8 @@ public static class GatewayReconciler
             ],
         };
     }
+
+    static string PortOf(ParentRef parent) => $"{parent.OtherFields?.GetValueOrDefault("port")}";
 
     static Condition Holds(string type, bool holds, string reason, string? message, DateTimeOffset now) => new()
     {

@@ -46,9 +46,13 @@ static class GatewayRoutes
         // Whoever names a host comes first: the others are for the rest.
         var named = Named(state);
         hosts.RemoveWhere(host => IsNamed(named, host));
-        var certificates = state.All<Gateway>(Gateway.KindName).Where(gateway => gateway.IsOurs).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts));
+        var certificates = OwnGateways(state).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts));
         return (routes, backends, [.. certificates.OrderBy(each => each.Hosts.Contains(""))]);
     }
+
+    /// <summary>Those of our class; none while our controller is turned off.</summary>
+    public static IEnumerable<Gateway> OwnGateways(ClusterState state) =>
+        ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi) ? state.All<Gateway>(Gateway.KindName).Where(gateway => gateway.IsOurs) : [];
 
     /// <summary>Whether a host is among the names that certificates are for, or a wildcard among them stands for it.</summary>
     public static bool IsNamed(HashSet<string> names, string host) => names.Contains(host) || (host.IndexOf('.') is > 0 and var dot && names.Contains("*" + host[dot..]));

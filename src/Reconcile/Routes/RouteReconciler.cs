@@ -66,7 +66,7 @@ public static class RouteReconciler
             .ThenByDescending(route => route.Only.Query.Count)
             .Select((route, order) => route with { Order = order })
             .ToList();
-        return new RouteTable(state.Revision, ordered, [.. backends.Values], Certificates(), [.. state.All<Challenge>(Challenge.KindName)]);
+        return new RouteTable(state.Revision, ordered, [.. backends.Values], Certificates(), [.. state.All<Challenge>(Challenge.KindName).Where(challenge => challenge.IsOurs())]);
 
         // Any Ingress may ask to be shown for all hosts: those that a gateway names come first.
         IReadOnlyList<SiteCertificate> Certificates()

@@ -8,9 +8,14 @@ namespace Orchestrator.Reconcile.Routes;
 /// <summary>A restriction that is not enforced, and the object whose annotation asks for it.</summary>
 sealed record Cause(Resource Source, Restriction Restriction)
 {
+    /// <summary>A field of the object's spec asks for it, which the restriction's text names.</summary>
+    public bool IsInSpec { get; init; }
+
     public override string ToString() =>
-        $"annotation {Restriction.Key} of {Source.Kind} {Source.Namespace}/{Source.Name} asks for "
-        + $"{Restriction.Feature}, which this ingress does not enforce";
+        IsInSpec
+            ? $"of {Restriction.Feature}"
+            : $"annotation {Restriction.Key} of {Source.Kind} {Source.Namespace}/{Source.Name} asks for "
+                + $"{Restriction.Feature}, which this ingress does not enforce";
 }
 
 /// <summary>Finds the restrictions that a route has by its own object and by its Services.</summary>
@@ -35,5 +40,7 @@ static class RouteRestrictions
             : [];
 
     public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>
-        Of(route).Concat(rule.BackendRefs.SelectMany(backend => OfService(state, route.Namespace, backend.Name)));
+        rule.WhyUnsupported() is { } why
+            ? [new Cause(route, new Restriction("", why, WholeHost: false)) { IsInSpec = true }]
+            : Of(route).Concat(rule.BackendRefs.SelectMany(backend => OfService(state, route.Namespace, backend.Name)));
 }

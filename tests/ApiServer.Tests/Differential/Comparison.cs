@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.ApiServer.Tests.Differential;
@@ -21,6 +22,19 @@ sealed partial class Comparison : IAsyncDisposable
     public string Namespace { get; } = $"compared-{Interlocked.Increment(ref _namespaces)}";
 
     public TestApiServer Server => _server;
+
+    /// <summary>What else is compared of each response.</summary>
+    public Func<ApiResponse, string>? Detail { get; set; }
+
+    /// <summary>Waits until both servers respond as wanted. Controllers of both write in their own time.</summary>
+    public async Task UntilAsync(string path, Func<ApiResponse, bool> holds)
+    {
+        foreach (var side in new[] { _upstream, _ours })
+            await Eventually.HoldsAsync(
+                async () => holds(await side.Api.SendAsync("GET", Placed(path))),
+                $"{path} of {(side == _ours ? "ours" : "upstream")}"
+            );
+    }
 
     public static async Task<Comparison> StartAsync(ReferenceServer reference)
     {
@@ -81,6 +95,10 @@ sealed partial class Comparison : IAsyncDisposable
                 : [.. JsonDifferences.Between(Comparable(upstream), Comparable(ours), ordered: false)];
         if (found.Count == 0 && _upstream.IsNewVersion != _ours.IsNewVersion)
             found.Add($"only {(_ours.IsNewVersion ? "ours" : "upstream")} has a new resourceVersion");
+        if (found.Count == 0 && Detail is not null && Detail(upstream) != Detail(ours))
+            found.Add(
+                $"upstream {Detail(upstream)} ({upstream.Body["message"]})\n    ours {Detail(ours)} ({ours.Body["message"]})"
+            );
         found.RemoveAll(difference => KnownDifferences.Cover($"{upstream.Body["kind"]}", difference));
         if (found.Count > 0)
             _differences.Add(
@@ -118,6 +136,7 @@ sealed partial class Comparison : IAsyncDisposable
                         or "creationTimestamp"
                         or "deletionTimestamp"
                         or "time"
+                        or "lastTransitionTime"
                         or "clusterIP"
                         or "clusterIPs"
                         or "nodePort"
@@ -152,6 +171,8 @@ sealed partial class Comparison : IAsyncDisposable
         string _uid = "",
             _version = "",
             _oldVersion = "";
+
+        public ApiClient Api => api;
 
         /// <summary>Whether the latest response to a PUT or PATCH shows that it was no no-op.</summary>
         public bool IsNewVersion { get; private set; }

@@ -16,6 +16,8 @@ static class KnownDifferences
             @"\.metadata\.(finalizers|deletion\w+): only upstream"
         ),
         ("PersistentVolume", @"\.status\.(phase|lastPhaseTransitionTime): "),
+        // Columns have no generated descriptions, and discovery has no hashes of storage versions.
+        ("Table|APIResource", @"\.description: .*ours """"$|\.storageVersionHash: only upstream"),
         // Only a change of the spec is a new generation.
         ("Deployment|EndpointSlice", @"\.metadata\.generation: "),
         // The annotation deprecated.daemonset.template.generation is not set.

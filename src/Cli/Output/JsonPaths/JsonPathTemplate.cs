@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.JsonPaths;
 using Orchestrator.Cli.Connection;
 
 namespace Orchestrator.Cli.Output.JsonPaths;
@@ -59,7 +60,7 @@ sealed class JsonPathTemplate
         return open[0];
     }
 
-    /// <exception cref="CliException">An expression does not fit the value.</exception>
+    /// <exception cref="ApiMachinery.Errors.ApiException">An expression does not fit the value.</exception>
     public string Render(JsonNode? value) =>
         string.Concat(
             _parts.Select(part =>

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using Orchestrator.Cli.Connection;
+using Orchestrator.ApiMachinery.Errors;
 
-namespace Orchestrator.Cli.Output.JsonPaths;
+namespace Orchestrator.ApiMachinery.JsonPaths;
 
 /// <summary>Reads one expression: what stands between braces in a template, or on one side of a filter.</summary>
-sealed class JsonPathParser(string text, int depth)
+public sealed class JsonPathParser(string text, int depth)
 {
     /// <summary>Nested filters recurse; nobody writes so many.</summary>
     const int MaxDepth = 16;
@@ -15,7 +15,7 @@ sealed class JsonPathParser(string text, int depth)
 
     int _at;
 
-    /// <exception cref="CliException">It is no expression.</exception>
+    /// <exception cref="ApiException">It is no expression.</exception>
     public static IReadOnlyList<PathStep> Parse(string text) => new JsonPathParser(text, 0).Steps();
 
     /// <summary>The first index of one of the characters outside quotes and brackets, or -1.</summary>
@@ -197,5 +197,5 @@ sealed class JsonPathParser(string text, int depth)
 
     List<PathStep> Nested(string inner) => new JsonPathParser(inner, depth + 1).Steps();
 
-    CliException Invalid(string why) => new($"invalid JSONPath {{{text}}}: {why}");
+    ApiException Invalid(string why) => ApiException.BadRequest($"invalid JSONPath {{{text}}}: {why}");
 }

@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Orchestrator.Cli.Connection;
+using Orchestrator.ApiMachinery.Errors;
 
-namespace Orchestrator.Cli.Output.JsonPaths;
+namespace Orchestrator.ApiMachinery.JsonPaths;
 
 /// <summary>One step of a JSONPath expression, from a list of values to the next. A missing field yields nothing.</summary>
-abstract record PathStep
+public abstract record PathStep
 {
-    /// <exception cref="CliException">A step does not fit a value, such as an index that is out of bounds.</exception>
+    /// <exception cref="ApiException">A step does not fit a value, such as an index that is out of bounds.</exception>
     public static IReadOnlyList<JsonNode?> Evaluate(
         IReadOnlyList<PathStep> steps,
         params IReadOnlyList<JsonNode?> values
@@ -22,7 +22,9 @@ abstract record PathStep
     static IEnumerable<JsonArray> Lists(IEnumerable<JsonNode?> values) =>
         values
             .OfType<JsonNode>()
-            .Select(value => value as JsonArray ?? throw new CliException($"JSONPath: {value.GetPath()} is no list"));
+            .Select(value =>
+                value as JsonArray ?? throw ApiException.BadRequest($"JSONPath: {value.GetPath()} is no list")
+            );
 
     public sealed record Literal(JsonNode Value) : PathStep
     {
@@ -69,7 +71,7 @@ abstract record PathStep
                     );
                     return start == end || (start >= 0 && start < end && end <= list.Count)
                         ? list.Take(start == end ? 0..0 : start..end).Where((_, index) => index % Step == 0)
-                        : throw new CliException(
+                        : throw ApiException.BadRequest(
                             $"JSONPath: index out of bounds: {list.GetPath()} has {list.Count} items"
                         );
                 });
@@ -96,7 +98,7 @@ abstract record PathStep
                     ">" => Compare(left, right) > 0,
                     _ => Compare(left, right) >= 0,
                 },
-                _ => throw new CliException("JSONPath: each side of a comparison must be one value"),
+                _ => throw ApiException.BadRequest("JSONPath: each side of a comparison must be one value"),
             };
 
         static int Compare(JsonNode? left, JsonNode? right) =>
@@ -106,7 +108,7 @@ abstract record PathStep
                 (JsonValueKind.String, JsonValueKind.String)
                 or (JsonValueKind.True or JsonValueKind.False, JsonValueKind.True or JsonValueKind.False) =>
                     string.CompareOrdinal($"{left}", $"{right}"),
-                var (one, other) => throw new CliException(
+                var (one, other) => throw ApiException.BadRequest(
                     $"JSONPath: can't compare {one ?? JsonValueKind.Null} with {other ?? JsonValueKind.Null}"
                 ),
             };

@@ -1,0 +1,81 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.CustomResources;
+using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.Manifests.Checking;
+using Orchestrator.Manifests.Text;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Manifests;
+
+/// <summary>Custom resources. Only their metadata is checked here: the server has the schema, and reports problems by path.</summary>
+public sealed partial class ManifestReader
+{
+    /// <summary>Those of the cluster, and those that the documents themselves define, wherever they stand.</summary>
+    void AddCustomKinds(List<Node> documents, Func<ResourceRegistry?> discover)
+    {
+        var objects = documents.SelectMany(ObjectsIn).ToList();
+        if (
+            !objects.Exists(each =>
+                TextOf(each, "apiVersion")?.Split('/') is [var group, _] && !_registry.IsReserved(group)
+            ) || discover() is not { } served
+        )
+            return;
+        var definitions = new ManifestReader(_namespace, null);
+        foreach (var crd in objects.Where(each => TextOf(each, "kind") == Crds.KindName))
+            definitions.Document(crd, "");
+        foreach (var crd in definitions._objects)
+        {
+            // Or all that is said would be that its kind is unknown.
+            var errors = new FieldErrorList();
+            CrdIdentity.Check(errors, CustomDefinition.Of(crd.Resource), served);
+            _problems.AddRange(
+                errors.All.Select(each => new Problem(crd.PlaceOf(each.Field), each.Field, each.Message))
+            );
+        }
+
+        _registry = served.WithPending([.. definitions._objects.Select(each => each.Resource)]);
+    }
+
+    static IEnumerable<MappingNode> ObjectsIn(Node document) =>
+        document switch
+        {
+            MappingNode list when TextOf(list, "kind") == "List" && list.Find("items") is SequenceNode items =>
+                items.Items.SelectMany(ObjectsIn),
+            MappingNode single => [single],
+            _ => [],
+        };
+
+    static string? TextOf(MappingNode mapping, string field) => (mapping.Find(field) as ScalarNode)?.Text;
+
+    JsonObject? CheckCustom(SchemaCheck check, MappingNode mapping, string path, CustomVersion version)
+    {
+        if (NodeJson.DepthOf(mapping) > JsonBody.MaxDepth)
+        {
+            _problems.Add(new Problem(mapping.Place, path, $"is nested more than {JsonBody.MaxDepth} levels deep"));
+            return null;
+        }
+
+        var isCommon = mapping.Entries.ToLookup(each =>
+            each.Key is "apiVersion" or "kind" or "metadata" || (each.Key == "status" && version.HasStatus)
+        );
+        var json = check.CheckDocument(mapping with { Entries = [.. isCommon[true]] }, path);
+        ReportRepeated(mapping with { Entries = [.. isCommon[false]] }, path);
+        foreach (var entry in isCommon[false])
+            json?[entry.Key] = NodeJson.From(entry.Value);
+        return json;
+    }
+
+    void ReportRepeated(Node node, string path)
+    {
+        foreach (var (i, item) in ((node as SequenceNode)?.Items ?? []).Index())
+            ReportRepeated(item, $"{path}[{i}]");
+        HashSet<string> seen = [];
+        foreach (var entry in (node as MappingNode)?.Entries ?? [])
+        {
+            if (!seen.Add(entry.Key))
+                _problems.Add(new Problem(entry.Place, Field.Below(path, entry.Key), "is given twice; keep one"));
+            ReportRepeated(entry.Value, Field.Below(path, entry.Key));
+        }
+    }
+}
