@@ -13,9 +13,10 @@ namespace Orchestrator.Cli;
 /// <summary>All of orch's verbs, and what is said of a line that makes no sense: what is wrong, the likely word, where to read more.</summary>
 static class CommandLine
 {
-    public static RootCommand Create()
+    public static RootCommand Create() => Create(new SharedOptions());
+
+    static RootCommand Create(SharedOptions shared)
     {
-        var shared = new SharedOptions();
         var root = new RootCommand("Talks to the cluster: applies manifests, shows and deletes objects, reads logs.")
         {
             ApplyCommand.Create(shared),
@@ -65,10 +66,13 @@ static class CommandLine
         return root;
     }
 
-    public static Task<int> RunAsync(string[] words) => Failures.Guarded(() => ParsedAsync(Create().Parse(DryRun.Plain(words))));
+    public static Task<int> RunAsync(string[] words) => Failures.Guarded(() => ParsedAsync(words));
 
-    static async Task<int> ParsedAsync(ParseResult parsed)
+    static async Task<int> ParsedAsync(string[] words)
     {
+        var shared = new SharedOptions();
+        var parsed = Create(shared).Parse(DryRun.Plain(words));
+        Connection.KindDiscovery.Use(() => shared.Connect(parsed));
         if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
         if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpAction().Invoke(parsed);
         await Console.Error.WriteLineAsync($"error: {Explanation(parsed)}\nRun '{NameOf(parsed.CommandResult.Command)} --help' for what there is.");

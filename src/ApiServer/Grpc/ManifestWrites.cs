@@ -16,6 +16,7 @@ public static class ManifestWrites
     /// <summary>Merges each object with the stored one, three ways, as <c>orch apply</c> does.</summary>
     public static void Apply(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects)
     {
+        CustomManifests.DefineKinds(draft, objects);
         HashSet<ResourceKey> named = [];
         for (var index = 0; index < objects.Count; index++)
         {
@@ -32,6 +33,8 @@ public static class ManifestWrites
             var live = draft.State.Find(key);
             if (live is not null)
                 CheckVersion(draft, index, wanted.Resource, live);
+            if (CustomManifests.TryApply(draft, index, wanted))
+                continue;
             var step = new WriteStep(index, null) { Warnings = warnings };
             switch (Manifests.Merging.Apply.Decide(wanted, live))
             {
@@ -58,7 +61,7 @@ public static class ManifestWrites
     /// <returns>Its key; null if it can't be read.</returns>
     internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json, bool isComplete)
     {
-        if (Read(draft, index, json) is not ({ Resource: var wanted }, _))
+        if (Read(draft, index, json) is not ({ Resource: var wanted } manifest, _))
             return null;
         var live = draft.State.Find(wanted.Key);
         if (live is not null || !draft.Allows("create", wanted.Key)) // the error must not tell whether it exists
@@ -67,6 +70,8 @@ public static class ManifestWrites
             CheckVersion(draft, index, wanted, live);
         else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)
             Outdated(draft, index, $"is {read}, but {wanted.Key} was deleted; omit resourceVersion to recreate it");
+        if (CustomManifests.TryPut(draft, index, manifest, isComplete))
+            return wanted.Key;
         if (live is not null)
             wanted = isComplete ? HiddenNotes.Restore(wanted, live) : UndeclaredFields.CarryOver(wanted, live);
         draft.Steps.Add(

@@ -15,6 +15,7 @@ sealed partial class RestApi(
     IEnumerable<IApiProxy> proxies,
     IEnumerable<IRestHandler> handlers,
     NonResourceEndpoints nonResource,
+    ServedResources resources,
     FlowControl flow,
     IHostApplicationLifetime lifetime,
     ILogger<RestApi> log
@@ -64,6 +65,7 @@ sealed partial class RestApi(
         var resource = ResourcePath.Parse(http.Request);
         var access = resource?.Access ?? RequestAttributes.ForPath(http.Request.Method.ToLowerInvariant(), path);
         pipeline.Authorize(caller, access); // first, so that a 404 tells nothing to a caller without rights
+        var registry = await resources.ForPathAsync(path, http.RequestAborted);
         if (proxies.FirstOrDefault(each => each.Handles(path)) is { } proxy)
         {
             using var proxied = BeginLongRunning(http, caller);
@@ -73,11 +75,11 @@ sealed partial class RestApi(
 
         if (resource is null)
         {
-            await flow.RunAsync(http, caller, () => nonResource.ServeAsync(http, path, pipeline.Registry));
+            await flow.RunAsync(http, caller, () => nonResource.ServeAsync(http, path, registry));
             return;
         }
 
-        var request = RequestPaths.Resolve(http, caller, pipeline.Registry, resource);
+        var request = RequestPaths.Resolve(http, caller, registry, resource);
         var handler = handlers.FirstOrDefault(each => each.Handles(request)) ?? throw RequestPaths.NoSuchPath();
         if (!handler.IsLongRunning)
         {
