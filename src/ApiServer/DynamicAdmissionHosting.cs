@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Webhooks;
 
 namespace Orchestrator.ApiServer;
@@ -7,5 +9,9 @@ namespace Orchestrator.ApiServer;
 static class DynamicAdmissionHosting
 {
     public static IServiceCollection AddDynamicAdmission(this IServiceCollection services) =>
-        services.AddSingleton<WebhookClient>();
+        services
+            .AddSingleton<WebhookClient>()
+            .AddSingleton<AdmissionWebhooks>()
+            .AddSingleton<DynamicAdmissionChain>()
+            .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>();
 }

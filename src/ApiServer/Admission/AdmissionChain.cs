@@ -31,19 +31,20 @@ public sealed class AdmissionChain
     readonly AdmissionContext _context;
     readonly List<WriteProblem> _problems;
 
-    /// <summary>With the namespaces, LimitRanges and PriorityClasses of the request, which hold for all of its objects.</summary>
+    /// <summary>With the namespaces, ServiceAccounts, LimitRanges and PriorityClasses of the request, which hold for all of its objects.</summary>
     readonly ClusterState _policies;
 
     /// <summary>With the Services of the steps so far, so that no two get one address.</summary>
     ClusterState _services;
 
-    AdmissionChain(Draft draft, AdmissionContext context)
+    internal AdmissionChain(Draft draft, AdmissionContext context)
     {
         (_draft, _context, _problems, _services) = (draft, context, draft.Problems, draft.State);
         _policies = draft
             .Steps.Select(step => step.Resource)
             .Where(resource =>
                 resource is LimitRange or PriorityClass
+                || resource?.Key.Kind == PodIdentity.AccountKind
                 || (resource is Namespace && draft.State.Find(resource.Key) is null)
             )
             .Aggregate(draft.State, (state, resource) => state.With(resource!)); // matched above
@@ -53,12 +54,47 @@ public sealed class AdmissionChain
     {
         var chain = new AdmissionChain(draft, context);
         if (draft.Origin == Origin.Controller)
-            return new Decision([.. draft.Steps.Select(chain.AdmitForController)], []);
+            return new Decision([.. draft.Steps.Select(chain.MutatePod)], []);
         var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Fit(draft, step))).ToList();
         return new Decision(AdmissionWarnings.Add(draft.State, chain._policies, steps), chain._problems);
     }
 
-    WriteStep AdmitForController(WriteStep step) =>
+    /// <summary>For the one object of a controller's draft, which mutating webhooks may have changed.</summary>
+    /// <param name="planned">As the controller made it. Only what is invalid beyond that counts.</param>
+    internal static Decision AdmitPlanned(Draft draft, AdmissionContext context, Resource planned)
+    {
+        var (chain, step) = (new AdmissionChain(draft, context), draft.Steps[0]);
+        if (step.WasReviewed)
+        {
+            step = chain.MutatePod(step);
+            chain.Report(step, planned.Key, Check(step.Resource!).Except(Check(planned))); // it is a create
+        }
+
+        if (step.Resource is Pod pod)
+            chain.Report(
+                step,
+                pod.Key,
+                context
+                    .Plugins.Select(each => each.RejectControllerPod(draft.State, pod))
+                    .OfType<string>()
+                    .Select(why => ("", why))
+            );
+        return new Decision([step], draft.Problems);
+
+        IEnumerable<(string, string)> Check(Resource each) =>
+            new ObjectRules(Namespaced: true, AsUpstream: true)
+                .CheckCreate(each)
+                .Concat(each is Pod limited ? PodAdmission.Check(draft.State, limited) : []);
+    }
+
+    /// <summary>The mutations that webhooks get to see. Admission runs them again.</summary>
+    internal WriteStep Mutate(WriteStep step) =>
+        MutatePod(_draft.Origin == Origin.Controller ? step : MutateByPlugins(step));
+
+    WriteStep MutateByPlugins(WriteStep step) =>
+        _context.Plugins.Aggregate(step, (each, plugin) => plugin.Mutate(_draft, each));
+
+    WriteStep MutatePod(WriteStep step) =>
         step.Operation is Create { Resource: Pod pod }
             ? step with
             {
@@ -66,11 +102,10 @@ public sealed class AdmissionChain
             }
             : step;
 
-    WriteStep Admit(WriteStep step)
-    {
-        step = _context.Plugins.Aggregate(step, (each, plugin) => plugin.Mutate(_draft, each));
-        return _context.Plugins.Aggregate(AdmitOperation(step), (each, plugin) => plugin.Validate(_draft, each));
-    }
+    WriteStep Admit(WriteStep step) =>
+        _context.Plugins.Aggregate(AdmitOperation(MutateByPlugins(step)), (each, plugin) =>
+            plugin.Validate(_draft, each)
+        );
 
     WriteStep AdmitOperation(WriteStep step) =>
         step.Operation switch

@@ -37,11 +37,35 @@ public sealed class Draft(ClusterState state, ResourceRegistry registry, Origin 
     /// <summary>The verb and subresource of a request for one object; null for a request of many.</summary>
     public RequestAttributes? Access { get; init; }
 
+    public bool DryRun { get; init; }
+
+    /// <summary>The version that a REST request names.</summary>
+    public ResourceDefinition? Kind { get; init; }
+
+    /// <summary>Those of a create or an update, such as fieldManager.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Options { get; init; } = [];
+
+    /// <summary>Takes the warnings of webhooks and policies, also of a denied request. Null adds them to the steps.</summary>
+    public Action<IEnumerable<string>>? Warn { get; init; }
+
     public List<WriteStep> Steps { get; } = [];
 
     public List<WriteProblem> Problems { get; } = [];
 
     public void Add(Operation operation) => Steps.Add(new WriteStep(Steps.Count, operation));
+
+    /// <summary>Reports what is invalid in a step's object, unless the stored one has it too: that may predate the rule.</summary>
+    internal void ReportNew(WriteStep step, Func<Resource, IEnumerable<(string Path, string Message)>> check)
+    {
+        if (step.Resource is not { } written || check(written).ToList() is not [_, ..] found)
+            return;
+        var known = state.Find(written.Key) is { } live ? check(live) : [];
+        Problems.AddRange(
+            found
+                .Except(known)
+                .Select(each => new WriteProblem(step.Index, each.Path, each.Message) { Key = written.Key })
+        );
+    }
 }
 
 /// <summary>What is done with one object of a request.</summary>
@@ -81,6 +105,9 @@ public sealed record WriteStep(int Index, Operation? Operation)
 
     /// <summary>The object comes from the history. It was valid under the rules of its API and release, which may not be these.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>A webhook or a policy has looked at it.</summary>
+    public bool WasReviewed { get; init; }
 
     /// <summary>For a delete: Background, Foreground or Orphan. Null goes by the object's finalizers.</summary>
     public string? Propagation { get; init; }

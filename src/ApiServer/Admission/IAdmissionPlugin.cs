@@ -1,3 +1,6 @@
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+
 namespace Orchestrator.ApiServer.Admission;
 
 /// <summary>
@@ -6,9 +9,12 @@ namespace Orchestrator.ApiServer.Admission;
 /// </summary>
 public interface IAdmissionPlugin
 {
-    /// <summary>Must be idempotent.</summary>
+    /// <summary>Runs before and after mutating webhooks, so it must be idempotent.</summary>
     WriteStep Mutate(Draft draft, WriteStep write) => write;
 
     /// <summary>Sees the final object, and may add warnings and preconditions to the step.</summary>
     WriteStep Validate(Draft draft, WriteStep write) => write;
+
+    /// <summary>Why a controller may not create this pod, which mutating webhooks have seen; null if it may.</summary>
+    string? RejectControllerPod(ClusterState state, Pod pod) => null;
 }

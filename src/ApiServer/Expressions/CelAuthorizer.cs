@@ -19,10 +19,7 @@ sealed record CelAuthorizer(Func<Caller, RequestAttributes, bool> Allows, Caller
             new(".serviceAccount(authorizer, string, string) authorizer", a =>
                 a.Get<CelAuthorizer>(0) with
                 {
-                    Caller = new Caller(
-                        $"system:serviceaccount:{a.Text(1)}:{a.Text(2)}",
-                        ["system:serviceaccounts", $"system:serviceaccounts:{a.Text(1)}"]
-                    ),
+                    Caller = Caller.ServiceAccount(a.Text(1), a.Text(2)),
                 }
             ),
             Stage("path", "authorizer", "pathCheck", (_, path) => RequestAttributes.ForPath("", path)),

@@ -2,6 +2,7 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -18,7 +19,8 @@ public sealed class RequestPipeline(
     ApiServerOptions options,
     TimeProvider clock,
     IEnumerable<IAdmissionPlugin> plugins,
-    INodeMembership? members = null
+    INodeMembership? members = null,
+    DynamicAdmissionChain? dynamic = null
 )
 {
     /// <summary>How often a request is decided again because another writer was faster.</summary>
@@ -27,13 +29,16 @@ public sealed class RequestPipeline(
     /// <summary>Every server remembers the ids of recent requests.</summary>
     const int MaxRequestIdLength = 128;
 
+    /// <summary>As many again are for requests that may wait for a webhook, so that they hold up no others.</summary>
+    const int Turns = 64;
+
     readonly AdmissionContext _admission = new(static () => Guid.NewGuid().ToString(), options.Ipv6, members)
     {
         Plugins = [.. plugins],
     };
 
     /// <summary>Requests that lost a race for the same object take turns, so that one of them wins each round.</summary>
-    readonly SemaphoreSlim[] _turns = [.. Enumerable.Range(0, 64).Select(_ => new SemaphoreSlim(1))];
+    readonly SemaphoreSlim[] _turns = [.. Enumerable.Range(0, 2 * Turns).Select(_ => new SemaphoreSlim(1))];
 
     public ResourceRegistry Registry => resources.Current;
 
@@ -62,11 +67,15 @@ public sealed class RequestPipeline(
             {
                 var state = await store.ReadAsync(token);
                 var earlier = EarlierResult(state, request.RequestId);
-                var decision = Decide(request, state, isRepeat: earlier is not null);
+                var decision = await DecideAsync(request, state, isRepeat: earlier is not null, token);
                 if (earlier is not null)
                     return new WriteOutcome(state, decision, earlier.Revision, StoredIn(state, decision));
 
-                var command = new Command(CommandId(request.RequestId, attempt), clock.GetUtcNow(), request.Caller.Name)
+                var command = new Command(
+                    CommandId(request.RequestId, attempt),
+                    clock.GetUtcNow(),
+                    request.Caller.Author
+                )
                 {
                     Operations = [.. request.Preconditions, .. decision.Operations],
                 };
@@ -82,7 +91,9 @@ public sealed class RequestPipeline(
                     throw new NotAppliedException(result);
                 if (turn is not null)
                     continue;
-                var next = _turns[(uint)key.GetHashCode() % _turns.Length];
+                var next = _turns[
+                    (uint)key.GetHashCode() % Turns + (decision.Steps.Any(step => step.WasReviewed) ? Turns : 0)
+                ];
                 await next.WaitAsync(token);
                 turn = next;
             }
@@ -113,25 +124,98 @@ public sealed class RequestPipeline(
         var command = new Command(CommandId("", 1), clock.GetUtcNow(), controller)
         {
             Fence = fence,
-            Operations = Decide(request, state, isRepeat: false).Operations,
+            Operations = AdmissionChain.Admit(Decode(request, state, isRepeat: false), _admission).Operations,
         };
         return CommitAsync(request, state, command, token);
     }
 
-    Decision Decide(WriteRequest request, ClusterState state, bool isRepeat)
+    /// <summary>Admits an object that a controller has made from a user's template. Nothing is written.</summary>
+    /// <param name="account">The service account in kube-system that webhooks and policies see as the user.</param>
+    public async Task<(Resource Admitted, string? Rejection)> AdmitPlannedAsync(
+        string account,
+        Resource planned,
+        bool dryRun,
+        CancellationToken token
+    )
+    {
+        var caller = Caller.ServiceAccount("kube-system", account);
+        var draft = Decode(
+            new WriteRequest(caller, Origin.Controller, each => each.Add(new Create(planned))) { DryRun = dryRun },
+            store.Current,
+            isRepeat: false
+        );
+        try
+        {
+            var decision = await AdmitAsync(
+                draft,
+                () => AdmissionChain.AdmitPlanned(draft, _admission, planned),
+                token
+            );
+            if (decision is { Problems: [], Steps: [{ Resource: { } admitted }] })
+                return (admitted, null);
+            var problems = string.Join(
+                "; ",
+                decision.Problems.Select(each => FieldError.Invalid(each.Path, each.Message))
+            );
+            return (
+                planned,
+                $"{draft.Registry.FindByStorageName(planned.Key.Kind)?.GroupResource} \"{planned.Name}\" is forbidden: {problems}"
+            );
+        }
+        catch (ApiException denial)
+        {
+            return (planned, denial.Message);
+        }
+    }
+
+    /// <summary>Admits an authorized exec, attach, port-forward or proxy request.</summary>
+    /// <returns>Warnings for the client.</returns>
+    /// <exception cref="ApiException">A webhook or a policy denies it.</exception>
+    public async Task<IEnumerable<string>> AdmitConnectAsync(
+        Caller caller,
+        ConnectRequest connect,
+        CancellationToken token
+    )
+    {
+        var request = new ConnectAdmission(store.Current, Registry, caller, connect);
+        if (dynamic is not null)
+            await dynamic.AdmitAsync(request, token);
+        return request.Warnings;
+    }
+
+    async ValueTask<Decision> DecideAsync(
+        WriteRequest request,
+        ClusterState state,
+        bool isRepeat,
+        CancellationToken token
+    )
+    {
+        var draft = Decode(request, state, isRepeat);
+        var decision = await AdmitAsync(draft, () => AdmissionChain.Admit(draft, _admission), token);
+        return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
+    }
+
+    async ValueTask<Decision> AdmitAsync(Draft draft, Func<Decision> builtIn, CancellationToken token) =>
+        dynamic is not null && !draft.IsRepeat && Configurations.AnyIn(draft.State)
+            ? await dynamic.AdmitAsync(draft, _admission, builtIn, token)
+            : builtIn();
+
+    Draft Decode(WriteRequest request, ClusterState state, bool isRepeat)
     {
         var draft = new Draft(state, Registry, request.Origin, clock.GetUtcNow())
         {
             IsRepeat = isRepeat,
             Caller = request.Caller,
             Access = request.Access,
+            DryRun = request.DryRun,
+            Kind = request.Kind,
+            Options = request.Options,
+            Warn = request.Warn,
         };
         request.Decode(draft);
         if (request is { Access: null, Origin: not Origin.Controller })
             StepAuthorization.Require(draft);
-
-        var decision = AdmissionChain.Admit(draft, _admission);
-        return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
+        return draft;
     }
 
     async Task<ApplyResult> CommitAsync(

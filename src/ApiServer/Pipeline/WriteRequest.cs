@@ -1,3 +1,4 @@
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Model.Meta;
@@ -16,6 +17,15 @@ public sealed record WriteRequest(Caller Caller, Origin Origin, Action<Draft> De
     public IReadOnlyList<Expect> Preconditions { get; init; } = [];
 
     public bool DryRun { get; init; }
+
+    /// <inheritdoc cref="Draft.Kind"/>
+    public ResourceDefinition? Kind { get; init; }
+
+    /// <inheritdoc cref="Draft.Options"/>
+    public IEnumerable<KeyValuePair<string, string>> Options { get; init; } = [];
+
+    /// <inheritdoc cref="Draft.Warn"/>
+    public Action<IEnumerable<string>>? Warn { get; init; }
 
     /// <summary>The same for each try of one request; empty if the client does not retry.</summary>
     public string RequestId { get; init; } = "";

@@ -10,6 +10,11 @@ static class WriteOptions
 {
     const int MaxManagerLength = 128;
 
+    /// <summary>Of webhooks and policies, over all objects of a collection.</summary>
+    const int MaxWarnings = 32;
+
+    static readonly string[] ShownToWebhooks = ["fieldManager", "fieldValidation"];
+
     /// <param name="dryRun">In place of the query's, for a request that has its options in the body.</param>
     public static WriteRequest Write(
         this RestRequest request,
@@ -20,10 +25,17 @@ static class WriteOptions
         dryRun ??= request.Http.Request.Query["dryRun"];
         if (dryRun.FirstOrDefault(each => each != "All") is { } other)
             throw Invalid(request, "dryRun", $"Unsupported value: \"{other}\": supported values: \"All\"");
+        HashSet<string> warned = []; // a retry or a reinvocation repeats them
         return new WriteRequest(request.Caller, Origin.Kubernetes, decode)
         {
             Access = request.Access,
             DryRun = dryRun.Count > 0,
+            Kind = request.Kind,
+            Options = ShownToWebhooks
+                .Select(name => KeyValuePair.Create(name, request.Query(name)))
+                .Where(each => each.Value.Length > 0),
+            Warn = warnings =>
+                request.Http.Response.Warn(warnings.Where(each => warned.Count < MaxWarnings && warned.Add(each))),
         };
     }
 

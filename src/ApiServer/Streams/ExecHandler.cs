@@ -1,5 +1,7 @@
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.ApiServer.Streams.Spdy;
 using Orchestrator.Contracts;
@@ -8,7 +10,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Streams;
 
 /// <summary><c>pods/exec</c> and <c>pods/attach</c>: checks the request, upgrades it, and finds the command's streams.</summary>
-sealed class ExecHandler(ClusterStore store, INodeGateway nodes, TimeProvider clock) : IRestHandler
+sealed class ExecHandler(RequestPipeline pipeline, ClusterStore store, INodeGateway nodes, TimeProvider clock)
+    : IRestHandler
 {
     /// <summary>For a SPDY client to open the streams that its request named.</summary>
     static readonly TimeSpan StreamCreationTimeout = TimeSpan.FromSeconds(30);
@@ -37,6 +40,9 @@ sealed class ExecHandler(ClusterStore store, INodeGateway nodes, TimeProvider cl
             start.Command.AddRange(request.Http.Request.Query["command"].OfType<string>());
         if (!start.Attach && start.Command.Count == 0)
             throw ApiException.BadRequest("you must specify at least one command for the container");
+
+        var connect = ConnectRequest.Exec(start, request.Flag("stdout"), request.Flag("stderr"));
+        request.Http.Response.Warn(await pipeline.AdmitConnectAsync(request.Caller, connect, request.Token));
 
         var wanted = StreamTypes.Take(3).Where(request.Flag).ToHashSet();
         if (start.Tty)

@@ -3,7 +3,9 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.ApiServer.Streams.Spdy;
 using Orchestrator.Model.Pods;
@@ -12,7 +14,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Streams;
 
 /// <summary><c>pods/portforward</c>. Each TCP connection is a data stream and an error stream, and one call to the node.</summary>
-sealed class PortForwardHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
+sealed class PortForwardHandler(RequestPipeline pipeline, ClusterStore store, INodeGateway nodes) : IRestHandler
 {
     const string SpdyProtocol = "portforward.k8s.io",
         TunnelProtocol = $"SPDY/3.1+{SpdyProtocol}";
@@ -27,6 +29,12 @@ sealed class PortForwardHandler(ClusterStore store, INodeGateway nodes) : IRestH
     public async Task HandleAsync(RestRequest request)
     {
         var (http, pod) = (request.Http, await request.PodAsync(store));
+        var connect = ConnectRequest.Forward(
+            pod.Namespace,
+            pod.Name,
+            http.Request.Query.ContainsKey("ports") ? PortsOf(request) : []
+        );
+        http.Response.Warn(await pipeline.AdmitConnectAsync(request.Caller, connect, request.Token));
         var target = new Target(pod, pod.Node());
         if (!http.WantsWebSocket())
         {

@@ -3,7 +3,9 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Store;
@@ -14,7 +16,7 @@ namespace Orchestrator.ApiServer.Streams;
 /// <c>pods/proxy</c> and <c>services/proxy</c>. A request travels in a Forward call of its own, because a server without
 /// an agent has no route to pods.
 /// </summary>
-sealed class ProxyHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
+sealed class ProxyHandler(RequestPipeline pipeline, ClusterStore store, INodeGateway nodes) : IRestHandler
 {
     public bool IsLongRunning => true;
 
@@ -23,6 +25,14 @@ sealed class ProxyHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
     public async Task HandleAsync(RestRequest request)
     {
         var (http, token) = (request.Http, request.Token);
+        var connect = new ConnectRequest(
+            request.Kind.Plural,
+            "proxy",
+            request.Namespace,
+            request.Name,
+            new() { ["path"] = request.Tail }
+        );
+        http.Response.Warn(await pipeline.AdmitConnectAsync(request.Caller, connect, token));
         var target = ProxyTarget.Of(request, await store.ReadAsync(token));
         // Relative links need the slash.
         if (request is { Tail: "", Http.Request.Method: "GET" or "HEAD" } && !http.IsUpgrade())

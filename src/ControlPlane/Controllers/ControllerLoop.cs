@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Leading;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Store;
@@ -21,7 +22,8 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
     {
         using var queue = new WorkQueue<Work>(clock);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        Task[] parts = [FeedAsync(queue, over.Token), .. Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, writer, over.Token))];
+        var admission = new PlanAdmission(writer, clock);
+        Task[] parts = [FeedAsync(queue, over.Token), .. Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, admission, writer, over.Token))];
         try
         {
             await await Task.WhenAny(parts); // none ends but by an error, and without it the others are of no use
@@ -61,31 +63,64 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
         }
     }
 
-    async Task WorkAsync(WorkQueue<Work> queue, LeaderWriter writer, CancellationToken token)
+    async Task WorkAsync(WorkQueue<Work> queue, PlanAdmission admission, LeaderWriter writer, CancellationToken token)
     {
-        while (true)
+        List<Task> waiting = [];
+        try
         {
-            var work = await queue.TakeAsync(token);
-            var failed = true;
-            try
+            while (true)
             {
-                var plan = work.Decide(store.Current, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6);
-                if (!plan.IsEmpty) queue.Rest(work, Gathering); // before its own changes come back
-                failed = !plan.IsEmpty && !await CarryOutAsync(work, plan, writer, token);
-                if (plan.NextCheck is { } next) queue.AddLater(work, next - clock.GetUtcNow());
+                var work = await queue.TakeAsync(token);
+                var state = store.Current;
+                var deciding = admission.AdmitAsync(work, state, each => Decide(work, each), token);
+                if (deciding.IsCompleted)
+                {
+                    await FinishAsync(queue, work, deciding, writer, token);
+                    continue;
+                }
+
+                // A webhook may take its whole timeout. Only this workload waits for it; the worker goes on.
+                waiting.RemoveAll(each => each.IsCompleted);
+                waiting.Add(FinishAsync(queue, work, UnlessOutdatedAsync(deciding, RejectedPlans.WorkloadOf(work, state)), writer, token));
             }
-            catch (StoreUnavailableException unavailable)
-            {
-                Unavailable(work, unavailable.Message);
-            }
-            catch (Exception bug) when (bug is not OperationCanceledException)
-            {
-                Failed(bug, work);
-            }
-            finally
-            {
-                queue.Done(work, failed);
-            }
+        }
+        finally
+        {
+            if (token.IsCancellationRequested) await Task.WhenAll(waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    Plan Decide(Work work, ClusterState state) =>
+        work.Decide(state, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6);
+
+    /// <summary>The workload may be scaled or deleted while its plan waits.</summary>
+    static async Task<Plan> UnlessOutdatedAsync(Task<Plan> deciding, Resource? workload)
+    {
+        var plan = await deciding;
+        return plan.IsEmpty || workload is null ? plan : plan with { Operations = [new Expect(workload.Key, workload.Metadata.Revision()), .. plan.Operations] };
+    }
+
+    async Task FinishAsync(WorkQueue<Work> queue, Work work, Task<Plan> deciding, LeaderWriter writer, CancellationToken token)
+    {
+        var failed = true;
+        try
+        {
+            var plan = await deciding;
+            if (!plan.IsEmpty) queue.Rest(work, Gathering); // before its own changes come back
+            failed = !plan.IsEmpty && !await CarryOutAsync(work, plan, writer, token);
+            if (plan.NextCheck is { } next) queue.AddLater(work, next - clock.GetUtcNow());
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            Unavailable(work, unavailable.Message);
+        }
+        catch (Exception bug) when (bug is not OperationCanceledException)
+        {
+            Failed(bug, work);
+        }
+        finally
+        {
+            queue.Done(work, failed);
         }
     }
 

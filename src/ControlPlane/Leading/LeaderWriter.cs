@@ -1,4 +1,5 @@
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
@@ -9,4 +10,8 @@ sealed class LeaderWriter(RequestPipeline pipeline, LeaderClaim claim)
 {
     public Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, string author, CancellationToken token) =>
         pipeline.WriteAsync(author, new Fence { LeaderEpoch = claim.Epoch }, operations, token);
+
+    /// <inheritdoc cref="RequestPipeline.AdmitPlannedAsync"/>
+    public Task<(Resource Admitted, string? Rejection)> AdmitAsync(string account, Resource planned, bool dryRun, CancellationToken token) =>
+        pipeline.AdmitPlannedAsync(account, planned, dryRun, token);
 }

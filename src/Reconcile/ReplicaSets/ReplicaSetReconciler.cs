@@ -57,7 +57,7 @@ public static class ReplicaSetReconciler
     /// <summary>Somebody has given the pod other labels, to look at it or to keep it: it runs on by itself.</summary>
     static bool IsTakenOut(ReplicaSet set, Pod pod) => !set.Spec.Selector.Matches(pod.Metadata.Labels) && !pod.IsTerminal() && !pod.IsBeingDeleted();
 
-    static IReadOnlyList<Condition> Conditions(ReplicaSet set, string? refusal, DateTimeOffset now) => refusal is null
+    internal static IReadOnlyList<Condition> Conditions(ReplicaSet set, string? refusal, DateTimeOffset now) => refusal is null
         ? [.. set.Status.Conditions.Where(each => each.Type != ReplicaSetConditions.ReplicaFailure)]
         : set.Status.Conditions.With(new Condition
         {

@@ -1,0 +1,113 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.ApiServer.DynamicAdmission;
+
+/// <summary>Reads webhook configurations, policies and bindings. Each version of an object is parsed once.</summary>
+static class Configurations
+{
+    public const string Group = "admissionregistration.k8s.io";
+    public const string Mutating = $"MutatingWebhookConfiguration.{Group}";
+    public const string Validating = $"ValidatingWebhookConfiguration.{Group}";
+    public const string Policies = $"ValidatingAdmissionPolicy.{Group}";
+    public const string Bindings = $"ValidatingAdmissionPolicyBinding.{Group}";
+
+    static readonly ConditionalWeakTable<Resource, object> Parsed = [];
+
+    public static bool AnyIn(ClusterState state) =>
+        Has(state, Mutating) || Has(state, Validating) || Has(state, Bindings);
+
+    public static bool Has(ClusterState state, string kind) => state.Objects.GetValueOrDefault(kind)?.Count > 0;
+
+    /// <summary>In the order of their configurations' names.</summary>
+    public static IEnumerable<Webhook> Webhooks(ClusterState state, string kind) =>
+        state.All<Resource>(kind).SelectMany(WebhooksOf);
+
+    public static Webhook[] WebhooksOf(Resource configuration) => Read<Webhook[]>(configuration, "webhooks", "[]");
+
+    public static Policy PolicyOf(Resource policy) => Read<Policy>(policy, "spec", "{}");
+
+    public static PolicyBinding BindingOf(Resource binding) => Read<PolicyBinding>(binding, "spec", "{}");
+
+    // Every release has checked the types of the fields, but not their values. Presenting adds the defaults.
+    static T Read<T>(Resource resource, string field, string absent)
+        where T : class
+    {
+        if (Parsed.TryGetValue(resource, out var known))
+            return (T)known;
+        var registry = BuiltInResources.Registry;
+        var json = new ObjectCodec(registry, registry.FindByStorageName(resource.Key.Kind)!).Present(resource); // it is built in
+        return (T)
+            Parsed.GetOrAdd(
+                resource,
+                (json[field] ?? JsonNode.Parse(absent)).Deserialize<T>(JsonSerializerOptions.Web)!
+            ); // not JSON null
+    }
+}
+
+sealed class Webhook : Matcher
+{
+    public const int MaxTimeoutSeconds = 30;
+
+    public string Name { get; init; } = "";
+    public JsonElement ClientConfig { get; init; }
+    public Rule[] Rules { get; init; } = [];
+    public NamedExpression[] MatchConditions { get; init; } = [];
+    public string FailurePolicy { get; init; } = "";
+    public string SideEffects { get; init; } = "";
+    public string ReinvocationPolicy { get; init; } = "Never";
+    public int TimeoutSeconds { get; init; }
+    public string[]? AdmissionReviewVersions { get; init; }
+
+    internal Webhooks.ClientConfig Client => field ??= Webhooks.ClientConfig.Parse(JsonObject.Create(ClientConfig));
+
+    internal string? ReviewVersion => AdmissionReviewVersions?.FirstOrDefault(each => each is "v1" or "v1beta1");
+
+    internal ExpressionSet Expressions => field ??= new ExpressionSet(policy: null);
+}
+
+sealed class Policy
+{
+    public ParamKind? ParamKind { get; init; }
+    public MatchResources? MatchConstraints { get; init; }
+    public NamedExpression[] MatchConditions { get; init; } = [];
+    public NamedExpression[] Variables { get; init; } = [];
+    public Validation[] Validations { get; init; } = [];
+    public AuditAnnotation[] AuditAnnotations { get; init; } = [];
+    public string FailurePolicy { get; init; } = "";
+
+    internal ExpressionSet Expressions => field ??= new ExpressionSet(this);
+}
+
+sealed class PolicyBinding
+{
+    public string PolicyName { get; init; } = "";
+    public ParamRef? ParamRef { get; init; }
+    public MatchResources? MatchResources { get; init; }
+    public string[] ValidationActions { get; init; } = [];
+}
+
+sealed record NamedExpression(string Name = "", string Expression = "");
+
+sealed record Validation(
+    string Expression = "",
+    string Message = "",
+    string MessageExpression = "",
+    string Reason = "Invalid"
+);
+
+sealed record AuditAnnotation(string Key = "", string ValueExpression = "");
+
+sealed record ParamKind(string ApiVersion = "", string Kind = "");
+
+sealed record ParamRef(
+    Selector? Selector,
+    string Name = "",
+    string Namespace = "",
+    string ParameterNotFoundAction = ""
+);
