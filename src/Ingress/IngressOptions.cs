@@ -38,6 +38,9 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
     /// <summary>Keeps the last table, with the keys of its certificates, for a start while no server answers; null for nowhere.</summary>
     public string? TableFile { get; init; }
 
+    /// <summary>The key that encrypts <see cref="TableFile"/>; null for a file beside it.</summary>
+    public string? KeyFile { get; init; }
+
     /// <summary>Changes the connections to the control plane: gives them certificates.</summary>
     public Action<SocketsHttpHandler>? ConfigureConnections { get; init; }
 }

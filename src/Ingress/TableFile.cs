@@ -1,22 +1,28 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.Ingress;
 
-/// <summary>The last table on disk, so that an ingress that starts while no server answers has something to go by. It holds keys: nobody else may read it.</summary>
+/// <summary>The last table on disk, so that an ingress that starts while no server answers has something to go by. One that holds TLS keys is encrypted.</summary>
 sealed partial class TableFile(IngressOptions options, ILogger<TableFile> log)
 {
     const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    string KeyPath => options.KeyFile ?? options.TableFile + ".key";
 
     public RouteTable? Read()
     {
         if (options.TableFile is not { } path || !File.Exists(path)) return null;
         try
         {
-            return RouteTable.Parser.ParseFrom(File.ReadAllBytes(path));
+            var content = File.ReadAllBytes(path);
+            var table = RouteTable.Parser.ParseFrom(FileEncryption.Decrypt(content, KeyPath));
+            if (table.Certificates.Count > 0 && !FileEncryption.IsEncrypted(content)) Keep(table); // an earlier release wrote it
+            return table;
         }
-        catch (Exception bad) when (bad is IOException or InvalidProtocolBufferException)
+        catch (Exception bad) when (bad is IOException or UnauthorizedAccessException or InvalidProtocolBufferException)
         {
             Trouble(path, bad.Message);
             return null;
@@ -28,14 +34,15 @@ sealed partial class TableFile(IngressOptions options, ILogger<TableFile> log)
         if (options.TableFile is not { } path) return;
         try
         {
+            var content = table.Certificates.Count > 0 ? FileEncryption.Encrypt(table.ToByteArray(), KeyPath) : table.ToByteArray();
             var fresh = path + ".new";
             File.Delete(fresh);
-            using (FileStream file = new(fresh, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly })) table.WriteTo(file);
+            using (FileStream file = new(fresh, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly })) file.Write(content);
             File.Move(fresh, path, overwrite: true);
         }
-        catch (IOException full)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            Trouble(path, full.Message);
+            Trouble(path, failure.Message);
         }
     }
 

@@ -27,6 +27,9 @@ public sealed record NodeAgentOptions
     /// </summary>
     public required string RunDirectory { get; init; }
 
+    /// <summary>The key that encrypts the cached Secrets; null for a file beside them.</summary>
+    public string? KeyFile { get; init; }
+
     /// <summary>The control plane's servers; any one will do, so they are tried in turn.</summary>
     public required IReadOnlyList<Uri> Servers { get; init; }
 

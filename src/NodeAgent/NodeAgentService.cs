@@ -33,11 +33,12 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var time = clock ?? TimeProvider.System;
         var data = PrivateDirectory.Make(options.DataDirectory);
         PrivateDirectory.Make(options.RunDirectory);
+        if (new DriveInfo(MountTable.Containing(options.RunDirectory)).DriveFormat is not ("tmpfs" or "ramfs")) LogRunDirectoryOnDisk(log, options.RunDirectory);
         using var images = OpenImages(options);
         images.Sweep();
         NetworkNamespace home = new(options.NetworkNamespace);
         var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
-        PodJournal journal = new(Path.Combine(data, "pods"), reserve);
+        PodJournal journal = new(Path.Combine(data, "pods"), reserve, options.KeyFile);
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
         OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"));
         PodPlaces places = new(data, options.RunDirectory);
@@ -47,7 +48,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         DnsRecordsWriter records = new(options.RunDirectory, () => network.Pods is { } all ? new DnsNetwork(network.OwnRange, all, network.Ipv6) : null, log);
         using ServiceFollower services = new(options.NodeName, new ServiceMaps(home, options.NodeName, () => network.Pods, () => network.Ipv6, unanswered, log), policies, records, journal, time, log);
         Withdrawals withdrawals = new(network.Node, time, log);
-        ContentStore contents = new(journal);
+        ContentStore contents = new(journal, problem => LogCache(log, problem));
         NodeLease lease = new(time);
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
@@ -107,6 +108,12 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             LogRestore(log, e.Message);
         }
     }
+
+    [LoggerMessage(2407, LogLevel.Warning, "the cache of ConfigMaps and Secrets will be replaced when a server responds: {Problem}")]
+    private static partial void LogCache(ILogger log, string problem);
+
+    [LoggerMessage(2408, LogLevel.Warning, "--run-dir {Directory} is not on a tmpfs, so the environment variables of running containers, Secrets included, are written to a disk")]
+    private static partial void LogRunDirectoryOnDisk(ILogger log, string directory);
 
     [LoggerMessage(152, LogLevel.Warning, "what other programs may have taken away of the pods' network can't be put back, and is tried again: {Problem}")]
     private static partial void LogMending(ILogger log, string problem);

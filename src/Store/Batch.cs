@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
@@ -23,6 +25,9 @@ static class Batch
     public const int MaxCommandBytes = 10 << 20;
 
     const byte Format = 1;
+
+    /// <summary>The ciphertext of an entry of <see cref="Format"/>.</summary>
+    const byte EncryptedFormat = 2;
 
     /// <exception cref="CommandTooLargeException">The command is larger than <see cref="MaxCommandBytes"/>, or an object in it than <see cref="MaxObjectBytes"/>.</exception>
     public static byte[] Encode(Command command)
@@ -73,6 +78,27 @@ static class Batch
         return [.. lengths];
     }
 
+    public static bool HasSecret(IReadOnlyList<Command> commands)
+    {
+        for (var i = 0; i < commands.Count; i++)
+        {
+            var operations = commands[i].Operations;
+            for (var j = 0; j < operations.Count; j++)
+            {
+                if (ResourceOf(operations[j]) is Secret) return true;
+            }
+        }
+
+        return false;
+    }
+
+    public static byte[] Encrypt(ReadOnlySpan<byte> entry, EncryptionKey key) => [EncryptedFormat, .. key.Encrypt(entry)];
+
+    /// <summary>Null for an entry that is not encrypted.</summary>
+    public static string? KeyIdOf(ReadOnlySpan<byte> entry) => entry[0] == EncryptedFormat ? EncryptionKey.IdOf(entry[1..]) : null;
+
+    public static byte[] Decrypt(ReadOnlySpan<byte> entry, EncryptionKey key) => key.Decrypt(entry[1..]);
+
     static Resource? ResourceOf(Operation operation) => operation switch
     {
         Create create => create.Resource,
@@ -86,7 +112,7 @@ static class Batch
     {
         if (entry[0] != Format)
         {
-            throw new NotSupportedException($"the entry has format {entry[0]}, and this version reads format {Format} only");
+            throw new NotSupportedException($"the entry has format {entry[0]}, and this version reads formats {Format} and {EncryptedFormat}");
         }
 
         var commands = new List<Command>();

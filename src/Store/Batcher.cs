@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
@@ -23,6 +24,7 @@ sealed class Batcher : IAsyncDisposable
     static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(4);
 
     readonly IStateLog _log;
+    readonly Func<EncryptionKey?> _activeKey;
     readonly TimeProvider _clock;
     readonly Channel<Waiting> _queue = Channel.CreateBounded<Waiting>(new BoundedChannelOptions(QueueLength) { SingleReader = true });
     readonly CancellationTokenSource _closing = new();
@@ -35,9 +37,10 @@ sealed class Batcher : IAsyncDisposable
 
     /// <param name="patience">How long one entry may take.</param>
     /// <param name="tell">Has the followers hear what is committed.</param>
-    public Batcher(IStateLog log, TimeSpan patience, Func<Task> tell, TimeProvider clock)
+    public Batcher(IStateLog log, Func<EncryptionKey?> activeKey, TimeSpan patience, Func<Task> tell, TimeProvider clock)
     {
         _log = log;
+        _activeKey = activeKey;
         _clock = clock;
         _patience = patience;
         _telling = clock.CreateTimer(state => _ = TellAsync(tell), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -126,6 +129,7 @@ sealed class Batcher : IAsyncDisposable
             using var room = MemoryPool<byte>.Shared.Rent(Batch.LengthOf(parts));
             var entry = Batch.Join(parts, room.Memory);
             Command[] commands = [.. batch.Select(waiting => waiting.Proposal.Command)];
+            if (Batch.HasSecret(commands) && _activeKey() is { } key) entry = Batch.Encrypt(entry.Span, key);
             Failpoints.Reach(Failpoint.Proposing);
             var applied = (BatchResult)(await _log.ProposeAsync(entry, commands, time.Token))!; // ours is never null
             Failpoints.Reach(Failpoint.Answering);

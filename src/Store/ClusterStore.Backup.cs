@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Security;
 using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Store;
@@ -19,18 +20,27 @@ public sealed partial class ClusterStore
     /// <exception cref="NoLeaderException">No leader confirmed the read in time.</exception>
     /// <exception cref="DiskFullException">There is no room for it beside the log.</exception>
     /// <exception cref="IOException">The disk fails.</exception>
-    public async Task<Backup> BackupAsync(CancellationToken token)
+    /// <remarks>Only the servers' active key decrypts its Secrets.</remarks>
+    public Task<Backup> BackupAsync(CancellationToken token) => BackupAsync(static active => new([active]), token);
+
+    /// <summary>The same, for restoring without the servers' keys.</summary>
+    /// <param name="key">Decrypts its Secrets too. Null makes a backup that includes its own key.</param>
+    public Task<Backup> ExportAsync(EncryptionKey? key, CancellationToken token) =>
+        BackupAsync(active => key is null ? new([], IncludesKey: true) : new([key, active]), token);
+
+    async Task<Backup> BackupAsync(Func<EncryptionKey, SnapshotEncryption> encrypt, CancellationToken token)
     {
         await ReadAsync(token);
         _disk.CheckBackup(BytesIn(RaftStateLog.SnapshotsPath(_options))); // about as large as the snapshot is
         var index = _log.AppliedIndex;
         var (state, kept) = _cluster.Frozen();
+        var encryption = _cluster.ActiveKey(state) is { } active ? encrypt(active) : null;
         var path = Path.Combine(Directory.CreateDirectory(_options.DataDirectory).FullName, $"{BackupPrefix}{Guid.NewGuid():N}");
         try
         {
-            await Task.Run(() => SnapshotFile.Write(path, index, term: 0, stream => StateSnapshot.Write(stream, state, kept)), token);
+            await Task.Run(() => SnapshotFile.Write(path, index, term: 0, stream => StateSnapshot.Write(stream, state, kept, encryption)), token);
             Failpoints.Reach(Failpoint.BackupWritten);
-            return new Backup(state.Revision, state.Count, new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.DeleteOnClose));
+            return new Backup(state.Revision, state.Count, encryption is not null, new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.DeleteOnClose));
         }
         catch
         {
@@ -66,7 +76,7 @@ public sealed partial class ClusterStore
 public sealed record StoreFigures(long Term, long AppliedIndex, long SnapshotIndex, long DataBytes);
 
 /// <param name="Content">The file; it goes when this is disposed of.</param>
-public sealed record Backup(long Revision, int Objects, Stream Content) : IDisposable
+public sealed record Backup(long Revision, int Objects, bool Encrypted, Stream Content) : IDisposable
 {
     /// <inheritdoc/>
     public void Dispose() => Content.Dispose();

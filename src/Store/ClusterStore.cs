@@ -37,7 +37,7 @@ public sealed partial class ClusterStore : IAsyncDisposable
         _newId = newId;
         _disk = new DiskSpace(options.DataDirectory, options.ServerName, options.MinFreeBytes, clock);
         _barrierHere = new SharedBarrier(ReadIndexAtOnceAsync);
-        _batcher = new Batcher(log, options.OperationTimeout, _barrierHere.NextAsync, clock);
+        _batcher = new Batcher(log, () => cluster.ActiveKey(cluster.Current), options.OperationTimeout, _barrierHere.NextAsync, clock);
         _barrierAnywhere = new SharedBarrier(FindReadIndexAsync);
     }
 
@@ -62,6 +62,7 @@ public sealed partial class ClusterStore : IAsyncDisposable
     /// <param name="connect">Reaches another server's Peer service. Called for every forwarded call: keep the channels.</param>
     /// <exception cref="DataDirectoryInUseException">Another process works in the data directory.</exception>
     /// <exception cref="CorruptSnapshotException">The latest snapshot is damaged.</exception>
+    /// <exception cref="Contracts.Security.MissingKeyException">The data need a key that this server lacks.</exception>
     public static Task<ClusterStore> OpenAsync(
         StoreOptions options, Func<StoreMember, Peer.PeerClient> connect, TimeProvider clock, ILoggerFactory logs, CancellationToken token) =>
         OpenAsync(
@@ -75,7 +76,7 @@ public sealed partial class ClusterStore : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(openLog);
         ArgumentNullException.ThrowIfNull(options);
-        var cluster = new ReplicatedCluster(options.HistoryRevisions, options.HistoryAge, options.HistoryBytes);
+        var cluster = new ReplicatedCluster(options.HistoryRevisions, options.HistoryAge, options.HistoryBytes, options.Keys);
         var log = await openLog(cluster);
         DropBackups(options.DataDirectory); // nobody else works in it
         return new ClusterStore(options, cluster, log, connect, clock, newId);

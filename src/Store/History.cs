@@ -31,7 +31,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     ClusterState _latest = ClusterState.Empty;
     long _newest;
     long _announced; // the latest revision that watchers may see; it is in the state already
-    long _lastTransient; // the last revision that changed a transient object
+    long _lastInexact; // the last revision that changed a transient object or a Secret that was purged since
     TaskCompletionSource<long> _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The first revision of the users' history. The state can be read at the one before it, too.</summary>
@@ -56,7 +56,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
             _buffer.Add(changes, state);
             if (changes.Changes.Any(IsTransient))
             {
-                _lastTransient = changes.Revision;
+                _lastInexact = changes.Revision;
                 if (changes.Changes.All(IsTransient)) return;
                 changes = changes with { Changes = changes.Changes.RemoveAll(IsTransient) };
             }
@@ -92,7 +92,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
             foreach (var revision in kept.Revisions.TakeWhile(each => each.Revision <= kept.ExactFrom)) _lasting.Add(revision, state = revision.AppliedTo(state));
             _latest = state = kept.WithTransient(state);
             _buffer.Reset(state, time: null);
-            _newest = _announced = _lastTransient = kept.ExactFrom;
+            _newest = _announced = _lastInexact = kept.ExactFrom;
             foreach (var revision in kept.Revisions.SkipWhile(each => each.Revision <= kept.ExactFrom)) Add(revision, state = revision.AppliedTo(state));
         }
 
@@ -102,7 +102,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     /// <summary>All that is kept, as it is now.</summary>
     public KeptHistory Kept()
     {
-        lock (_access) return new KeptHistory(_lasting.Base, _lasting.BaseTime, _lasting.SinceBase()) { ExactFrom = _lastTransient, Transient = KeptHistory.TransientOf(_latest) };
+        lock (_access) return new KeptHistory(_lasting.Base, _lasting.BaseTime, _lasting.SinceBase()) { ExactFrom = _lastInexact, Transient = KeptHistory.TransientOf(_latest) };
     }
 
     /// <summary>The state at a revision: exact within the watch buffer, and without transient objects before it.</summary>

@@ -9,7 +9,7 @@ namespace Orchestrator.Store;
 /// <param name="Revisions">With a gap wherever only transient objects changed.</param>
 sealed record KeptHistory(ClusterState Base, DateTimeOffset? BaseTime, IReadOnlyList<RevisionChanges> Revisions)
 {
-    /// <summary>From this revision on there is no gap and no transient object changed. Never before the base.</summary>
+    /// <summary>From this revision on there is no gap, no purged Secret, and no transient object changed. Never before the base.</summary>
     public long ExactFrom
     {
         get => long.Max(field, Base.Revision);
@@ -17,6 +17,9 @@ sealed record KeptHistory(ClusterState Base, DateTimeOffset? BaseTime, IReadOnly
     }
 
     public IEnumerable<Resource> Transient { get; init; } = [];
+
+    /// <inheritdoc cref="ReplicatedCluster.ObsoleteIndex"/>
+    public long ObsoleteIndex { get; init; }
 
     /// <summary>The revision of the present state.</summary>
     public long Revision => long.Max(ExactFrom, Revisions.Count > 0 ? Revisions[^1].Revision : 0);

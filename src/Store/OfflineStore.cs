@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
@@ -17,30 +18,42 @@ public static class OfflineStore
 
     /// <summary>What is in a backup, after every byte of it was checked.</summary>
     /// <exception cref="CorruptSnapshotException">It is not what was written.</exception>
-    public static StoreContent Inspect(string backup)
+    public static StoreContent Inspect(string backup, SnapshotDecryption? decryption = null)
     {
         var (index, term, _) = SnapshotFile.Verify(backup);
-        return new StoreContent(index, term, []) { State = Load(backup) };
+        return new StoreContent(index, term, []) { State = Load(backup, decryption) };
     }
 
     /// <summary>Makes the data directory of one server of a new cluster from a backup. All servers are made from the same one.</summary>
     /// <exception cref="CorruptSnapshotException">The backup is not what was written.</exception>
     /// <exception cref="IOException">There are data already, or the disk fails.</exception>
-    public static async Task<StoreContent> RestoreAsync(string backup, StoreOptions options, CancellationToken token)
+    /// <exception cref="MissingKeyException">No key decrypts its Secrets. Nothing was written.</exception>
+    public static Task<StoreContent> RestoreAsync(string backup, StoreOptions options, CancellationToken token) => RestoreAsync(backup, options, new([]), token);
+
+    /// <summary>The same, with other keys than the server's own. The restored store is encrypted with a new key.</summary>
+    public static async Task<StoreContent> RestoreAsync(string backup, StoreOptions options, SnapshotDecryption decryption, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var content = Inspect(backup);
+        var content = Inspect(backup, options.Keys is { } own ? decryption with { KeyFiles = [.. decryption.KeyFiles, own] } : decryption);
         if (Directory.Exists(options.DataDirectory) && Directory.EnumerateFileSystemEntries(options.DataDirectory).Any())
             throw new IOException($"there are data in {options.DataDirectory} already; move them away, or choose another --data-dir");
 
         using var held = DataDirectoryLock.Take(options.DataDirectory);
         var restored = content.State with { Revision = content.State.Revision + RevisionBump };
+        SnapshotEncryption? encryption = null;
+        if (options.Keys is not null)
+        {
+            encryption = new([EncryptionKey.Generate()]);
+            options.SaveKeys(encryption.Keys);
+            restored = restored.With(SecretRecords.ForKey(encryption.Keys[0].Id));
+        }
+
         var kept = KeptHistory.Only(restored); // the history before is compacted
         var snapshots = new SnapshotDirectory(RaftStateLog.SnapshotsPath(options));
         var file = snapshots.NewFile();
 
         // In term 0, as a new cluster starts: its first election is for term 1.
-        SnapshotFile.Write(file, long.Max(content.LastIndex, 1), term: 0, stream => StateSnapshot.Write(stream, restored, kept));
+        SnapshotFile.Write(file, long.Max(content.LastIndex, 1), term: 0, stream => StateSnapshot.Write(stream, restored, kept, encryption));
         snapshots.Publish(file, long.Max(content.LastIndex, 1));
         await MemberFile.CreateAsync(RaftStateLog.MembersPath(options), options.Members.Select(member => member.Raft), token); // last: it makes the directory a server's
         return content with { State = restored };
@@ -90,10 +103,10 @@ public static class OfflineStore
         }
     }
 
-    static ClusterState Load(string backup)
+    static ClusterState Load(string backup, SnapshotDecryption? decryption)
     {
         var state = ClusterState.Empty;
-        SnapshotFile.Read(backup, stream => state = StateSnapshot.Read(stream).State);
+        SnapshotFile.Read(backup, stream => state = StateSnapshot.Read(stream, decryption).State);
         return state;
     }
 

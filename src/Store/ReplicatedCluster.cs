@@ -1,3 +1,5 @@
+using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
@@ -5,10 +7,12 @@ namespace Orchestrator.Store;
 /// <summary>
 /// The cluster's state as the log's replicated state: entries are batches of commands, applied by the model.
 /// </summary>
-sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long historyBytes) : IReplicatedState
+sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long historyBytes, KeyFile? keys = null) : IReplicatedState
 {
     ClusterState _current = ClusterState.Empty;
     long _commandsApplied;
+    long _obsoleteIndex;
+    bool _mayHaveSecrets; // on disk; a new cluster has nothing to erase when it gets its key
 
     /// <summary>The state after the last applied entry.</summary>
     public ClusterState Current => Volatile.Read(ref _current);
@@ -20,12 +24,27 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
     /// </summary>
     public long CommandsApplied => Interlocked.Read(ref _commandsApplied);
 
+    /// <summary>Log entries up to this index, and snapshots before it, may hold Secrets in plaintext, under a replaced key, or purged.</summary>
+    public long ObsoleteIndex => Volatile.Read(ref _obsoleteIndex);
+
+    /// <summary>Null while the cluster does not encrypt.</summary>
+    /// <exception cref="MissingKeyException">This server lacks it.</exception>
+    public EncryptionKey? ActiveKey(ClusterState state) => SecretRecords.ActiveKeyId(state) is { } id ? Key(id) : null;
+
     public object? Apply(ReadOnlySpan<byte> entry, long index, object? meaning)
     {
+        var keyId = Batch.KeyIdOf(entry);
+        if (keyId is not null) entry = Batch.Decrypt(entry, Key(keyId));
         var commands = meaning as IReadOnlyList<Command> ?? Batch.Split(entry);
         var lengths = Batch.LengthsOf(entry);
         var results = new ApplyResult[commands.Count];
         var state = _current;
+        if (Batch.HasSecret(commands))
+        {
+            _mayHaveSecrets = true;
+            if (keyId != SecretRecords.ActiveKeyId(state)) Volatile.Write(ref _obsoleteIndex, index); // proposed before its leader applied a rotation
+        }
+
         for (var i = 0; i < results.Length; i++)
         {
             var transition = StateMachine.Apply(state, commands[i]);
@@ -35,6 +54,10 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
                 // Without the answers, which nobody reads in the past: they would keep every one alive.
                 var changes = new RevisionChanges(transition.Next.Revision, commands[i].Time, commands[i].Author, transition.Changes) { Bytes = lengths[i] };
                 History.Add(changes, transition.Next with { Answers = Answers.None });
+                foreach (var change in transition.Changes)
+                {
+                    if (change.After is Record record) RecordChanged(record, index);
+                }
             }
 
             state = transition.Next;
@@ -55,7 +78,9 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
     public Action<Stream> Freeze()
     {
         var (frozen, kept) = Frozen();
-        return stream => StateSnapshot.Write(stream, frozen, kept);
+        var encryption = ActiveKey(frozen) is { } key ? new SnapshotEncryption([key]) : null;
+        kept = kept with { ObsoleteIndex = ObsoleteIndex };
+        return stream => StateSnapshot.Write(stream, frozen, kept, encryption);
     }
 
     /// <summary>The state with the history that led to it, also while entries are being applied.</summary>
@@ -71,11 +96,24 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
 
     public void Load(Stream source, long index)
     {
-        var (state, kept) = StateSnapshot.Read(source);
+        var (state, kept) = StateSnapshot.Read(source, new SnapshotDecryption(keys is null ? [] : [keys]));
+        _ = ActiveKey(state); // fails now, and not at the next Secret
+        _mayHaveSecrets = true;
+        Volatile.Write(ref _obsoleteIndex, kept.ObsoleteIndex);
         Volatile.Write(ref _current, state);
 
         // How many commands went by is not known; any answer may have been forgotten.
         Interlocked.Add(ref _commandsApplied, Answers.Limit);
         History.Restart(kept);
     }
+
+    void RecordChanged(Record record, long index)
+    {
+        if (record.Key == SecretRecords.ActiveKey) _ = Key(record.Data); // fails now, and not at the next Secret
+        else if (SecretRecords.PurgedBy(record) is { } secret) History.Purge(secret);
+        else return;
+        if (_mayHaveSecrets) Volatile.Write(ref _obsoleteIndex, index);
+    }
+
+    EncryptionKey Key(string id) => keys?[id] ?? throw new MissingKeyException([id], []);
 }

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
@@ -66,6 +67,41 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
         _milestones.Clear();
         (Base, BaseTime) = (state, time);
         (_first, _kept, _end, _bytes, _sinceMilestone, _bytesSinceMilestone) = (0, 0, 0, 0, 0, 0);
+    }
+
+    /// <summary>Drops the revisions up to this one.</summary>
+    public void CompactTo(long revision)
+    {
+        while (_kept < _end && Slot(_kept).Revision <= revision)
+            _bytes -= Slot(_kept++).Bytes;
+    }
+
+    /// <summary>Replaces every version of an object, in states and changes.</summary>
+    public void Rewrite(ResourceKey key, Func<Resource, Resource> replace)
+    {
+        Base = InState(Base);
+        for (var left = _milestones.Count; left > 0; left--)
+            _milestones.Enqueue(InState(_milestones.Dequeue()));
+        for (var position = _first; position < _end; position++)
+        {
+            var revision = Slot(position);
+            if (revision.Changes.Any(change => change.Key == key))
+                _slots[position % _slots.Length] = revision with { Changes = [.. revision.Changes.Select(InChange)] };
+        }
+
+        ClusterState InState(ClusterState state) =>
+            state.Find(key) is { } version ? state.With(replace(version)) : state;
+
+        Change InChange(Change change) =>
+            change.Key == key
+                ? change with
+                {
+                    Before = Replaced(change.Before),
+                    After = Replaced(change.After),
+                }
+                : change;
+
+        Resource? Replaced(Resource? version) => version is null ? null : replace(version);
     }
 
     /// <summary>A kept revision of a log without gaps.</summary>

@@ -12,8 +12,11 @@ namespace Orchestrator.Store;
 /// reader ever holds all of it. The head comes first, then the objects at the base, the revisions after it, in format 3
 /// the transient objects, the answers, and the end.
 /// </summary>
-static class StateSnapshot
+static partial class StateSnapshot
 {
+    /// <summary>Format 3 with encrypted Secrets.</summary>
+    const byte EncryptedFormat = 4;
+
     /// <summary>Has transient objects, and gaps between revisions. Both exist only once all servers have <see cref="ServerFeatures.KubernetesApi"/>.</summary>
     const byte Format = 3;
 
@@ -33,26 +36,33 @@ static class StateSnapshot
         Transient = (byte)'T',
         Answer = (byte)'A',
         End = (byte)'E',
+        ObsoleteIndex = (byte)'I',
+        WrappedKey = (byte)'K',
+        PlainKey = (byte)'P',
+        Secret = (byte)'S',
     }
 
-    public static void Write(Stream stream, ClusterState state, KeptHistory kept)
+    public static void Write(Stream stream, ClusterState state, KeptHistory kept, SnapshotEncryption? encryption = null)
     {
         using var frames = new FrameWriter(stream);
-        var format = kept.ExactFrom > kept.Base.Revision || kept.Transient.Any() ? Format : FormatTwo;
+        var format = encryption is not null ? EncryptedFormat : kept.ExactFrom > kept.Base.Revision || kept.Transient.Any() ? Format : FormatTwo;
         stream.WriteByte(format);
+        var secrets = encryption is null ? null : SecretWriter.Start(frames, encryption, kept.ObsoleteIndex);
         frames.Write(Frame.Head, new SnapshotHead(kept.Base.Revision, kept.BaseTime, state.LeaderEpoch, state.Leader));
-        foreach (var kind in kept.Base.Objects.Values)
+        foreach (var resource in kept.Base.Objects.Values.SelectMany(kind => kind.Values))
         {
-            foreach (var resource in kind.Values) frames.Write(Frame.Object, resource);
+            frames.Write(Frame.Object, Plain(resource));
+            secrets?.WriteIfSecret(resource);
         }
 
         foreach (var revision in kept.Revisions)
         {
-            var changes = revision.Changes.Select(change => new SnapshotChange(change.Key, change.After));
+            var changes = revision.Changes.Select(change => new SnapshotChange(change.Key, Plain(change.After)));
             frames.Write(Frame.Revision, new SnapshotRevision(revision.Revision, revision.Time, revision.Author, [.. changes]) { Bytes = revision.Bytes });
+            foreach (var change in revision.Changes) secrets?.WriteIfSecret(change.After);
         }
 
-        if (format == Format)
+        if (format >= Format)
         {
             frames.Write(Frame.Transient, new SnapshotHead(kept.ExactFrom, null, state.LeaderEpoch, state.Leader));
             foreach (var resource in kept.Transient) frames.Write(Frame.Object, resource);
@@ -60,21 +70,27 @@ static class StateSnapshot
 
         foreach (var answer in state.Answers.InOrder()) frames.Write(Frame.Answer, answer);
         frames.Write(Frame.End, new SnapshotHead(state.Revision, null, state.LeaderEpoch, state.Leader));
+
+        Resource? Plain(Resource? resource) => secrets is null ? resource : SecretWriter.Placeholder(resource);
     }
 
     /// <exception cref="NotSupportedException">A newer version wrote it.</exception>
     /// <exception cref="InvalidDataException">It is not what <see cref="Write"/> writes.</exception>
-    public static (ClusterState State, KeptHistory Kept) Read(Stream stream)
+    /// <exception cref="Contracts.Security.MissingKeyException">It has Secrets, and no key fits.</exception>
+    public static (ClusterState State, KeptHistory Kept) Read(Stream stream, SnapshotDecryption? decryption = null)
     {
         var format = stream.ReadByte();
         if (format == FormatOne) return ReadFormatOne(stream);
-        if (format is not (FormatTwo or Format)) throw new NotSupportedException($"the snapshot has format {format}, and this version reads formats 1 to {Format}");
+        if (format is not (FormatTwo or Format or EncryptedFormat)) throw new NotSupportedException($"the snapshot has format {format}, and this version reads formats 1 to {EncryptedFormat}");
 
         var frames = new FrameReader(stream);
-        if (frames.Next() != Frame.Head) throw new InvalidDataException("the snapshot does not begin with its head");
+        frames.Next();
+        var secrets = format == EncryptedFormat ? new SecretReader(frames, decryption ?? new([])) : null;
+        Func<Resource?, Resource?> resolve = secrets is null ? static resource => resource : secrets.Resolve;
+        if (frames.Present != Frame.Head) throw new InvalidDataException("the snapshot does not begin with its head");
         var head = frames.Read<SnapshotHead>();
-        var state = ClusterState.Of(Objects(frames)) with { Revision = head.Base };
-        var kept = new KeptHistory(state, head.BaseTime, Revisions(frames, ref state));
+        var state = ClusterState.Of(Objects(frames).Select(resolve).OfType<Resource>()) with { Revision = head.Base };
+        var kept = new KeptHistory(state, head.BaseTime, Revisions(frames, resolve, ref state)) { ObsoleteIndex = secrets?.ObsoleteIndex ?? 0 };
         if (frames.Present == Frame.Transient)
         {
             kept = kept with { ExactFrom = frames.Read<SnapshotHead>().Base, Transient = [.. Objects(frames)] };
@@ -92,12 +108,13 @@ static class StateSnapshot
         while (frames.Next() == Frame.Object) yield return frames.Read<Resource>();
     }
 
-    static List<RevisionChanges> Revisions(FrameReader frames, ref ClusterState state)
+    static List<RevisionChanges> Revisions(FrameReader frames, Func<Resource?, Resource?> resolve, ref ClusterState state)
     {
         var revisions = new List<RevisionChanges>();
         for (; frames.Present == Frame.Revision; frames.Next())
         {
             var revision = frames.Read<SnapshotRevision>();
+            revision = revision with { Changes = [.. revision.Changes.Select(change => change with { After = resolve(change.After) })] };
             var before = state;
             state = state.After(revision.Revision, revision.Changes.Select(change => (change.Key, change.After)));
             var changes = revision.Changes.Select(change => new Change(revision.Revision, change.Key, before.Find(change.Key), change.After, revision.Author));
@@ -128,11 +145,16 @@ static class StateSnapshot
             _buffer.ResetWrittenCount();
             _json.Reset(_buffer);
             JsonSerializer.Serialize(_json, content, ModelJson.SchemaOf<T>());
+            WriteBytes(kind, _buffer.WrittenSpan);
+        }
+
+        public void WriteBytes(Frame kind, ReadOnlySpan<byte> content)
+        {
             Span<byte> head = stackalloc byte[HeadBytes];
-            BinaryPrimitives.WriteInt32LittleEndian(head, _buffer.WrittenCount);
+            BinaryPrimitives.WriteInt32LittleEndian(head, content.Length);
             head[4] = (byte)kind;
             stream.Write(head);
-            stream.Write(_buffer.WrittenSpan);
+            stream.Write(content);
         }
     }
 
@@ -145,6 +167,8 @@ static class StateSnapshot
 
         public Frame Present { get; private set; }
 
+        public ReadOnlySpan<byte> Bytes => _buffer.AsSpan(0, Length);
+
         public Frame Next()
         {
             Span<byte> head = stackalloc byte[HeadBytes];
@@ -156,6 +180,6 @@ static class StateSnapshot
             return Present = (Frame)head[4];
         }
 
-        public T Read<T>() => ModelJson.Decode<T>(_buffer.AsSpan(0, Length));
+        public T Read<T>() => ModelJson.Decode<T>(Bytes);
     }
 }

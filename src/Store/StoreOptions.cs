@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
@@ -95,6 +96,18 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 
     /// <summary>How both sides of a Raft connection authenticate; null means in the clear, for one machine only.</summary>
     public RaftTls? Tls { get; init; }
+
+    /// <summary>The keys that encrypt Secrets; null for a store that never does.</summary>
+    public KeyFile? Keys { get; init; }
+
+    /// <summary>Adds to this server's keys, durably.</summary>
+    /// <exception cref="IOException">The key file can't be written.</exception>
+    public void SaveKeys(IEnumerable<EncryptionKey> keys)
+    {
+        var file = Keys ?? throw new InvalidOperationException("The store has no key file.");
+        file.Add(keys);
+        Raft.DirectoryFlush.Flush(Path.GetDirectoryName(file.Path)!); // a file's full path
+    }
 
     /// <summary>For slow disks or long ways: elections, and all that members wait for in them, take longer in proportion. So does a failover.</summary>
     public StoreOptions WithElectionTimeout(TimeSpan lower)

@@ -46,6 +46,24 @@ sealed class EarlierClient(TestCluster cluster, string program)
         );
     }
 
+    /// <summary>Its backup restores in an empty directory, with the released options.</summary>
+    public async Task BackUpAndRestoreAsync()
+    {
+        var (backup, host) = ($"{cluster.Lan.Directory}/earlier-backup", cluster.Hosts[0]);
+        await RunAsync(["cluster", "backup", backup]);
+        string[] restore =
+        [
+            "server",
+            "restore",
+            backup,
+            "--advertise",
+            host.Address,
+            "--data-dir",
+            $"{backup}-restored",
+        ];
+        (await host.Namespace.TryAsync([Programs.Orchd, .. restore])).Succeeded();
+    }
+
     async Task<ShellResult> RunAsync(IReadOnlyList<string> arguments, string? input = null) =>
         (await TryAsync(arguments, input)).Succeeded();
 

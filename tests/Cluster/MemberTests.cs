@@ -17,6 +17,7 @@ public sealed class MemberTests
         await HoldsAsync(lan, async () => (await OrchAsync(lan, "cluster", "status")) is { ExitCode: 0 } status && status.Output.Contains("3 of 3 servers", StringComparison.Ordinal), "three servers");
         await HoldsAsync(lan, async () => (await OrchAsync(lan, "cluster", "members")).Lines.Count == 4, "all have said who they are");
         (await ApplyAsync(lan, Given.Service("kept"))).Succeeded();
+        (await OrchAsync(lan, "create", "secret", "generic", "kept", "--from-literal", "k=value")).Succeeded();
 
         var newcomer = lan.Hosts[3];
         Start(newcomer, joined, "--learner");
@@ -57,10 +58,14 @@ public sealed class MemberTests
         string[] restore = ["server", "restore", backup, "--name", target.Name, "--advertise", target.Address];
         Assert.Contains("there are data", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);
         Directory.Delete(target.DataDirectory, recursive: true);
+        File.Move(backup + ".key", backup + ".away");
+        Assert.Contains($"is missing from {backup}.key", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);
+        File.Move(backup + ".away", backup + ".key");
         (await target.OrchdAsync(restore)).Succeeded();
         target.Start(["server", "--name", target.Name, "--advertise", target.Address]);
         await joined.UseAsync(target);
         await HoldsAsync(lan, async () => (await OrchAsync(lan, "get", "service", "kept", "-o", "name")).ExitCode == 0, "the restored server serves the backup");
+        Assert.Contains("k: dmFsdWU=", (await OrchAsync(lan, "get", "secret", "kept", "-o", "yaml")).Output, StringComparison.Ordinal);
         await target.KillAsync();
     }
 

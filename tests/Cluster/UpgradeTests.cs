@@ -24,6 +24,9 @@ public sealed class UpgradeTests
         await PodView.ReadyAsync(cluster, "stateful", 2);
         await PodView.ReadyAsync(cluster, "everywhere", 3);
         foreach (var host in cluster.Hosts) await ServesAsync(host);
+        var secret = new MarkedSecret(cluster);
+        await cluster.ApplyAsync(secret.Manifest);
+        await secret.IsServedAsync();
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
 
@@ -44,6 +47,10 @@ public sealed class UpgradeTests
         Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");
 
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
+        await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "encryption")).ExitCode == 0, "all servers to encrypt");
+        await new EarlierClient(cluster, EarlierOrch).BackUpAndRestoreAsync();
+        await secret.IsServedAsync();
+        Assert.Empty(await secret.FilesWithItAsync());
 
         // A release that had the Raft library's log takes the mark of a retired one for damage, and is meant to.
         var said = cluster.Hosts.SelectMany(host => host.LogText().Split('\n')).Where(line => !line.Contains("/log/truncated at offset 0", StringComparison.Ordinal));

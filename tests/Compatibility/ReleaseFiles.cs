@@ -28,7 +28,10 @@ sealed class ReleaseFiles(string root) : IDisposable
     public StoreOptions Store(string directory = "data/store")
     {
         var self = new IPEndPoint(IPAddress.Loopback, 1);
-        return new StoreOptions(this[directory], self, [new StoreMember(self, new Uri($"https://{self}"))]);
+        return new StoreOptions(this[directory], self, [new StoreMember(self, new Uri($"https://{self}"))])
+        {
+            Keys = new(this["data/pki/secrets.keys"]),
+        };
     }
 
     /// <summary>Loads the snapshot and replays the log, as a starting server does. Writes backup-of-store.</summary>

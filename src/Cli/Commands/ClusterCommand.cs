@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Security.Cryptography;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
@@ -14,12 +13,13 @@ static class ClusterCommand
     /// <summary>A server that says nothing for so long is shown as unreachable.</summary>
     static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
-    public static Command Create(SharedOptions shared) => new("cluster", "Look after the servers: status, members, backup.")
+    public static Command Create(SharedOptions shared) => new("cluster", "Look after the servers: status, members, backup, encryption.")
     {
         Status(shared), Members(shared), Add(shared),
         Change(shared, "promote", "Have a learner vote, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
         Change(shared, "remove", "Take a server out of the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
-        Backup(shared), Restore(), Recover(),
+        BackupCommand.Create(shared), Restore(), Recover(),
+        EncryptionCommands.Status(shared), EncryptionCommands.RotateKey(shared), EncryptionCommands.PurgeSecret(shared),
     };
 
     static Command Status(SharedOptions shared)
@@ -86,22 +86,6 @@ static class ClusterCommand
         return command;
     }
 
-    static Command Backup(SharedOptions shared)
-    {
-        var file = new Argument<string>("file") { Description = "where to write it; it must not be there yet" };
-        var command = new Command("backup", "Write everything the cluster holds into a file, for `orchd server restore`.") { file };
-        command.SetAction(async (parsed, token) =>
-        {
-            var path = parsed.GetValue(file)!; // required
-            if (File.Exists(path)) throw new CliException($"{path} is there already; choose another name");
-            using var cluster = shared.Connect(parsed);
-            var summary = await cluster.MaintainAsync(client => SaveAsync(client, path, token));
-            Console.WriteLine($"{path}: revision {summary.Revision}, {summary.Objects} objects, sha256 {Convert.ToHexStringLower(summary.Sha256.Span)}");
-            return 0;
-        });
-        return command;
-    }
-
     static Command Restore() => Elsewhere("restore", "Make a new cluster from a backup: on the servers themselves.",
         "a backup is restored where the data are to be, before the server is started: on the first server of the new cluster run\n  orchd server restore FILE --advertise ADDRESS\nand then start it; the others join it anew, with a token of `orch token create`");
 
@@ -119,38 +103,7 @@ static class ClusterCommand
         return command;
     }
 
-    static async Task<BackupSummary> SaveAsync(Maintenance.MaintenanceClient client, string path, CancellationToken token)
-    {
-        var partial = path + ".partial";
-        try
-        {
-            using var call = client.Backup(new BackupRequest(), cancellationToken: token);
-            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-            BackupSummary? summary = null;
-            await using (var saved = new FileStream(partial, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
-            {
-                await foreach (var part in call.ResponseStream.ReadAllAsync(token))
-                {
-                    summary = part.Summary ?? summary;
-                    hash.AppendData(part.Data.Span);
-                    await saved.WriteAsync(part.Data.Memory, token);
-                }
-
-                saved.Flush(flushToDisk: true);
-            }
-
-            if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
-                throw new CliException("the backup did not arrive whole; nothing was written");
-            File.Move(partial, path);
-            return summary;
-        }
-        finally
-        {
-            File.Delete(partial);
-        }
-    }
-
-    static async Task<ServerStatus?> StatusOfAsync(ClusterConnection cluster, Member member, CancellationToken token)
+    public static async Task<ServerStatus?> StatusOfAsync(ClusterConnection cluster, Member member, CancellationToken token)
     {
         if (!Uri.TryCreate(member.Api, UriKind.Absolute, out var api)) return null;
         try
@@ -167,7 +120,7 @@ static class ClusterCommand
         ["NAME", "ROLE", "RAFT", "API", "VERSION"],
         members.Select(member => (IReadOnlyList<string>)[NameOf(member), Role(member.Role), member.Raft, member.Api, member.Version]).ToList()));
 
-    static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : "<unknown>";
+    public static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : "<unknown>";
 
     static string Role(MemberRole role) => role switch
     {

@@ -1,28 +1,50 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.Cli.Commands;
 
-/// <summary>The objects of plans that were made here, so that exactly they can be applied: a JSON object a line, beside the config file.</summary>
+/// <summary>The objects of plans that were made here, so that exactly they can be applied: a JSON object a line, encrypted, beside the config file.</summary>
 static partial class PlanFiles
 {
     public static void Write(string id, IReadOnlyList<byte[]> objects)
     {
         Directory.CreateDirectory(Folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        var path = PathOf(id);
-        File.Delete(path);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite };
-        using var file = new FileStream(path, options);
-        foreach (var each in objects)
+        Save(PathOf(id), [.. objects.SelectMany(each => each.Append((byte)'\n'))]);
+        foreach (var earlier in Directory.GetFiles(Folder, "*.jsonl").Where(IsPlaintext)) Save(earlier, File.ReadAllBytes(earlier));
+    }
+
+    /// <exception cref="CliException">There is no such plan, or it can't be decrypted.</exception>
+    public static IReadOnlyList<string> Read(string id)
+    {
+        if (!File.Exists(PathOf(id))) throw new CliException($"there is no plan {id} here; `orch plan -f` makes one");
+        try
         {
-            file.Write(each);
-            file.WriteByte((byte)'\n');
+            return Encoding.UTF8.GetString(FileEncryption.Decrypt(File.ReadAllBytes(PathOf(id)), KeyPath)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        }
+        catch (IOException unreadable)
+        {
+            throw new CliException($"plan {id} can't be read: {unreadable.Message}; plan again");
         }
     }
 
-    /// <exception cref="CliException">There is no such plan.</exception>
-    public static IReadOnlyList<string> Read(string id) =>
-        File.Exists(PathOf(id)) ? File.ReadAllLines(PathOf(id)) : throw new CliException($"there is no plan {id} here; `orch plan -f` makes one");
+    /// <summary>As earlier releases saved them.</summary>
+    static bool IsPlaintext(string path)
+    {
+        using var file = File.OpenRead(path);
+        return file.ReadByte() == '{';
+    }
+
+    static void Save(string path, byte[] lines)
+    {
+        var content = FileEncryption.IsEncrypted(lines) ? lines : FileEncryption.Encrypt(lines, KeyPath); // another orch may have been faster
+        var temporary = $"{path}.{Environment.ProcessId}.new";
+        using (var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite })) file.Write(content);
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    static string KeyPath => Folder + ".key";
 
     static string Folder => Path.Combine(Path.GetDirectoryName(ConfigFile.Path) ?? ".", "plans");
 

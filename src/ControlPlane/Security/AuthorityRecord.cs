@@ -9,7 +9,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ControlPlane.Security;
 
 /// <summary>
-/// The cluster's CA as it is in the store: its roots, of which the last one signs, with keys that only servers can open. The log and backups are worth nothing to who has not
+/// The cluster's CA as it is in the store: its roots, of which the last one signs, with keys that only servers can open. They are encrypted with
 /// the cluster key, which each server keeps in a file of its own.
 /// </summary>
 sealed record AuthorityRecord(IReadOnlyList<StoredRoot> Roots, RotationStage Stage = RotationStage.Settled)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 
@@ -14,7 +15,11 @@ sealed partial class MaintenanceService
     public override async Task Backup(BackupRequest request, IServerStreamWriter<BackupPart> responseStream, ServerCallContext context)
     {
         var token = context.CancellationToken;
-        var backup = await RpcErrors.Translated(() => store.BackupAsync(token));
+
+        // An earlier orch sends no key and saves one file, which must be enough to restore.
+        var key = request.Key.IsEmpty ? null : KeyExchange.KeyOf(request.Key);
+        var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token));
+        if (backup.Encrypted && key is null) KeyIncluded();
         await using var content = backup.Content;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[PartBytes];
@@ -25,7 +30,10 @@ sealed partial class MaintenanceService
             await responseStream.WriteAsync(new BackupPart { Data = ByteString.CopyFrom(buffer, 0, read) }, token);
         }
 
-        var summary = new BackupSummary { Revision = backup.Revision, Objects = backup.Objects, Sha256 = ByteString.CopyFrom(hash.GetHashAndReset()) };
+        var summary = new BackupSummary { Revision = backup.Revision, Objects = backup.Objects, Encrypted = backup.Encrypted, Sha256 = ByteString.CopyFrom(hash.GetHashAndReset()) };
         await responseStream.WriteAsync(new BackupPart { Summary = summary }, token);
     }
+
+    [LoggerMessage(2405, LogLevel.Warning, "A backup includes its own key, so anyone who has the file can read its Secrets: the client is an earlier orch, or passed --include-key")]
+    partial void KeyIncluded();
 }

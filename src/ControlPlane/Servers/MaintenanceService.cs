@@ -34,6 +34,8 @@ sealed partial class MaintenanceService(
             OldestRevision = store.OldestRevision,
             Objects = state.Count,
             DataBytes = figures.DataBytes,
+            EncryptionKey = store.ActiveKeyId ?? "",
+            HasObsoleteFiles = store.HasObsoleteFiles,
             Failure = store.Failed.IsCompletedSuccessfully ? store.Failed.Result.Message : "",
         };
         status.Voters.AddRange(store.Members.Select(member => member.ToString()));

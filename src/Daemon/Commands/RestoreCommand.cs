@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Store;
 
@@ -10,20 +11,40 @@ static class RestoreCommand
     public static Command Create(SharedOptions shared)
     {
         var backup = new Argument<string>("file") { Description = "what `orch cluster backup` has written" };
-        var command = new Command("restore", "Make this server's data from a backup, for a new cluster that begins with it.") { backup };
+        var keyFile = new Option<string>("--key-file") { Description = "the backup's key, or a copy of a server's pki/secrets.keys; FILE.key by default" };
+        var skip = new Option<bool>("--skip-encrypted-secrets") { Description = "if the key is lost: restore everything except the Secrets" };
+        var command = new Command("restore", "Make this server's data from a backup, for a new cluster that begins with it.") { backup, keyFile, skip };
         shared.AddTo(command, joins: false);
         command.SetAction(async (parsed, token) =>
         {
             var settings = shared.Read(parsed);
             var file = parsed.GetValue(backup)!; // required
             if (!File.Exists(file)) throw new StartException($"there is no file {file}");
+            var named = parsed.GetValue(keyFile);
+            if (named is not null && !File.Exists(named)) throw new StartException($"there is no file {named} (--key-file)");
+            HashSet<string> skipped = [];
+            var decryption = new SnapshotDecryption([new KeyFile(named ?? file + ".key")], parsed.GetValue(skip) ? secret => skipped.Add(secret) : null);
             Machine.CheckDirectory(settings.DataDirectory);
-            Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute); // Secrets are in clear there
-            var restored = await OfflineStore.RestoreAsync(file, StoreSettings.Of(settings), token);
+            Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            var restored = await RestoreAsync(file, StoreSettings.Of(settings), decryption, token);
+            foreach (var secret in skipped) await Console.Error.WriteLineAsync($"Warning: {secret} is not restored");
             Console.WriteLine($"restored {restored.Objects} objects into {StoreSettings.DirectoryOf(settings)}; the revision goes on from {restored.Revision}");
             Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}; the others join it anew, with `orch token create`");
             return 0;
         });
         return command;
+    }
+
+    static async Task<StoreContent> RestoreAsync(string file, StoreOptions options, SnapshotDecryption decryption, CancellationToken token)
+    {
+        try
+        {
+            return await OfflineStore.RestoreAsync(file, options, decryption, token);
+        }
+        catch (MissingKeyException missing)
+        {
+            throw new StartException($"nothing was restored, because the Secrets in {file} can't be decrypted: {missing.Message}. "
+                + "Give --key-file the key that `orch cluster backup` wrote, or pki/secrets.keys of one of that cluster's servers. If both are lost, --skip-encrypted-secrets restores the rest");
+        }
     }
 }

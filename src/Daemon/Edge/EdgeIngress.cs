@@ -60,6 +60,7 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
                 ProxyHeadersFrom = [.. ingress.ProxyHeadersFrom.Select(IPNetwork.Parse)],
                 AccessLog = ingress.AccessLog,
                 TableFile = Path.Combine(settings.DataDirectory, "routes"),
+                KeyFile = Path.Combine(ingress.CredentialDirectory, "ingress-cache.key"),
                 ConfigureConnections = membership.Secure,
                 Listener = endpoint => listeners.Single(listener => endpoint.Equals(listener.LocalEndPoint)),
                 Draining = draining.Token,

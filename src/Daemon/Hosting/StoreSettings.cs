@@ -1,4 +1,5 @@
 using System.Net;
+using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Store;
@@ -20,6 +21,7 @@ static class StoreSettings
         {
             ServerName = settings.Name,
             Join = joined,
+            Keys = new KeyFile(Path.Combine(settings.CredentialDirectory, "secrets.keys")),
             ReserveBytes = ReserveBytes,
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),

@@ -12,6 +12,9 @@ public sealed record Secret() : Resource("v1", KindName)
 {
     public const string KindName = "Secret";
 
+    /// <summary>Marks a version in the history whose values were purged.</summary>
+    public const string PurgedAnnotation = "history.orchestrator/purged";
+
     /// <summary>The content, as base64.</summary>
     [JsonPropertyOrder(1)]
     public IReadOnlyDictionary<string, string> Data { get; init => field = value ?? Empty.Map; } = Empty.Map;
@@ -35,6 +38,11 @@ public sealed record Secret() : Resource("v1", KindName)
     public IEnumerable<KeyValuePair<string, byte[]>> Content() => Data
         .Select(each => KeyValuePair.Create(each.Key, Convert.FromBase64String(each.Value)))
         .OrderBy(each => each.Key, StringComparer.Ordinal);
+
+    /// <summary>What the history keeps of a purged version. Annotations go too: last-applied repeats the values.</summary>
+    public Secret Purged() => new() { Type = Type, Metadata = Metadata with { Annotations = new Dictionary<string, string> { [PurgedAnnotation] = "true" } } };
+
+    public bool IsPurged() => Data.Count == 0 && Metadata.Annotations.ContainsKey(PurgedAnnotation);
 
     public override bool SameSpecAs(Resource other) => other is Secret same && ModelJson.Same(this with { Metadata = new() }, same with { Metadata = new() });
 

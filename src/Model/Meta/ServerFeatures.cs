@@ -27,7 +27,10 @@ public static class ServerFeatures
     /// <summary>Enforces RBAC, revocations and admission, issues service account tokens, and serves custom resources.</summary>
     public const string AccessControl = "access-control";
 
-    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi, AccessControl];
+    /// <summary>Reads encrypted log entries and snapshots, exchanges keys, and purges Secrets.</summary>
+    public const string SecretEncryption = "secret-encryption";
+
+    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];

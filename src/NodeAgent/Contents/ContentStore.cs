@@ -10,9 +10,9 @@ namespace Orchestrator.NodeAgent.Contents;
 /// The ConfigMaps, Secrets, claims and volumes that this node's pods refer to, as the control plane last told them; kept on disk, for root alone, so that a
 /// node that is cut off can start containers again.
 /// </summary>
-sealed class ContentStore(PodJournal journal)
+sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = null)
 {
-    volatile IReadOnlyDictionary<ResourceKey, Resource> _contents = journal.LoadContents().ToDictionary(each => each.Key);
+    volatile IReadOnlyDictionary<ResourceKey, Resource> _contents = journal.LoadContents(onLoadProblem).ToDictionary(each => each.Key);
 
     /// <summary>Takes what is told now, for all that was told before.</summary>
     /// <exception cref="IOException">It could not be kept; it holds for this agent all the same.</exception>
@@ -21,6 +21,8 @@ sealed class ContentStore(PodJournal journal)
         _contents = contents.ToDictionary(each => each.Key);
         journal.SaveContents(contents);
     }
+
+    public Resource? Find(ResourceKey key) => _contents.GetValueOrDefault(key);
 
     /// <summary>The content of a ConfigMap or Secret by key, as a pod is to see it.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.NodeAgent.Syscalls;
 
@@ -13,7 +15,8 @@ namespace Orchestrator.NodeAgent.Journal;
 /// counts. A file that has grown long begins anew.
 /// </summary>
 /// <param name="reserve">Drawn on when the disk is full.</param>
-sealed class PodJournal(string directory, DiskReserve? reserve = null)
+/// <param name="keyFile">See <see cref="NodeAgentOptions.KeyFile"/>.</param>
+sealed class PodJournal(string directory, DiskReserve? reserve = null, string? keyFile = null)
 {
     const string Suffix = ".json";
     const byte LineEnd = (byte)'\n';
@@ -112,7 +115,7 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null)
         return File.Exists(path) ? JsonSerializer.Deserialize(File.ReadAllBytes(path), JournalJson.Default.NetworkEntry) : null;
     }
 
-    /// <summary>Keeps the ConfigMaps and Secrets of the pods, a line each.</summary>
+    /// <summary>Keeps the ConfigMaps and Secrets of the pods, a line each; encrypted if there is a Secret.</summary>
     public void SaveContents(IReadOnlyList<Resource> contents)
     {
         using MemoryStream lines = new();
@@ -122,21 +125,29 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null)
             lines.WriteByte((byte)'\n');
         }
 
-        WriteFile(ContentsFile, lines.ToArray());
+        var bytes = lines.ToArray();
+        if (contents.Any(each => each is Secret)) Write(() => bytes = FileEncryption.Encrypt(bytes, KeyPath)); // a new key needs room too
+        WriteFile(ContentsFile, bytes);
     }
 
-    /// <summary>What was kept; none if it can't be read: the control plane tells it again.</summary>
-    public IReadOnlyList<Resource> LoadContents()
+    /// <summary>What was kept; none if it can't be read: the control plane tells it again. Secrets that an earlier release left in plaintext are encrypted now.</summary>
+    public IReadOnlyList<Resource> LoadContents(Action<string>? onProblem = null)
     {
         var path = Path.Combine(_directory, ContentsFile);
+        IReadOnlyList<Resource> contents = [];
         try
         {
-            return File.Exists(path) ? [.. File.ReadLines(path).Select(line => ModelJson.DecodeResource(System.Text.Encoding.UTF8.GetBytes(line)))] : [];
+            var stored = File.Exists(path) ? File.ReadAllBytes(path) : [];
+            var lines = System.Text.Encoding.UTF8.GetString(FileEncryption.Decrypt(stored, KeyPath)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            contents = [.. lines.Select(line => ModelJson.DecodeResource(System.Text.Encoding.UTF8.GetBytes(line)))];
+            if (!FileEncryption.IsEncrypted(stored) && contents.Any(each => each is Secret)) SaveContents(contents);
         }
-        catch (JsonException)
+        catch (Exception failure) when (failure is JsonException or IOException)
         {
-            return [];
+            onProblem?.Invoke($"{path}: {failure.Message}");
         }
+
+        return contents;
     }
 
     /// <summary>All pods kept, by uid; and the files that can't be read, with the reason, for the log: the control plane tells of their pods again.</summary>
@@ -174,6 +185,8 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null)
 
         return (null, problem);
     }
+
+    string KeyPath => keyFile ?? Path.Combine(_directory, ContentsFile + ".key");
 
     string PathOf(string podUid) => Path.Combine(_directory, podUid + Suffix);
 }

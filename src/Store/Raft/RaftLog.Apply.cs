@@ -17,11 +17,18 @@ sealed partial class RaftLog
     TaskCompletionSource _advanced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     long _committed;
     long _applied;
+    long _erasedIndex;
 
     public long Committed => Volatile.Read(ref _committed);
 
     /// <summary>So far the machine was fed. It may still be loading a snapshot.</summary>
     public long Applied => Volatile.Read(ref _applied);
+
+    /// <summary>The entries up to this index, and the snapshots before it, are no longer on the disk.</summary>
+    public long ErasedIndex => Volatile.Read(ref _erasedIndex);
+
+    /// <inheritdoc cref="SegmentedLog.CloseSegmentOf"/>
+    public void CloseSegmentOf(long index) => _entries.CloseSegmentOf(index);
 
     /// <summary>Has the entries up to an index applied, once this member's disk has them: the library counts a leader among the majority without asking.</summary>
     /// <returns>How many were not committed before.</returns>
@@ -130,8 +137,9 @@ sealed partial class RaftLog
         try
         {
             if (index == 0) return;
-            _entries.DropBefore(index);
+            var first = _entries.DropBefore(index);
             _machine.DeleteSnapshotsBefore(index);
+            Volatile.Write(ref _erasedIndex, long.Min(first - 1, index));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

@@ -141,7 +141,7 @@ sealed partial class RaftMachine(
         {
             proposals.Applied(bytes, state.Apply(bytes[Proposals.HeadBytes..], index, proposals.MeaningOf(bytes)));
         }
-        catch (Exception bug)
+        catch (Exception bug) when (bug is not Contracts.Security.MissingKeyException) // that one only fails the log
         {
             broken(new InvalidOperationException($"Applying entry {index} failed, which is a bug: {bug.Message}", bug));
             throw;

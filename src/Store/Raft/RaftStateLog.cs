@@ -130,9 +130,10 @@ public sealed partial class RaftStateLog : IStateLog
             log._watching = log.WatchForFailureAsync();
             return log;
         }
-        catch
+        catch (Exception failure)
         {
             await log.DisposeAsync();
+            if (failure.InnerException is Contracts.Security.MissingKeyException missing) throw missing;
             throw;
         }
     }

@@ -19,6 +19,7 @@ sealed class SegmentedLog : IDisposable
 
     long _last;
     long _flushed;
+    long _closedThrough;
 
     /// <param name="snapshot">The latest one, which the log is made to go on from.</param>
     /// <exception cref="CorruptLogException">An entry is not what was written.</exception>
@@ -85,12 +86,15 @@ sealed class SegmentedLog : IDisposable
         }
     }
 
+    /// <summary>Appends nothing more to the segment that has this committed entry, so that a later snapshot lets it be deleted.</summary>
+    public void CloseSegmentOf(long index) => Volatile.Write(ref _closedThrough, index);
+
     /// <summary>Makes room for one more entry, in a new segment when it is time for one.</summary>
     /// <returns>Null, or why there is none. The log is as it was then.</returns>
     public IOException? MakeRoom(int length, bool leading)
     {
         var tail = Tail;
-        if (!_room.IsUsedUp(tail)) return _room.Make(tail, length, leading);
+        if (!_room.IsUsedUp(tail) && tail.First > Volatile.Read(ref _closedThrough)) return _room.Make(tail, length, leading);
         lock (_flushing)
         {
             Flush();
@@ -175,7 +179,8 @@ sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>Deletes the segments that end before a snapshot's entry. That one stays, to tell whether what follows it belongs to the snapshot.</summary>
-    public void DropBefore(long index)
+    /// <returns>The index at which the log now begins.</returns>
+    public long DropBefore(long index)
     {
         lock (_deleting)
         {
@@ -183,12 +188,13 @@ sealed class SegmentedLog : IDisposable
             lock (_access)
             {
                 dropped = _segments[..int.Max(0, _segments.FindLastIndex(segment => segment.First <= index))];
-                if (dropped.Count == 0) return;
+                if (dropped.Count == 0) return _segments[0].First;
                 _segments.RemoveRange(0, dropped.Count);
                 _records.RemoveRange(0, (int)(_segments[0].First - dropped[0].First));
             }
 
             foreach (var segment in dropped) segment.Delete();
+            lock (_access) return _segments[0].First;
         }
     }
 

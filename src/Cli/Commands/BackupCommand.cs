@@ -1,0 +1,118 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Grpc.Core;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
+
+namespace Orchestrator.Cli.Commands;
+
+/// <summary><c>orch cluster backup</c>: the cluster's state in one file, and the key to its Secrets in another.</summary>
+static class BackupCommand
+{
+    public static Command Create(SharedOptions shared)
+    {
+        var file = new Argument<string>("file") { Description = "where to write it; it must not be there yet" };
+        var keyFile = new Option<string>("--key-file")
+        {
+            Description = "the key that encrypts the backup's Secrets, created if missing; FILE.key by default",
+        };
+        var includeKey = new Option<bool>("--include-key")
+        {
+            Description =
+                "store the key in the backup: it restores on its own, and anyone who has it can read its Secrets",
+        };
+        var command = new Command(
+            "backup",
+            "Write everything the cluster holds into a file, for `orchd server restore`."
+        )
+        {
+            file,
+            keyFile,
+            includeKey,
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                var (path, named) = (parsed.GetRequiredValue(file), parsed.GetValue(keyFile));
+                if (File.Exists(path))
+                    throw new CliException($"{path} is there already; choose another name");
+                if (named is not null && parsed.GetValue(includeKey))
+                    throw new CliException("give either --key-file or --include-key");
+                if (
+                    path.Length == 0
+                    || named is ""
+                    || (named is not null && Path.GetFullPath(named) == Path.GetFullPath(path))
+                )
+                    throw new CliException("the backup and its key need a file name each");
+                var keys = parsed.GetValue(includeKey) ? null : new KeyFile(named ?? path + ".key");
+                using var cluster = shared.Connect(parsed);
+                var summary = await cluster.MaintainAsync(client => SaveAsync(client, path, keys, token));
+                Console.WriteLine(
+                    $"{path}: revision {summary.Revision}, {summary.Objects} objects, sha256 {Convert.ToHexStringLower(summary.Sha256.Span)}"
+                );
+                await Console.Error.WriteLineAsync(
+                    !summary.Encrypted
+                        ? "Warning: the Secrets in this backup are not encrypted, because the cluster does not encrypt until all servers are upgraded. Restoring needs only this file."
+                    : keys is null
+                        ? "Restoring needs only this file. It includes its key, so anyone who has it can read its Secrets."
+                    : $"Restoring needs two files: this backup and the key to its Secrets, {keys.Path}. Keep both, in separate places.\n"
+                        + $"  orchd server restore {path} --key-file {keys.Path}"
+                );
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    static async Task<BackupSummary> SaveAsync(
+        Maintenance.MaintenanceClient client,
+        string path,
+        KeyFile? keys,
+        CancellationToken token
+    )
+    {
+        var key = keys?.Keys is [.., var last] ? last : EncryptionKey.Generate();
+        var request = new BackupRequest { Key = keys is null ? ByteString.Empty : ByteString.CopyFrom(key.Bytes) };
+        var partial = path + ".partial";
+        try
+        {
+            using var call = client.Backup(request, cancellationToken: token);
+            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            BackupSummary? summary = null;
+            await using (
+                var saved = new FileStream(
+                    partial,
+                    new FileStreamOptions
+                    {
+                        Mode = FileMode.Create,
+                        Access = FileAccess.Write,
+                        UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                    }
+                )
+            )
+            {
+                await foreach (var part in call.ResponseStream.ReadAllAsync(token))
+                {
+                    summary = part.Summary ?? summary;
+                    hash.AppendData(part.Data.Span);
+                    await saved.WriteAsync(part.Data.Memory, token);
+                }
+
+                saved.Flush(flushToDisk: true);
+            }
+
+            if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
+                throw new CliException("the backup did not arrive whole; nothing was written");
+            if (summary.Encrypted)
+                keys?.Add([key]); // first: no backup exists without its key
+            File.Move(partial, path);
+            return summary;
+        }
+        finally
+        {
+            File.Delete(partial);
+        }
+    }
+}

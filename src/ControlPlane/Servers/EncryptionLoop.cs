@@ -1,0 +1,102 @@
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
+using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Model.Meta;
+using Orchestrator.Store;
+
+namespace Orchestrator.ControlPlane.Servers;
+
+/// <summary>
+/// On the leader, turns encryption on once all servers support it. On every server, erases the files that this, a key
+/// rotation or a purge has made obsolete.
+/// </summary>
+sealed partial class EncryptionLoop(
+    ClusterStore store,
+    PeerClients peers,
+    ControlPlaneOptions options,
+    TimeProvider clock,
+    ILogger<EncryptionLoop> log
+) : BackgroundService
+{
+    static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
+
+    // The same for every retry, so that failures don't fill the key files.
+    EncryptionKey? _firstKey;
+
+    bool CanEnable =>
+        store.ActiveKeyId is null && ServerFeatures.AllHave(store.Current, ServerFeatures.SecretEncryption);
+
+    /// <summary>The API starts after this, so a new cluster has its key before its first Secret.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (CanEnable && store.Members is [var only] && only.Equals(store.Self))
+            await TryEnableAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        for (var pause = Interval; ; await Task.Delay(pause, clock, stoppingToken))
+        {
+            var succeeded =
+                store.IsLeader && CanEnable ? await TryEnableAsync(stoppingToken) : await TryEraseAsync(stoppingToken);
+            pause = succeeded ? Interval : TimeSpan.FromTicks(long.Min(2 * pause.Ticks, MaxBackoff.Ticks));
+        }
+    }
+
+    async Task<bool> TryEnableAsync(CancellationToken token)
+    {
+        try
+        {
+            await store.ReadAsync(token); // a new leader may not have applied its predecessor's key yet
+            if (!CanEnable)
+                return true;
+            _firstKey ??= EncryptionKey.Generate();
+            await KeyExchange.RotateAsync(
+                store,
+                peers,
+                _firstKey,
+                ClusterStore.ServerAuthorPrefix + options.ServerName,
+                token
+            );
+            Enabled(_firstKey.Id);
+            return true;
+        }
+        catch (Exception failure)
+            when (failure is RpcException or StoreUnavailableException or IOException or UnauthorizedAccessException)
+        {
+            token.ThrowIfCancellationRequested();
+            NotEnabled(failure.Reason());
+            return false;
+        }
+    }
+
+    async Task<bool> TryEraseAsync(CancellationToken token)
+    {
+        try
+        {
+            await store.EraseObsoleteFilesAsync(token);
+            return true;
+        }
+        catch (Exception failure) when (failure is StoreUnavailableException or IOException)
+        {
+            token.ThrowIfCancellationRequested();
+            NotErased(failure.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(2400, LogLevel.Information, "Secrets are encrypted from now on, with key {Key}")]
+    partial void Enabled(string key);
+
+    [LoggerMessage(2401, LogLevel.Warning, "Secrets are not encrypted yet; retrying: {Problem}")]
+    partial void NotEnabled(string problem);
+
+    [LoggerMessage(2402, LogLevel.Warning, "Files with old Secret data are not erased yet; retrying: {Problem}")]
+    partial void NotErased(string problem);
+}
