@@ -1,11 +1,14 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Aggregation;
 using Orchestrator.ApiServer.DynamicAdmission;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Rest;
 using Orchestrator.ApiServer.Webhooks;
 
 namespace Orchestrator.ApiServer;
 
-/// <summary>Registers admission webhooks and policies.</summary>
+/// <summary>Registers admission webhooks, policies and the proxy of APIServices.</summary>
 static class DynamicAdmissionHosting
 {
     public static IServiceCollection AddDynamicAdmission(this IServiceCollection services) =>
@@ -13,5 +16,11 @@ static class DynamicAdmissionHosting
             .AddSingleton<WebhookClient>()
             .AddSingleton<AdmissionWebhooks>()
             .AddSingleton<DynamicAdmissionChain>()
-            .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>();
+            .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()
+            .AddSingleton<IAdmissionPlugin, ApiServicePlugin>()
+            .AddSingleton<ExtensionServers>()
+            .AddSingleton<MergedDiscovery>()
+            .AddSingleton<IApiProxy, ApiServiceProxy>()
+            .AddSingleton<ILeaderTask, FrontProxyPublisher>()
+            .AddSingleton<ILeaderTask, ApiServiceAvailability>();
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Expressions;
 using Orchestrator.Model.Meta;
@@ -8,7 +9,7 @@ using Orchestrator.Model.Meta;
 namespace Orchestrator.ApiServer.DynamicAdmission;
 
 /// <summary>Evaluates the ValidatingAdmissionPolicies that are bound to one request.</summary>
-sealed class AdmissionPolicies(AdmissionRequest request)
+sealed class AdmissionPolicies(AdmissionRequest request, VersionConverter converter)
 {
     /// <summary>Of the result of a messageExpression, as in Kubernetes.</summary>
     const int MaxMessageLength = 5 * 1024;
@@ -109,7 +110,7 @@ sealed class AdmissionPolicies(AdmissionRequest request)
         if (found.Length == 0 && reference.ParameterNotFoundAction != "Allow")
             return Misconfigured("no params found for policy binding with `Deny` parameterNotFoundAction");
         var codec = new ObjectCodec(request.Registry, kind);
-        await Task.CompletedTask;
+        await converter.PrepareAsync(codec, found, token);
         return found.Select(each => codec.Present(each));
 
         JsonObject?[] Misconfigured(string why)

@@ -1,6 +1,7 @@
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -11,7 +12,7 @@ namespace Orchestrator.ApiServer.DynamicAdmission;
 /// The order of admission in a cluster with webhooks or policies: built-in mutations, mutating webhooks, the built-in
 /// chain, policies, validating webhooks.
 /// </summary>
-public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks)
+public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks, VersionConverter converter)
 {
     /// <summary>How many objects of one request are reviewed at a time.</summary>
     const int Parallelism = 8;
@@ -66,7 +67,7 @@ public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks)
 
     async Task ValidateAsync(AdmissionRequest request, CancellationToken token)
     {
-        await new AdmissionPolicies(request).ValidateAsync(token);
+        await new AdmissionPolicies(request, converter).ValidateAsync(token);
         await webhooks.ValidateAsync(request, token);
     }
 
@@ -103,7 +104,7 @@ public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks)
         {
             if (KindOf(draft, state, step) is not { } kind)
                 return (step, null);
-            var request = new WriteAdmission(draft, state, kind, step, isFinal);
+            var request = new WriteAdmission(draft, state, kind, step, isFinal, converter);
             try
             {
                 await review(request);
@@ -151,7 +152,7 @@ public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks)
         return !isPossible
             ? null
             : draft.Kind
-                ?? (step.Resource is { } written ? draft.Registry.FindByKind(written.ApiVersion, written.Kind) : null)
+                ?? (step.Resource is { } written ? draft.Registry.FindFor(written) : null)
                 ?? draft.Registry.FindByStorageName(key.Kind);
     }
 }

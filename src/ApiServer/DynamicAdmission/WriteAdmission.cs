@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
@@ -15,8 +16,14 @@ namespace Orchestrator.ApiServer.DynamicAdmission;
 /// <summary>A step of a write as an admission request. Patches change <see cref="Step"/>.</summary>
 /// <param name="state">With the namespaces that the same request writes.</param>
 /// <param name="isFinal">Shows the fields that the store will set, for validation.</param>
-sealed class WriteAdmission(Draft draft, ClusterState state, ResourceDefinition kind, WriteStep step, bool isFinal)
-    : AdmissionRequest(state, draft.Registry, draft.Caller, kind)
+sealed class WriteAdmission(
+    Draft draft,
+    ClusterState state,
+    ResourceDefinition kind,
+    WriteStep step,
+    bool isFinal,
+    VersionConverter converter
+) : AdmissionRequest(state, draft.Registry, draft.Caller, kind)
 {
     static readonly string[] ServerSet =
     [
@@ -99,12 +106,12 @@ sealed class WriteAdmission(Draft draft, ClusterState state, ResourceDefinition 
             new ObjectCodec(Registry, version),
             Step.Resource is { } resource ? AsStored(resource) : null
         );
-        await Task.CompletedTask;
+        await converter.PrepareAsync(codec, new[] { written, _live }.OfType<Resource>(), token);
         return (Show(written), Show(_live));
 
         JsonObject? Show(Resource? each) =>
             each is null ? null
-            : Subresource == "scale" ? ScaleWriter.Present(codec.Present(each))
+            : Subresource == "scale" ? ScaleWriter.Present(codec.Present(each), version)
             : codec.Present(each);
     }
 
@@ -225,10 +232,10 @@ sealed class WriteAdmission(Draft draft, ClusterState state, ResourceDefinition 
         var written = AsStored(Step.Resource!); // only a request with an object can be patched
         if (Subresource == "scale")
         {
+            codec = new ObjectCodec(Registry, Kind); // a Scale is the same in all versions
             var replicas = (int?)after["spec"]?["replicas"] ?? 0;
             shown = codec.Present(written);
-            after = shown.DeepClone().AsObject();
-            after["spec"]!["replicas"] = replicas; // what can be scaled has a spec
+            after = ScaleWriter.WithReplicas(shown, codec.Served, replicas);
         }
 
         if (

@@ -2,6 +2,7 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -20,7 +21,8 @@ public sealed class RequestPipeline(
     TimeProvider clock,
     IEnumerable<IAdmissionPlugin> plugins,
     INodeMembership? members = null,
-    DynamicAdmissionChain? dynamic = null
+    DynamicAdmissionChain? dynamic = null,
+    VersionConverter? versions = null
 )
 {
     /// <summary>How often a request is decided again because another writer was faster.</summary>
@@ -190,9 +192,16 @@ public sealed class RequestPipeline(
         CancellationToken token
     )
     {
-        var draft = Decode(request, state, isRepeat);
-        var decision = await AdmitAsync(draft, () => AdmissionChain.Admit(draft, _admission), token);
+        var decision = versions is null
+            ? (await OnceAsync()).Decision
+            : await versions.AroundAsync(state, OnceAsync, token);
         return decision.Problems.Count == 0 || isRepeat ? decision : throw new RejectedException(decision.Problems);
+
+        async Task<(Draft Draft, Decision Decision)> OnceAsync()
+        {
+            var draft = Decode(request, state, isRepeat);
+            return (draft, await AdmitAsync(draft, () => AdmissionChain.Admit(draft, _admission), token));
+        }
     }
 
     async ValueTask<Decision> AdmitAsync(Draft draft, Func<Decision> builtIn, CancellationToken token) =>

@@ -1,8 +1,6 @@
-using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
@@ -46,45 +44,15 @@ sealed class ProxyHandler(RequestPipeline pipeline, ClusterStore store, INodeGat
             size.MaxRequestBodySize = null; // it is streamed, never held
         await using var call = await nodes.StartAsync(target.Pod.Node(), target.Pod.ForwardCall(target.Port), token);
         using var client = new HttpMessageInvoker(HandlerOver(call));
-        using var message = ProxyMessages.RequestFor(request, target);
-        try
-        {
-            using var response = await client.SendAsync(message, token);
-            await RespondAsync(request, response);
-        }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
-        {
-            if (!http.Response.HasStarted)
-                http.Response.Clear();
-            throw ApiException.Unavailable($"error trying to reach service: {failure.GetBaseException().Message}");
-        }
-    }
-
-    static async Task RespondAsync(RestRequest request, HttpResponseMessage response)
-    {
-        var (http, token) = (request.Http, request.Token);
-        var isUpgraded = response.StatusCode == HttpStatusCode.SwitchingProtocols;
-        if (isUpgraded && !http.IsUpgrade())
-            throw new HttpRequestException("the pod switched protocols without being asked to");
-        ProxyMessages.CopyHeaders(response, request);
-        await using var body = await response.Content.ReadAsStreamAsync(token);
-        if (isUpgraded)
-        {
-            await using var client = await http.UpgradeAsync();
-            using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-            Task[] directions = [client.CopyToAsync(body, over.Token), body.CopyToAsync(client, over.Token)];
-            await Task.WhenAny(directions);
-            await over.CancelAsync();
-            // However one side ends, the other learns of it by the close.
-            await Task.WhenAll(directions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return;
-        }
-
-        http.Response.StatusCode = (int)response.StatusCode;
-        if (HttpMethods.IsHead(http.Request.Method) || http.Response.StatusCode is 204 or 205 or 304)
-            return;
-        await http.Response.Body.FlushAsync(token);
-        await body.CopyToAsync(http.Response.Body, token);
+        var path = new PathString(request.Tail.Length == 0 ? "/" : request.Tail).ToUriComponent();
+        // The host is never resolved: the connection is the call to the node.
+        using var message = ProxyMessages.RequestFor(http, $"{target.Scheme}://localhost:{target.Port}{path}");
+        await ProxyRelay.RunAsync(
+            http,
+            () => client.SendAsync(message, token),
+            location => ProxyMessages.ThroughProxy(location, request),
+            token
+        );
     }
 
     static SocketsHttpHandler HandlerOver(NodeCall call)

@@ -37,15 +37,14 @@ static class ProxyMessages
         "X-Forwarded-Uri",
     ];
 
-    public static HttpRequestMessage RequestFor(RestRequest request, ProxyTarget target)
+    /// <param name="url">Escaped, and without the query.</param>
+    public static HttpRequestMessage RequestFor(HttpContext http, string url)
     {
-        var (http, given) = (request.Http, request.Http.Request);
-        var path = new PathString(request.Tail.Length == 0 ? "/" : request.Tail).ToUriComponent();
-        // The host is never resolved: the connection is the call to the node.
+        var given = http.Request;
         var message = new HttpRequestMessage(
             HttpMethod.Parse(given.Method),
             new Uri(
-                $"{target.Scheme}://localhost:{target.Port}{path}{given.QueryString}",
+                $"{url}{given.QueryString}",
                 new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
             )
         );
@@ -83,9 +82,9 @@ static class ProxyMessages
     }
 
     /// <exception cref="ApiException">The pod's response can't be passed on.</exception>
-    public static void CopyHeaders(HttpResponseMessage response, RestRequest request)
+    public static void CopyHeaders(HttpResponseMessage response, HttpContext http, Func<string, string> relocate)
     {
-        var headers = request.Http.Response.Headers;
+        var headers = http.Response.Headers;
         List<string> dropped = [.. HopByHop, .. response.Headers.Connection];
         if (response.StatusCode == HttpStatusCode.SwitchingProtocols)
             dropped.RemoveAll(name => name.Equals("Upgrade", StringComparison.OrdinalIgnoreCase));
@@ -101,7 +100,7 @@ static class ProxyMessages
             }
 
             if (headers.Location is [{ } location])
-                headers.Location = ThroughProxy(location, request);
+                headers.Location = relocate(location);
         }
         catch (InvalidOperationException invalid)
         {
@@ -111,7 +110,7 @@ static class ProxyMessages
     }
 
     /// <summary>A redirect within the pod's site has to keep the proxy's prefix.</summary>
-    static string ThroughProxy(string location, RestRequest request)
+    public static string ThroughProxy(string location, RestRequest request)
     {
         var path = location;
         foreach (var scheme in (string[])["http:", "https:", ""])

@@ -31,15 +31,10 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
     readonly ConcurrentDictionary<BackendTls, HttpMessageInvoker> _pools = [];
 
     /// <exception cref="WebhookException">There was no JSON object with a success code in time.</exception>
-    public async Task<JsonObject> PostAsync(
-        ClientConfig config,
-        JsonObject review,
-        TimeSpan timeout,
-        CancellationToken token
-    )
+    public Task<JsonObject> PostAsync(ClientConfig config, JsonObject review, TimeSpan timeout, CancellationToken token)
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(review);
-        var (code, response) = await CallAsync(
+        return CallAsync(
             config,
             url => new HttpRequestMessage(HttpMethod.Post, $"{url}?timeout={timeout.TotalSeconds:0}s")
             {
@@ -50,11 +45,10 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
             timeout,
             token
         );
-        return response ?? throw new WebhookException($"the server responded with status {code}");
     }
 
-    /// <returns>The body is null unless the code is one of success.</returns>
-    internal async Task<(int Code, JsonObject? Body)> CallAsync(
+    /// <inheritdoc cref="PostAsync"/>
+    internal async Task<JsonObject> CallAsync(
         ClientConfig config,
         Func<string, HttpRequestMessage> create,
         SslStreamCertificateContext? certificate,
@@ -68,13 +62,10 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
         {
             using var response = await SendAsync(config, create, certificate, either.Token);
             if (!response.IsSuccessStatusCode)
-                return ((int)response.StatusCode, null);
+                throw new WebhookException($"the server responded with status {(int)response.StatusCode}");
             await response.Content.LoadIntoBufferAsync(MaxResponseBytes, either.Token);
             var json = JsonBody.Parse(await response.Content.ReadAsByteArrayAsync(either.Token), out _);
-            return (
-                (int)response.StatusCode,
-                json as JsonObject ?? throw new WebhookException("the response is not a JSON object")
-            );
+            return json as JsonObject ?? throw new WebhookException("the response is not a JSON object");
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
