@@ -77,7 +77,8 @@ public static class ControlPlaneHosting
             .AddSingleton<ReclaimLoop>()
             .AddSingleton<CertificateLoop>()
             .AddHostedService<LeaderLoops>()
-            .AddHostedService<ServerRegistration>();
+            .AddHostedService<ServerRegistration>()
+            .AddHostedService<EncryptionLoop>();
     }
 
     public static void MapControlPlane(this WebApplication endpoints)

@@ -53,6 +53,9 @@ static class Rollback
         {
             switch (difference)
             {
+                case { After: Secret past } when past.IsPurged():
+                    steps.Add(new Step(Action.Left, difference.Before, past, "its values of that time were purged"));
+                    break;
                 case { Before: null, After: { } lost }:
                     var created = Anew(lost, newUid());
                     if (created is PersistentVolumeClaim claim && claim.NodeName() is not null) created = Asking(now, claim);

@@ -25,7 +25,7 @@ static partial class OrchdHost
         Machine.CheckDirectory(settings.DataDirectory);
         Listening.Check(settings);
         using var held = DataDirectoryLock.Take(settings.DataDirectory);
-        if (settings.Server) Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute); // Secrets are in clear there
+        if (settings.Server) Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
@@ -140,7 +140,7 @@ static partial class OrchdHost
             return await OpenAsync();
         }
 
-        Task<ClusterStore> OpenAsync() => ClusterStore.OpenAsync(options, member => peers.At(member.Peer), TimeProvider.System, logs, token);
+        Task<ClusterStore> OpenAsync() => StoreKeys.OpenAsync(options, peers, others, logs, token);
     }
 
     /// <summary>Goes on asking: the others may be starting, too.</summary>
@@ -167,6 +167,7 @@ static partial class OrchdHost
         Address = settings.Advertise,
         DataDirectory = Path.Combine(settings.DataDirectory, "agent"),
         RunDirectory = settings.RunDirectory,
+        KeyFile = Path.Combine(settings.CredentialDirectory, "agent-cache.key"),
         Servers = membership?.Servers ?? (IReadOnlyList<Uri>)[],
         ServersHeard = membership is null ? null : membership.Servers.Heard,
         ConfigureConnections = membership is null ? null : membership.Files.Secure,
