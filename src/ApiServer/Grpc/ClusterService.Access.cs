@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -65,7 +66,13 @@ public sealed partial class ClusterService
         {
             throw translated;
         }
-
-        context.User().Audit?.Write(200, isComplete: false);
     }
+
+    Task<bool> AdmitAsync(ServerCallContext context, ConnectRequest request) =>
+        RpcErrors.Translated(async () =>
+        {
+            await pipeline.AdmitConnectAsync(context.User(), request, context.CancellationToken);
+            context.User().Audit?.Write(200, isComplete: false);
+            return true;
+        });
 }

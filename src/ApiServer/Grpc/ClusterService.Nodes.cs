@@ -18,6 +18,7 @@ public sealed partial class ClusterService
         asked.Namespace = pod.Namespace;
         asked.Container = ContainerOf(pod, asked.Container);
         await using var call = await calls.StartAsync(node, isRemoved ? new Call { RemovedPodLogs = asked } : new Call { Logs = asked }, context.CancellationToken);
+        context.User().Audit?.Write(200, isComplete: false);
         await foreach (var data in call.ReadAsync(context.CancellationToken))
             await responseStream.WriteAsync(new LogsReply { Text = data }, context.CancellationToken);
     }

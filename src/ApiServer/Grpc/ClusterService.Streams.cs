@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
@@ -25,6 +26,7 @@ public sealed partial class ClusterService
         var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "no command can run in it", token);
         start.Namespace = pod.Namespace;
         start.Container = ContainerOf(pod, start.Container);
+        await AdmitAsync(context, ConnectRequest.Exec(start));
         await using var call = await calls.StartAsync(node, new Call { Exec = start }, token);
         await CarryAsync(call, requestStream, request => request.ToByteString(), data => responseStream.WriteAsync(ExecReply.Parser.ParseFrom(data), token), token);
     }
@@ -38,6 +40,7 @@ public sealed partial class ClusterService
         AuthorizeStream(context, "create", KeyOf(Pod.KindName, start.Namespace, start.Pod), "portforward");
         var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "nothing listens in it", token);
         start.Namespace = pod.Namespace;
+        await AdmitAsync(context, ConnectRequest.Forward(pod.Namespace, pod.Name, [(int)start.Port]));
         await using var call = await calls.StartAsync(node, new Call { Forward = start }, token);
         await CarryAsync(call, requestStream, request => request.Data, data => responseStream.WriteAsync(new ForwardReply { Data = data }, token), token,
             goodbye: () => responseStream.WriteAsync(new ForwardReply { Over = true }, token));

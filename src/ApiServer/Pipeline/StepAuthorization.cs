@@ -6,7 +6,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ApiServer.Pipeline;
 
 /// <summary>Authorizes a request of many objects, one object at a time.</summary>
-static class StepAuthorization
+public static class StepAuthorization
 {
     public static void Require(Draft draft)
     {

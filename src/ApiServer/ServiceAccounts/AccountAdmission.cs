@@ -38,7 +38,7 @@ sealed class AccountAdmission : IAdmissionPlugin
             || draft.Steps.Exists(step => step.Resource?.Key == pod.ServiceAccountKey())
         )
             return write;
-        var missing = $"serviceaccount \"{spec.ServiceAccountName()}\" not found";
+        var missing = NotFound(spec);
 
         // Released manifests ran without the accounts that they named.
         if (resource.Metadata.Behavior != WorkloadBehavior.Kubernetes)
@@ -54,6 +54,13 @@ sealed class AccountAdmission : IAdmissionPlugin
             draft.Problems.Add(new(write.Index, Field, missing, ProblemKind.Forbidden) { Key = resource.Key });
         return write;
     }
+
+    public string? RejectControllerPod(ClusterState state, Pod pod) =>
+        pod.Metadata.Behavior == WorkloadBehavior.Kubernetes && TokenMount.LacksAccount(state, pod)
+            ? NotFound(pod.Spec)
+            : null;
+
+    static string NotFound(PodSpec spec) => $"serviceaccount \"{spec.ServiceAccountName()}\" not found";
 
     static PodSpec? SpecOf(Resource resource) =>
         resource switch

@@ -29,13 +29,10 @@ sealed class SigningRequestAdmission : IAdmissionPlugin
                 return write with { Operation = new Update(wanted with { OtherFields = live.OtherFields }) };
             case (UpdateStatus update, Unstructured live):
                 var isApproval = draft.Access?.Subresource == "approval";
-                var (before, after) = (
-                    new SigningRequest(live),
-                    new SigningRequest(Confined(new(wanted), new(live), isApproval, draft.Now))
-                );
+                var (before, after) = (new SigningRequest(live), new SigningRequest(Dated(new(wanted), draft.Now)));
                 if (isApproval || !live.SameStatusAs(after.Resource))
                     RequireSigner(draft, isApproval ? "approve" : "sign", before.Signer);
-                Report(CheckStatus(before, after));
+                Report(CheckStatus(before, after, isApproval));
                 return write with { Operation = update with { Resource = after.Resource } };
             default:
                 return write;
@@ -70,7 +67,7 @@ sealed class SigningRequestAdmission : IAdmissionPlugin
             yield return ("spec.expirationSeconds", $"must be at least {MinSeconds}");
     }
 
-    static IEnumerable<(string, string)> CheckStatus(SigningRequest before, SigningRequest after)
+    static IEnumerable<(string, string)> CheckStatus(SigningRequest before, SigningRequest after, bool isApproval)
     {
         foreach (var final in Verdicts.Append("Failed").Where(type => !after.Is(type)))
         {
@@ -83,27 +80,26 @@ sealed class SigningRequestAdmission : IAdmissionPlugin
 
         if (Verdicts.All(after.Is))
             yield return ("status.conditions", "can't be both Approved and Denied");
-        if (before.Certificate.Length > 0 && after.Certificate != before.Certificate)
-            yield return ("status.certificate", "can't be changed once it is set");
+        if (!isApproval && Verdicts.Any(type => after.Is(type) && !before.Is(type)))
+            yield return ("status.conditions", "a request is approved or denied through the subresource approval");
+        if ((isApproval || before.Certificate.Length > 0) && after.Certificate != before.Certificate)
+            yield return ("status.certificate", "is set once, through the subresource status");
     }
 
-    /// <summary>An approver can't write the certificate, and a signer can't approve.</summary>
-    static Unstructured Confined(SigningRequest wanted, SigningRequest live, bool isApproval, DateTimeOffset now)
+    /// <summary>Conditions get the times that they lack.</summary>
+    static Unstructured Dated(SigningRequest wanted, DateTimeOffset now)
     {
-        var kept = isApproval
-            ? wanted.Conditions
-            : live
-                .Conditions.Where(each => Verdicts.Contains(each.Text("type")))
-                .Concat(wanted.Conditions.Where(each => !Verdicts.Contains(each.Text("type"))));
         var status = new JsonObject();
-        foreach (var condition in kept.Select(each => JsonNode.Parse(each.GetRawText())).OfType<JsonObject>())
+        foreach (
+            var condition in wanted.Conditions.Select(each => JsonNode.Parse(each.GetRawText())).OfType<JsonObject>()
+        )
         {
             condition["lastUpdateTime"] ??= JsonFields.Timestamp(now);
             condition["lastTransitionTime"] ??= JsonFields.Timestamp(now);
             (status["conditions"] ??= new JsonArray()).AsArray().Add(condition);
         }
 
-        if ((isApproval ? live : wanted).Certificate is { Length: > 0 } certificate)
+        if (wanted.Certificate is { Length: > 0 } certificate)
             status["certificate"] = certificate;
         return wanted.Resource.WithField("status", status.Count == 0 ? null : status);
     }

@@ -66,6 +66,7 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
         var write = new WriteRequest(context.User(), Origin.Orch, draft =>
         {
             ManifestWrites.Apply(draft, objects);
+            StepAuthorization.Require(draft); // before the plan's id, which tells of the whole cluster
             if (PlanId(draft.State, objects) != request.Id && !draft.IsRepeat) // else it is this request that has moved it
                 throw new RpcException(new Status(StatusCode.FailedPrecondition, $"the cluster has moved since plan {request.Id} was made; plan again"));
         });

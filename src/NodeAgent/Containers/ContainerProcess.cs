@@ -1,5 +1,6 @@
 using System.Text;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -34,6 +35,8 @@ static class ContainerProcess
                 set[pair[..equals]] = pair[(equals + 1)..];
         }
 
+        foreach (var (name, value) in KubernetesService.Find(place.Content.Contents.Find)?.Spec.ClusterIp is { } api ? KubernetesService.Variables(api) : [])
+            set[name] = value;
         foreach (var (name, value) in place.Content.VariablesFrom(place.Container))
             set[name] = value;
         foreach (var variable in place.Container.Env)
