@@ -14,7 +14,7 @@ namespace Orchestrator.ApiServer.Conversion;
 public sealed class VersionConverter(WebhookClient webhooks)
 {
     /// <summary>A review takes objects until it has this size, so that its response stays within a webhook's limit.</summary>
-    const int BatchBytes = 512 << 10;
+    const int BatchBytes = 1 << 20;
 
     /// <summary>A CRD has no setting for it. This is the most that an admission webhook may ask for.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -1,6 +1,5 @@
 using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -12,18 +11,16 @@ sealed class CrdAdmission : IAdmissionPlugin
 {
     public WriteStep Validate(Draft draft, WriteStep write)
     {
-        if (write is not { Key: { Kind: Crds.StorageName } key, Operation: not null })
+        if (write is not { Key: { Kind: Crds.StorageName } key, Operation: Create or Update or Delete })
             return write;
         var live = draft.State.Find(key) is { } stored ? CustomDefinition.Of(stored) : null;
         if (write.Resource is null)
             return live is { IsTerminating: false, ExtendsBuiltIn: false } && IsServed(draft, live)
-                ? WithCleanup(write, live.Resource)
+                ? WithCleanup(write, live, draft.Now)
                 : write;
 
         var (crd, errors) = (CustomDefinition.Of(write.Resource), new FieldErrorList());
-        if (write.Operation is UpdateStatus)
-            new CrdValidation(errors).CheckStoredVersions(crd, crd.Status.StringsIn("storedVersions"));
-        else if (live is null || !crd.Resource.SameSpecAs(live.Resource)) // one that was stored unchecked can still lose a finalizer
+        if (live is null || !crd.Resource.SameSpecAs(live.Resource)) // one that was stored unchecked can still lose a finalizer
             write = AdmitSpec(errors, draft, write, crd, live);
         CheckApproval(errors, crd, live);
         draft.Problems.AddRange(
@@ -86,17 +83,15 @@ sealed class CrdAdmission : IAdmissionPlugin
             .Resolve(draft.State.All<Resource>(Crds.StorageName), draft.Registry)
             .Any(claim => claim.Definition == live && claim.IsServed);
 
-    static WriteStep WithCleanup(WriteStep delete, Resource live)
+    static WriteStep WithCleanup(WriteStep delete, CustomDefinition live, DateTimeOffset now)
     {
         // A propagation policy adds its finalizer by an update too, and only one of a revision can succeed.
-        var earlier = delete.Before.OfType<Update>().FirstOrDefault(each => each.Resource.Key == live.Key);
+        var earlier = delete.Before.OfType<Update>().FirstOrDefault(each => each.Resource.Key == live.Resource.Key);
+        var held = Crds.WithCleanupFinalizer(earlier?.Resource ?? live.Resource)
+            .WithStatusOf(CrdStatus.Carrying(live, CrdStatus.OfDeleted(live, now)));
         return delete with
         {
-            Before =
-            [
-                .. delete.Before.Where(each => each != earlier),
-                new Update(Crds.WithCleanupFinalizer(earlier?.Resource ?? live)),
-            ],
+            Before = [.. delete.Before.Where(each => each != earlier), new Update(held) { Verbatim = true }],
         };
     }
 }

@@ -17,7 +17,6 @@ static class CrdStatus
     {
         var crd = claim.Definition;
         var status = WithStoredVersions(crd.Status, crd.StoredVersions);
-        var conditions = (status["conditions"] ??= new JsonArray()).AsArray();
         status["acceptedNames"] = claim.Accepted.ToJson();
         Set("NamesAccepted", claim.Conflict is null, claim.Conflict ?? ("NoConflicts", "no conflicts found"));
         Set(
@@ -45,19 +44,23 @@ static class CrdStatus
             UpstreamSchemas.Find(Crds.ApiVersion, Crds.KindName)!.Fields["status"].Schema
         ); // it is built in
 
-        void Set(string type, bool holds, (string Reason, string Message) why)
-        {
-            var condition = conditions.FirstOrDefault(each => each.StringIn("type") == type);
-            if (condition is null)
-                conditions.Add(condition = new JsonObject { ["type"] = type });
-            if (condition.StringIn("status") != holds.ToString())
-                condition["lastTransitionTime"] = now.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
-            (condition["status"], condition["reason"], condition["message"]) = (
-                holds.ToString(),
-                why.Reason,
-                why.Message
-            );
-        }
+        void Set(string type, bool holds, (string, string) why) => SetCondition(status, type, holds, why, now);
+    }
+
+    public static JsonObject OfDeleted(CustomDefinition crd, DateTimeOffset now)
+    {
+        var status = WithStoredVersions(crd.Status, crd.StoredVersions);
+        SetCondition(
+            status,
+            "Terminating",
+            true,
+            (
+                "InstanceDeletionPending",
+                "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
+            ),
+            now
+        );
+        return status;
     }
 
     public static JsonObject WithStoredVersions(JsonObject status, IEnumerable<string> versions)
@@ -78,4 +81,21 @@ static class CrdStatus
             },
             OtherFields = new() { ["status"] = JsonElement.Parse(status.ToJsonString()) },
         };
+
+    static void SetCondition(
+        JsonObject status,
+        string type,
+        bool holds,
+        (string Reason, string Message) why,
+        DateTimeOffset now
+    )
+    {
+        var conditions = (status["conditions"] ??= new JsonArray()).AsArray();
+        var condition = conditions.FirstOrDefault(each => each.StringIn("type") == type);
+        if (condition is null)
+            conditions.Add(condition = new JsonObject { ["type"] = type });
+        if (condition.StringIn("status") != holds.ToString())
+            condition["lastTransitionTime"] = now.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
+        (condition["status"], condition["reason"], condition["message"]) = (holds.ToString(), why.Reason, why.Message);
+    }
 }

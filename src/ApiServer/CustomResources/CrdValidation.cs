@@ -40,12 +40,6 @@ sealed class CrdValidation(FieldErrorList errors)
 
     public void CheckStoredVersions(CustomDefinition crd, IReadOnlyList<string> stored)
     {
-        if (crd.Versions.FirstOrDefault(each => each.IsStorage) is { } storage && !stored.Contains(storage.Name))
-            errors.Invalid(
-                "status.storedVersions",
-                stored.ToJsonStrings(),
-                $"must have the storage version {storage.Name}"
-            );
         foreach (var (i, name) in stored.Index().Where(each => crd.Versions.All(version => version.Name != each.Item)))
             errors.Invalid(
                 $"status.storedVersions[{i}]",

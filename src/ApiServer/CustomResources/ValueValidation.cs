@@ -183,8 +183,7 @@ static class ValueValidation
         {
             return Re2.Compile(pattern).IsMatch(text) ? null : $"should match '{pattern}'";
         }
-        catch (Exception failure)
-            when (failure is CelException or System.Text.RegularExpressions.RegexMatchTimeoutException)
+        catch (CelException failure) // its CRD was stored unchecked
         {
             return $"could not be matched against '{pattern}': {failure.Message}";
         }

@@ -33,6 +33,8 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
         if (!served.HasGeneration)
             metadata.Remove("generation");
+        else if (resource.Key.Kind == Crds.StorageName)
+            metadata.Remove("deletionGracePeriodSeconds"); // upstream marks a deleted CRD by its timestamp alone
         else if (resource.Metadata is { DeletionTimestamp: not null, Generation: { } generation })
             metadata["generation"] = generation + 1; // operators that watch the generation must notice a deletion
         return document;

@@ -7,8 +7,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Pipeline;
 
 /// <summary>The kinds that this server serves: the built-in ones, and those that the CRDs in its store define.</summary>
-/// <param name="store">Null serves the built-in kinds only.</param>
-public sealed class ServedResources(ClusterStore? store = null)
+public sealed class ServedResources(ClusterStore store)
 {
     /// <summary>How long a request that can be served from this server's own state waits for the leader.</summary>
     static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
@@ -33,9 +32,9 @@ public sealed class ServedResources(ClusterStore? store = null)
     {
         get
         {
+            var state = store.Current;
             if (
-                store?.Current is not { } state
-                || state.Objects.GetValueOrDefault(Crds.StorageName) is not { IsEmpty: false } crds
+                state.Objects.GetValueOrDefault(Crds.StorageName) is not { IsEmpty: false } crds
                 || !CustomRegistry.IsEnabled(state)
             )
                 return _builtIn;
@@ -53,11 +52,7 @@ public sealed class ServedResources(ClusterStore? store = null)
     public async ValueTask<ResourceRegistry> ForPathAsync(string path, CancellationToken token)
     {
         var parts = path.Split('/', 6, StringSplitOptions.RemoveEmptyEntries);
-        if (
-            store is null
-            || parts is not ["apis" or "openapi", ..]
-            || (parts is ["apis", var group, ..] && _builtIn.IsReserved(group))
-        )
+        if (parts is not ["apis" or "openapi", ..] || (parts is ["apis", var group, ..] && _builtIn.IsReserved(group)))
             return Current;
         var isUnknown = parts is ["apis", var named, _, _, ..] && Current.All.All(kind => kind.Group != named);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(token);

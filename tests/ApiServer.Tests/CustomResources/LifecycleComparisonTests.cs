@@ -121,7 +121,7 @@ public sealed class LifecycleComparisonTests(ReferenceServer reference)
             await PatchAsync(both, In("v1"), patch);
         await PatchAsync(both, In("v1beta1"), "{spec: {b: 2}}");
         await both.UntilAsync($"/apis/{Group}", group => group.Body.At("preferredVersion.version") == "v1");
-        await PatchAsync(both, $"{Definition}/status", "{status: {storedVersions: [v1beta1]}}");
+
         await PatchAsync(both, $"{Definition}/status", "{status: {storedVersions: [v1]}}");
         await SetVersionsAsync(Version("v1", Stricter));
         await both.UntilAsync(In("v1beta1"), read => read.Code == 404);

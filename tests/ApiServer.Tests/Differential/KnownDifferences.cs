@@ -18,6 +18,8 @@ static class KnownDifferences
         ("PersistentVolume", @"\.status\.(phase|lastPhaseTransitionTime): "),
         // Columns have no generated descriptions, and discovery has no hashes of storage versions.
         ("Table|APIResource", @"\.description: .*ours """"$|\.storageVersionHash: only upstream"),
+        // Controllers have no entries in the managed fields.
+        ("CustomResourceDefinition", @"managedFields\.kube-apiserver/Update/status/.*: only upstream"),
         // Only a change of the spec is a new generation.
         ("Deployment|EndpointSlice", @"\.metadata\.generation: "),
         // The annotation deprecated.daemonset.template.generation is not set.
