@@ -14,6 +14,9 @@ public static class Responses
     const int MaxWarnings = 32,
         MaxWarningLength = 512;
 
+    /// <summary>As in Kubernetes, no warning is cut while all fit in this; those of Pod Security are long.</summary>
+    const int UncutWarningsLength = 4096;
+
     public static JsonWriterOptions JsonOptions { get; } =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -57,16 +60,17 @@ public static class Responses
     public static void Warn(this HttpResponse response, IEnumerable<string> warnings)
     {
         var all = warnings.Distinct().ToList();
+        var limit = all.Sum(each => each.Length) <= UncutWarningsLength ? UncutWarningsLength : MaxWarningLength;
         foreach (var warning in all.Take(MaxWarnings))
-            response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
+            response.Headers.Append("Warning", $"299 - \"{Quoted(warning, limit)}\"");
         if (all.Count > MaxWarnings)
             response.Headers.Append("Warning", $"299 - \"and {all.Count - MaxWarnings} more warnings\"");
     }
 
     // A warning may quote the client's own text, and a header takes printable ASCII only.
-    static string Quoted(string text) =>
+    static string Quoted(string text, int limit) =>
         string.Concat(
-            text.Take(MaxWarningLength)
+            text.Take(limit)
                 .Select(each =>
                     each switch
                     {
