@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.Contracts.Security;
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Journal;
@@ -11,6 +13,7 @@ namespace Orchestrator.Compatibility;
 public sealed class AgentJournalTests
 {
     const string Journal = "data/agent/pods";
+    const string Key = "data/pki/agent-cache.key";
 
     [Theory]
     [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
@@ -42,7 +45,7 @@ public sealed class AgentJournalTests
     {
         var release = new Release(name);
         using var files = release.Extract();
-        var journal = new PodJournal(files[Journal]);
+        var journal = new PodJournal(files[Journal], keyFile: files[Key]);
 
         var network = JsonSerializer.SerializeToNode(journal.LoadNetwork(), JournalJson.Default.Options);
 
@@ -90,5 +93,8 @@ public sealed class AgentJournalTests
     }
 
     static IEnumerable<JsonNode> Lines(ReleaseFiles files, string file) =>
-        File.ReadLines(files[$"{Journal}/{file}"]).Select(line => JsonNode.Parse(line)!);
+        Encoding
+            .UTF8.GetString(FileEncryption.Decrypt(File.ReadAllBytes(files[$"{Journal}/{file}"]), files[Key]))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonNode.Parse(line)!);
 }

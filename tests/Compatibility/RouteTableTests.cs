@@ -13,7 +13,11 @@ public sealed class RouteTableTests
     public void The_route_table_is_read_with_its_backends_certificate_and_challenge(string name)
     {
         using var files = new Release(name).Extract();
-        var options = new IngressOptions("test", new(0, 0), []) { TableFile = files["data/routes"] };
+        var options = new IngressOptions("test", new(0, 0), [])
+        {
+            TableFile = files["data/routes"],
+            KeyFile = files["data/pki/ingress-cache.key"],
+        };
         var pods = files
             .Objects.Where(each => (string?)each["kind"] == "Pod")
             .Where(pod => (string?)pod["metadata"]!["labels"]?["app"] == "deployment-rich")

@@ -34,7 +34,10 @@ public sealed class StoreTests
             release.Lines("kinds.txt").Select(line => line.Split(' ')[0]).Order(),
             store.State.Objects.Where(kind => !kind.Value.IsEmpty).Select(kind => kind.Key).Order()
         );
-        Assert.True(OfflineStore.Inspect(snapshot.Path).Revision < store.Revision, "No write came from the log.");
+        Assert.True(
+            OfflineStore.Inspect(snapshot.Path, new([files.Store().Keys!])).Revision < store.Revision,
+            "No write came from the log."
+        );
     }
 
     [Theory]
@@ -60,7 +63,12 @@ public sealed class StoreTests
         using var files = release.Extract();
         var (revision, objects) = files.Earlier;
         var options = files.Store();
-        var cluster = new ReplicatedCluster(options.HistoryRevisions, options.HistoryAge, options.HistoryBytes);
+        var cluster = new ReplicatedCluster(
+            options.HistoryRevisions,
+            options.HistoryAge,
+            options.HistoryBytes,
+            options.Keys
+        );
 
         var store = await files.OpenStoreAsync();
         SnapshotFile.Read(files["backup-of-store"], stream => cluster.Load(stream, store.LastIndex));

@@ -105,8 +105,9 @@ static class BackupCommand
 
             if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
                 throw new CliException("the backup did not arrive whole; nothing was written");
-            if (summary.Encrypted)
-                keys?.Add([key]); // first: no backup exists without its key
+            // Before the backup gets its name. The file is read again, since another backup may have created it.
+            if (summary.Encrypted && keys is not null)
+                new KeyFile(keys.Path).Add([key]);
             File.Move(partial, path);
             return summary;
         }
