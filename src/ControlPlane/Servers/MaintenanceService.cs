@@ -5,6 +5,7 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
@@ -52,7 +53,11 @@ sealed partial class MaintenanceService(
         var state = await store.ReadAsync(context.CancellationToken);
         var other = ServerInfo.All(state).FirstOrDefault(each => (each.Name == request.Name) != (each.Raft == request.Raft));
         if (other is not null) throw Refused($"there is a server {other.Name} at {other.Raft} already; remove it first: orch cluster remove {other.Name}");
-        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version);
+        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version)
+        {
+            // Until it registers its own, which a learner never does, it must not turn off what the cluster already uses.
+            Features = [.. ServerFeatures.Own.Where(feature => ServerFeatures.AllHave(state, feature))],
+        };
         if (info.Put(state) is { } operation) await WriteAsync([operation], context);
         Added(info.Name, info.Raft);
         return Members(store.Current);
