@@ -62,9 +62,8 @@ abstract class AdmissionRequest(ClusterState state, ResourceRegistry registry, C
 
     /// <summary>Replaces the object with a webhook's version of it.</summary>
     /// <param name="shown">What the webhook got.</param>
-    /// <returns>Whether that changed anything.</returns>
     /// <exception cref="ApiException">The result is malformed, or changes what it may not.</exception>
-    public abstract bool Accept(JsonObject shown, JsonObject patched, ResourceDefinition version);
+    public abstract void Accept(JsonObject shown, JsonObject patched, ResourceDefinition version);
 
     /// <summary>The <c>request</c> of an AdmissionReview.</summary>
     public async Task<JsonObject> ToJsonAsync(ResourceDefinition version, CancellationToken token)

@@ -131,6 +131,7 @@ public sealed partial class AdmissionWebhooks(WebhookClient client, ILogger<Admi
         }
     }
 
+    /// <returns>False for an empty patch.</returns>
     static bool Patch(
         Webhook webhook,
         AdmissionRequest request,
@@ -144,9 +145,10 @@ public sealed partial class AdmissionWebhooks(WebhookClient client, ILogger<Admi
             var operations = JsonBody.Parse(patch, out _);
             if (operations is null or JsonArray { Count: 0 })
                 return false;
-            return shown is null
-                ? throw ApiException.BadRequest($"a {request.Operation} request has no object")
-                : request.Accept(shown, JsonPatch.Apply(shown, operations), version);
+            if (shown is null)
+                throw ApiException.BadRequest($"a {request.Operation} request has no object");
+            request.Accept(shown, JsonPatch.Apply(shown, operations), version);
+            return true;
         }
         catch (ApiException invalid)
         {

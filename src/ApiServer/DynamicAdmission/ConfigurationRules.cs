@@ -242,9 +242,9 @@ sealed class ConfigurationRules
         }
     }
 
-    void OneOf(string value, string path, params string[] supported)
+    void OneOf(string? value, string path, params string[] supported)
     {
-        if (Required(value.Length, path))
+        if (Required(value?.Length, path))
             Require(
                 supported.Contains(value),
                 path,

@@ -59,7 +59,7 @@ sealed class Webhook : Matcher
     public Rule[] Rules { get; init; } = [];
     public NamedExpression[] MatchConditions { get; init; } = [];
     public string FailurePolicy { get; init; } = "";
-    public string SideEffects { get; init; } = "";
+    public string? SideEffects { get; init; }
     public string ReinvocationPolicy { get; init; } = "Never";
     public int TimeoutSeconds { get; init; }
     public string[]? AdmissionReviewVersions { get; init; }
@@ -76,7 +76,11 @@ sealed class Policy
     public ParamKind? ParamKind { get; init; }
     public MatchResources? MatchConstraints { get; init; }
     public NamedExpression[] MatchConditions { get; init; } = [];
-    public NamedExpression[] Variables { get; init; } = [];
+    public NamedExpression[] Variables
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
     public Validation[] Validations { get; init; } = [];
     public AuditAnnotation[] AuditAnnotations { get; init; } = [];
     public string FailurePolicy { get; init; } = "";

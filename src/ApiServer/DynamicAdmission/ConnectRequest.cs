@@ -55,10 +55,11 @@ sealed class ConnectAdmission(ClusterState state, ResourceRegistry registry, Cal
     public override string Subresource => connect.Subresource;
 
     // Going on without the change could allow more than the webhook meant to.
-    public override bool Accept(JsonObject shown, JsonObject patched, ResourceDefinition version) =>
-        JsonNode.DeepEquals(shown, patched)
-            ? false
-            : throw ApiException.BadRequest("the options of a CONNECT request cannot be changed");
+    public override void Accept(JsonObject shown, JsonObject patched, ResourceDefinition version)
+    {
+        if (!JsonNode.DeepEquals(shown, patched))
+            throw ApiException.BadRequest("the options of a CONNECT request cannot be changed");
+    }
 
     protected override Task<(JsonObject? New, JsonObject? Old)> ObjectsAsync(
         ResourceDefinition version,

@@ -17,6 +17,12 @@ public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks, VersionCon
     /// <summary>How many objects of one request are reviewed at a time.</summary>
     const int Parallelism = 8;
 
+    /// <summary>Of a denial that has to fit into gRPC trailers or a workload's status.</summary>
+    const int MaxReasonLength = 4096;
+
+    internal static string ReasonOf(ApiException denial) =>
+        string.Concat(denial.Message.EnumerateRunes().Take(MaxReasonLength));
+
     /// <param name="admit">The built-in chain, for the draft as it is then.</param>
     internal async Task<Decision> AdmitAsync(
         Draft draft,
@@ -114,7 +120,7 @@ public sealed class DynamicAdmissionChain(AdmissionWebhooks webhooks, VersionCon
             {
                 return (
                     step,
-                    new WriteProblem(step.Index, "", denial.Message, ProblemKind.Forbidden) { Key = step.Key }
+                    new WriteProblem(step.Index, "", ReasonOf(denial), ProblemKind.Forbidden) { Key = step.Key }
                 );
             }
             finally

@@ -91,9 +91,11 @@ sealed class ExpressionScope
 
     sealed class LazyVariables(ExpressionScope scope) : CelMap
     {
-        /// <summary>How long a chain of variables may be. Each is compiled and evaluated on the stack of the one that uses it.</summary>
+        /// <summary>How long a chain of variables may be. It also ends a cycle through <c>dyn(variables)</c>.</summary>
         const int MaxDepth = 32;
 
+        // Compiled now: at a variable's first use, the parser may have little stack left.
+        readonly object[] _programs = scope._expressions.CompiledVariables;
         readonly Dictionary<int, object?> _results = [];
         int _depth;
 
@@ -118,7 +120,7 @@ sealed class ExpressionScope
             {
                 if (++_depth > MaxDepth)
                     throw new CelException($"variables are nested more than {MaxDepth} deep") { IsOverBudget = true };
-                return scope.Run(scope._expressions.Compile(Variables[index].Expression, index));
+                return scope.Run(_programs[index] as CelProgram ?? throw new CelException($"{_programs[index]}"));
             }
             catch (CelException error) when (!error.IsOverBudget)
             {

@@ -31,10 +31,25 @@ sealed class ExpressionSet(Policy? policy)
 
     public NamedExpression[] Variables => policy?.Variables ?? [];
 
-    /// <param name="visible">How many of the variables it may use. A variable sees only earlier ones, so there are no cycles.</param>
+    /// <summary>For each variable a <see cref="CelProgram"/>, or the message of its compilation error.</summary>
+    public object[] CompiledVariables => field ??= [.. Variables.Select(CompileVariable)];
+
+    /// <param name="visible">How many of the variables it may use. A variable sees only earlier ones.</param>
     /// <exception cref="CelException">It does not compile.</exception>
     public CelProgram Compile(string source, int visible = int.MaxValue) =>
         _programs.GetOrAdd((source, visible), _ => CelProgram.Compile(source, Declarations(visible)));
+
+    object CompileVariable(NamedExpression variable, int index)
+    {
+        try
+        {
+            return Compile(variable.Expression, index);
+        }
+        catch (CelException error)
+        {
+            return error.Message;
+        }
+    }
 
     Dictionary<string, CelType> Declarations(int visible)
     {

@@ -77,7 +77,7 @@ sealed class WriteAdmission(
                     each is Namespace own ? Model.Meta.Namespace.LabelsOf(own.Name, own) : each.Metadata.Labels
                 );
 
-    public override bool Accept(JsonObject shown, JsonObject patched, ResourceDefinition version)
+    public override void Accept(JsonObject shown, JsonObject patched, ResourceDefinition version)
     {
         var after =
             IsAction || Subresource == "scale"
@@ -85,14 +85,13 @@ sealed class WriteAdmission(
                 : ObjectCodec.Normalize(patched, version);
         Confine(shown, after, version);
         if (JsonNode.DeepEquals(shown, after))
-            return false;
+            return;
         Step = Step.Operation switch
         {
             Bind bind => Step with { Operation = bind with { Node = (string?)after["target"]?["name"] ?? bind.Node } },
             Delete => throw ApiException.BadRequest("an Eviction cannot be changed"),
             _ => WithObject(shown, after, new ObjectCodec(Registry, version)),
         };
-        return true;
     }
 
     protected override async Task<(JsonObject? New, JsonObject? Old)> ObjectsAsync(
@@ -107,7 +106,10 @@ sealed class WriteAdmission(
             Step.Resource is { } resource ? AsStored(resource) : null
         );
         await converter.PrepareAsync(codec, new[] { written, _live }.OfType<Resource>(), token);
-        return (Show(written), Show(_live));
+        var current = Show(written);
+        if (!isFinal && Step.Operation is Create { Resource: Model.Pods.Pod })
+            current?["status"] = new JsonObject(); // it follows from the mutated spec
+        return (current, Show(_live));
 
         JsonObject? Show(Resource? each) =>
             each is null ? null

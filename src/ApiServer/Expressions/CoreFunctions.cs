@@ -22,10 +22,11 @@ static class CoreFunctions
             new("+(list:T, list:T) list:T", a =>
                 a[0] is UnorderedList set ? set.Merge(a.Items(1), a.Budget) : a.Items(0).Concat(a.Items(1)).ToList()
             ),
+            new("/(double, double) double", a => a.Get<double>(0) / a.Get<double>(1)), // the package has no infinity
             new("-(int) int", ScalarOperations.Of("-a")),
             new("-(double) double", ScalarOperations.Of("-a")),
             .. from type in Numbers
-            from sign in type == "double" ? "+-*/" : "+-*/%"
+            from sign in type == "double" ? "+-*" : "+-*/%"
             select new Overload($"{sign}({type}, {type}) {type}", ScalarOperations.Of($"a {sign} b")),
         ];
 

@@ -19,9 +19,11 @@ static class ScalarOperations
         arguments =>
             Run(() =>
                 Programs.GetOrAdd(operation, Package.Compile)(
-                    new Dictionary<string, object?> { ["a"] = arguments[0], ["b"] = arguments[^1] }
+                    new Dictionary<string, object?> { ["a"] = Operand(arguments[0]), ["b"] = Operand(arguments[^1]) }
                 )
             );
+
+    static object? Operand(object? value) => value is Timestamp time ? time.ToDateTimeOffset() : value;
 
     static object? Run(Func<object?> operation)
     {

@@ -166,7 +166,7 @@ public sealed class RequestPipeline(
         }
         catch (ApiException denial)
         {
-            return (planned, denial.Message);
+            return (planned, DynamicAdmissionChain.ReasonOf(denial));
         }
     }
 
