@@ -3,6 +3,7 @@ using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Aggregation;
 using Orchestrator.ApiServer.DynamicAdmission;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.ApiServer.Webhooks;
 
@@ -16,6 +17,7 @@ static class DynamicAdmissionHosting
             .AddSingleton<WebhookClient>()
             .AddSingleton<AdmissionWebhooks>()
             .AddSingleton<DynamicAdmissionChain>()
+            .AddSingleton<IAdmissionPlugin, PodSecurityAdmission>()
             .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()
             .AddSingleton<IAdmissionPlugin, ApiServicePlugin>()
             .AddSingleton<ExtensionServers>()
