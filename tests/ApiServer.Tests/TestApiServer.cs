@@ -54,8 +54,7 @@ sealed class TestApiServer : IAsyncDisposable
 
     public ServedResources Resources => _app.Services.GetRequiredService<ServedResources>();
 
-    /// <summary>For calls that reach no node.</summary>
-    public ClusterService Grpc => DirectCall.ApiOver(Store);
+    public ClusterService Grpc => Services.GetRequiredService<ClusterService>();
 
     /// <param name="configure">Adds or replaces services, such as the gateway to nodes.</param>
     public static async Task<TestApiServer> StartAsync(

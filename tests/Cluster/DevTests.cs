@@ -21,6 +21,11 @@ public sealed class DevTests
         await host.Namespace.RunAsync([.. orch, "rollout", "status", "deployment/hello", "--timeout", "60"]);
         await Eventually.HoldsAsync(async () => (await host.CurlAsync("-H", "Host: hello.example", "http://127.0.0.1:8080/")).Output.StartsWith("Hello from pod hello-", StringComparison.Ordinal), "the page", host.LogTail);
 
+        // The server listens on loopback, and pods reach it all the same.
+        var token = await host.Namespace.RunAsync([.. orch, "exec", "deployment/hello", "--", "cat", "/var/run/secrets/kubernetes.io/serviceaccount/token"]);
+        var api = await Shell.RunAsync("nsenter", "--net", $"--target={host.FirstProcesses()[0].Process}", "curl", "-sS", "-m", "30", "--noproxy", "*", "--cacert", $"{host.DataDirectory}/pki/ca.pem", "--oauth2-bearer", token.Output, "https://10.96.0.1/api");
+        Assert.Contains("APIVersions", api.Output, StringComparison.Ordinal);
+
         Assert.Equal(0, await host.StopAsync(RunningProgram.Interrupt));
         Assert.NotEmpty(host.Containers());
 

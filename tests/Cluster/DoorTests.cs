@@ -8,7 +8,8 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Every port of a server and every method behind it, tried by everybody who has no business there.</summary>
-public sealed class DoorTests(JoiningServer cluster) : IClassFixture<JoiningServer>
+[Collection(OnTheAccessServer.Name)]
+public sealed class DoorTests(JoiningServer cluster)
 {
     const string NoCertificate = "nobody", Agent = "agent", Ingress = "ingress", User = "user", Server = "server";
 
@@ -109,7 +110,7 @@ public sealed class DoorTests(JoiningServer cluster) : IClassFixture<JoiningServ
         ];
     }
 
-    static IReadOnlyList<ServiceDescriptor> Services() =>
+    internal static IReadOnlyList<ServiceDescriptor> Services() =>
     [
         .. typeof(JoinRequest).Assembly.GetTypes().Where(type => type.Name.EndsWith("Reflection", StringComparison.Ordinal))
             .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null)).OfType<FileDescriptor>().SelectMany(file => file.Services),

@@ -124,7 +124,7 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
     /// <summary>Speaks gRPC as whoever the certificate says.</summary>
     public GrpcChannel Channel(IPEndPoint api) => GrpcChannel.ForAddress($"https://{api}", new GrpcChannelOptions { HttpHandler = Handler(), DisposeHttpClient = true });
 
-    SocketsHttpHandler Handler()
+    public SocketsHttpHandler Handler()
     {
         var handler = from.Handler();
         handler.SslOptions = Options();

@@ -26,6 +26,10 @@ public sealed class WatchFailoverTests(DefaultCluster reusable)
         await using var onFollower = Watch(start);
         await using var onLeader = Watch(start, $"--kubeconfig={leaderConfig}");
         await ApplyRoundAsync(cluster, 0);
+        await ns.ApplyAsync(
+            InCluster.Program(TestNamespace.Kubectl, InCluster.Reads("", "services"), "exec /start", follower.Name)
+        );
+        await PodView.ReadyAsync(cluster, TestNamespace.Kubectl, 1, Namespace);
 
         // Prometheus runs a client-go informer on each of the two servers, and counts their events.
         await using var prometheus = await StartPrometheusAsync(
@@ -59,6 +63,32 @@ public sealed class WatchFailoverTests(DefaultCluster reusable)
             await using var resumed = Watch(Versions(kept).Last());
             Assert.Equal(Versions(all), Versions([.. kept, .. await ReceivedAsync(resumed, all.Count - kept.Count)]));
         }
+
+        // A client in a pod reaches the remaining servers.
+        await cluster.HoldsAsync(
+            async () =>
+                (await cluster.TryOrchAsync("get", "endpointslice", "kubernetes", "-o", "json"))
+                    is { ExitCode: 0 } slice
+                && !slice.Output.Contains($"\"{leader.Address}\""),
+            "the lost server to leave the kubernetes Service"
+        );
+        await cluster.HoldsAsync(
+            async () =>
+                (
+                    await cluster.TryOrchAsync(
+                        "exec",
+                        "kubectl",
+                        "-n",
+                        Namespace,
+                        "--",
+                        "kubectl",
+                        "get",
+                        "--raw",
+                        Path
+                    )
+                ).Output.Contains("ServiceList"),
+            "a response in the pod"
+        );
 
         // An informer that had to list again would count one update for all the rounds that it missed.
         cluster.Start(leader);
