@@ -90,7 +90,7 @@ sealed class TypeChecker(IReadOnlyDictionary<string, CelType> variables)
     CelType CheckMacro(Expr.Macro macro)
     {
         var range = Check(macro.Range);
-        CelType[] bound = range switch
+        var bound = range switch
         {
             _ when macro.Name is "optMap" or "optFlatMap" => [Unwrap(range)],
             { IsAny: true } => [CelType.Dyn, CelType.Dyn],

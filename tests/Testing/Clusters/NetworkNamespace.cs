@@ -42,22 +42,7 @@ public sealed partial class NetworkNamespace
     /// <summary>The same for TCP or UDP.</summary>
     public async Task<Socket> ConnectAsync(IPEndPoint to, SocketType type, CancellationToken cancel)
     {
-        var made = new TaskCompletionSource<Socket>();
-        // A thread of its own, which ends in there: no other work ever runs on it.
-        new Thread(() =>
-        {
-            try
-            {
-                using var handle = File.OpenHandle(Path);
-                if (SetNamespace((int)handle.DangerousGetHandle(), NetworkOnly) != 0) throw new IOException($"setns {Path}: errno {Marshal.GetLastPInvokeError()}");
-                made.SetResult(type == SocketType.Stream ? new Socket(to.AddressFamily, type, ProtocolType.Tcp) { NoDelay = true } : new Socket(to.AddressFamily, type, ProtocolType.Udp));
-            }
-            catch (Exception failure) when (failure is IOException or SocketException)
-            {
-                made.SetException(failure);
-            }
-        }).Start();
-        var socket = await made.Task;
+        var socket = await NewSocketAsync(to.AddressFamily, type);
         try
         {
             await socket.ConnectAsync(to, cancel);
@@ -68,6 +53,27 @@ public sealed partial class NetworkNamespace
             socket.Dispose();
             throw;
         }
+    }
+
+    /// <summary>A socket of this process that belongs to this namespace.</summary>
+    public Task<Socket> NewSocketAsync(AddressFamily family, SocketType type)
+    {
+        var made = new TaskCompletionSource<Socket>();
+        // A thread of its own, which ends in there: no other work ever runs on it.
+        new Thread(() =>
+        {
+            try
+            {
+                using var handle = File.OpenHandle(Path);
+                if (SetNamespace((int)handle.DangerousGetHandle(), NetworkOnly) != 0) throw new IOException($"setns {Path}: errno {Marshal.GetLastPInvokeError()}");
+                made.SetResult(type == SocketType.Stream ? new Socket(family, type, ProtocolType.Tcp) { NoDelay = true } : new Socket(family, type, ProtocolType.Udp));
+            }
+            catch (Exception failure) when (failure is IOException or SocketException)
+            {
+                made.SetException(failure);
+            }
+        }).Start();
+        return made.Task;
     }
 
     /// <summary>What makes the connections of a client in here.</summary>
