@@ -83,6 +83,9 @@ sealed class Transcript(ApiClient api, TestWebhook webhook, string @namespace)
             ["calls"] = string.Join(' ', webhook.Reviews.Select(each => each.Path)),
             ["reviews"] = new JsonArray([.. webhook.Reviews.Select(each => each.Request)]),
         };
+        // We prune a custom resource after each patch; upstream only when it stores it.
+        foreach (var (_, review) in webhook.Reviews)
+            (review["object"] as JsonObject)?.Remove("unknown");
         Mask(entry);
         Record($"{method} {path}", entry);
     }
