@@ -51,7 +51,8 @@ public static class RecordProjection
             spec[SourceForm.Unsupported] = Explain(unsupported);
         foreach (
             var part in SourceForm.Parts.Where(part =>
-                !JsonNode.DeepEquals(stored[part], document[part] ?? new JsonObject())
+                document[part] is JsonObject { Count: 0 }
+                || !JsonNode.DeepEquals(stored[part], document[part] ?? new JsonObject())
             )
         )
             stored[part]?[SourceForm.Source] = document[part]?.DeepClone();

@@ -73,7 +73,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             yield return new Work(bereft, resource.Namespace, former.Name); // it has one object less
         if (resource is Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or EndpointSlice or Pod) yield return Waiting(resource.Namespace); // pods may wait for it
         if (change.Key == ControllerSwitches.Key) yield return Balanced;
-        if (change.Key == ControllerSwitches.Key || change.Key.Kind == Crds.StorageName) yield return Gateways;
+        if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy) yield return Gateways;
         switch (resource)
         {
             case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):

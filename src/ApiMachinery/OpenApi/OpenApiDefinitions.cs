@@ -125,11 +125,13 @@ sealed class OpenApiDefinitions(bool isV3)
         var published = new JsonObject(
             schema
                 .Json.Where(each =>
-                    each is { Value: not null, Key: not ("properties" or "items") }
+                    each is { Value: not null, Key: not ("properties" or "items" or "$ref") }
                     && (isV3 || each.Key is not ("allOf" or "anyOf" or "oneOf" or "not" or "nullable" or "default"))
                 )
                 .Select(each => KeyValuePair.Create(each.Key, each.Value?.DeepClone()))
         );
+        if (!StructuralSchema.Types.Contains(schema.Type))
+            published.Remove("type"); // of a CRD that was stored unchecked; clients would reject the whole document
         if (schema.AdditionalProperties is { } values)
             published["additionalProperties"] = Publish(values);
         if (

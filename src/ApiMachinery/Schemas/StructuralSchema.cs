@@ -15,6 +15,8 @@ public sealed class StructuralSchema(JsonObject json, bool isRoot = false)
     public const string MapType = "x-kubernetes-map-type";
     public const string Validations = "x-kubernetes-validations";
 
+    public static IReadOnlyList<string> Types { get; } = ["array", "boolean", "integer", "number", "object", "string"];
+
     public JsonObject Json => json;
 
     public bool IsRoot => isRoot;

@@ -1,4 +1,5 @@
 using Orchestrator.ApiMachinery.CustomResources;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Certificates;
@@ -21,6 +22,15 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
                 Check(draft.State, switches)
                     .Select(each => new WriteProblem(write.Index, each.Path, each.Message) { Key = write.Key })
             );
+        if (IsOtherRouteOfOurs(draft.State, resource))
+            return write with
+            {
+                Warnings =
+                [
+                    .. write.Warnings,
+                    $"kind: a {resource.Kind} has no effect on a Gateway of class {Gateway.OwnClass}",
+                ],
+            };
         if (
             SourceForm.SpecOf(resource) is not { } spec
             || draft.Registry.FindFor(resource)?.Custom is null
@@ -36,6 +46,22 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
                 .Ignored.Select(path => $"{path}: is stored but has no effect here");
         return write with { Warnings = [.. write.Warnings, .. warnings] };
     }
+
+    static bool IsOtherRouteOfOurs(ClusterState state, Resource resource) =>
+        resource is Unstructured
+        && resource.ApiVersion.StartsWith($"{ControllerSwitches.GatewayApi}/", StringComparison.Ordinal)
+        && ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)
+        && SourceForm.JsonOf(resource)["spec"] is var spec
+        && spec.ObjectsIn("parentRefs")
+            .Append(spec.Child("parentRef"))
+            .Any(parent =>
+                state.Find<Gateway>(
+                    Gateway.KindName,
+                    parent.Child("namespace").AsString() ?? resource.Namespace,
+                    parent.StringIn("name")
+                )
+                    is { IsOurs: true }
+            );
 
     static bool IsOurs(ClusterState state, Resource resource) =>
         resource switch

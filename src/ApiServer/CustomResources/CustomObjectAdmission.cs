@@ -24,7 +24,10 @@ sealed class CustomObjectAdmission : IAdmissionPlugin
 
     public WriteStep Validate(Draft draft, WriteStep write)
     {
-        if (write is not { Operation: not null, Resource: { } resource })
+        if (
+            write is not { Operation: not null, Resource: { } resource }
+            || (resource is not Unstructured && SourceForm.SpecOf(resource) is null)
+        )
             return write;
         var kind = draft.Registry.FindFor(resource);
         if (kind is null)

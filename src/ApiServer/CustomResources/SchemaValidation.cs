@@ -150,16 +150,7 @@ sealed class SchemaValidation(FieldErrorList errors)
     void CheckType(StructuralSchema schema, string path)
     {
         if (schema.Type.Length > 0)
-            errors.RequireOneOf(
-                $"{path}.type",
-                schema.Type,
-                "array",
-                "boolean",
-                "integer",
-                "number",
-                "object",
-                "string"
-            );
+            errors.RequireOneOf($"{path}.type", schema.Type, [.. StructuralSchema.Types]);
         else if (
             schema is { IsIntOrString: false, PreservesUnknownFields: false } or { IsResource: true, IsRoot: false }
         )

@@ -19,7 +19,7 @@ public sealed partial class ObjectCodec
         var schema = crd.FindVersion(resource.ApiVersion)?.Schema ?? UpstreamSchemas.Schemaless;
         var raw = Raw(resource);
         DerivedFields.Add(resource, raw);
-        if (resource is not Unstructured && raw["status"] is JsonObject { Count: 0 })
+        if (resource is not Unstructured && resource.SameStatusAs(resource.WithoutStatus()))
             raw.Remove("status"); // a record always has one, which would keep the schema's default out
         var document = ObjectDecoder.Decode(raw, schema);
         UpstreamDefaults.Apply(document, schema);

@@ -23,7 +23,10 @@ public static class BlockWarnings
                 from resource in requested
                 from blocked in blocks.Explain(WithAge(state, resource))
                 where blocked.Source != resource.Key
-                select (resource.Key, $"spec: {blocked.Message}; enforce it elsewhere, then remove the annotation")
+                select (
+                    resource.Key,
+                    $"spec: {blocked.Message}; enforce it elsewhere, then remove the {(blocked.Source.Kind == RouteRestrictions.BackendTlsPolicy ? "policy" : "annotation")}"
+                )
             );
         }
 

@@ -21,6 +21,9 @@ sealed record Cause(Resource Source, Restriction Restriction)
 /// <summary>Finds the restrictions that a route has by its own object and by its Services.</summary>
 static class RouteRestrictions
 {
+    /// <summary>A kind of the Gateway API's CRDs. It demands TLS to a Service, which the ingress does not speak.</summary>
+    public const string BackendTlsPolicy = $"BackendTLSPolicy.{ControllerSwitches.GatewayApi}";
+
     /// <summary>Those of an Ingress or HTTPRoute itself.</summary>
     public static List<Cause> Of(Resource route)
     {
@@ -42,5 +45,29 @@ static class RouteRestrictions
     public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>
         rule.WhyUnsupported() is { } why
             ? [new Cause(route, new Restriction("", why, WholeHost: false)) { IsInSpec = true }]
-            : Of(route).Concat(rule.BackendRefs.SelectMany(backend => OfService(state, route.Namespace, backend.Name)));
+            : Of(route)
+                .Concat(
+                    rule.BackendRefs.SelectMany(backend =>
+                        OfService(state, route.Namespace, backend.Name)
+                            .Concat(OfPolicies(state, route.Namespace, backend.Name))
+                    )
+                );
+
+    static IEnumerable<Cause> OfPolicies(ClusterState state, string @namespace, string service) =>
+        from policy in state.In<Unstructured>(BackendTlsPolicy, @namespace)
+        where
+            (policy.Field("spec")?.Field("targetRefs"))
+                .Items()
+                .Any(target => target.Text("kind") == Service.KindName && target.Text("name") == service)
+        select new Cause(
+            policy,
+            new Restriction(
+                "",
+                $"BackendTLSPolicy {policy.Name}: this ingress does not connect to pods by TLS",
+                WholeHost: false
+            )
+        )
+        {
+            IsInSpec = true,
+        };
 }

@@ -45,7 +45,7 @@ public sealed class ExtendedKindTests : IAsyncLifetime
                     Group,
                     $"{Version("v1beta1", more: Status)}, {Version("v1", storage: false, more: Status)}",
                     kind,
-                    "{metadata: {annotations: {api-approved.kubernetes.io: unapproved}}}"
+                    Unapproved
                 )
             );
     }
@@ -136,6 +136,23 @@ public sealed class ExtendedKindTests : IAsyncLifetime
         await _server.Api.PatchAsync(path, ToJson($"{{spec: {{{spec}}}}}"));
 
         Assert.Equal("", Served());
+    }
+
+    [Fact]
+    public async Task Other_kinds_of_the_Gateway_API_are_not_ignored_in_silence()
+    {
+        await _server.OrchApplyAsync(
+            Crd(Group, Version("v1"), "GRPCRoute", Unapproved),
+            Crd(Group, Version("v1"), "BackendTLSPolicy", Unapproved)
+        );
+
+        var outcome = await _server.OrchApplyAsync(
+            Custom(Api, "spec: {parentRefs: [{name: a}]}", kind: "GRPCRoute"),
+            Custom(Api, "spec: {targetRefs: [{kind: Service, name: a}]}", kind: "BackendTLSPolicy")
+        );
+
+        Assert.Contains("has no effect", Assert.Single(outcome.Decision.Steps[0].Warnings));
+        Assert.Equal("/ blocked", Served());
     }
 
     [Fact]

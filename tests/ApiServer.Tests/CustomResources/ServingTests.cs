@@ -82,12 +82,7 @@ public sealed class ServingTests
     {
         await using var server = await TestApiServer.StartAsync();
         await using var controller = server.RunCrdController();
-        var crd = Crd(
-            group,
-            Version("v9"),
-            kind,
-            "{metadata: {annotations: {api-approved.kubernetes.io: unapproved}}}"
-        );
+        var crd = Crd(group, Version("v9"), kind, Unapproved);
         Assert.Equal(422, (await server.Api.SendAsync("POST", CrdPath, crd)).Code);
 
         var stored = ModelJson.DecodeResource(Encoding.UTF8.GetBytes(crd));

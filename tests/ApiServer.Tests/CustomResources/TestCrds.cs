@@ -14,6 +14,9 @@ static class TestCrds
 
     public const string AnyObject = "{type: object, x-kubernetes-preserve-unknown-fields: true}";
 
+    /// <summary>A patch that lets a definition into a group of the Kubernetes project.</summary>
+    public const string Unapproved = "{metadata: {annotations: {api-approved.kubernetes.io: unapproved}}}";
+
     public static string ToJson(string yaml) => YamlBody.Parse(yaml)!.ToJsonString(); // none is empty
 
     public static string Version(string name, string schema = AnyObject, bool storage = true, string more = "") =>

@@ -1,7 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.RegularExpressions;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
@@ -28,8 +25,8 @@ public sealed class FloodTests
         await using var cluster = await TestCluster.StartAsync();
         var leader = await cluster.SomeLeaderAsync();
         await using var ns = await TestNamespace.CreateAsync(cluster, "flooded", leader);
-        using var flooder = await ClientAsync(cluster, leader, "flooder");
-        using var stalled = await ClientAsync(cluster, leader, "stalled");
+        using var flooder = await cluster.ApiClientAsync(leader, "flooder");
+        using var stalled = await cluster.ApiClientAsync(leader, "stalled");
         await using var nodes = ns.Start(TestNamespace.Kubectl, "get nodes -w");
         await nodes.PrintsAsync("s3 +Ready");
         var terms = await TermsAsync(cluster);
@@ -85,31 +82,6 @@ public sealed class FloodTests
         ];
         Assert.True(terms.Count == cluster.Hosts.Count, status);
         return terms;
-    }
-
-    static async Task<ApiClient> ClientAsync(TestCluster cluster, LanHost server, string userAgent)
-    {
-        var kubeconfig = await File.ReadAllTextAsync(await cluster.KubeconfigAsync(server));
-        var handler = cluster.Lan.Outer.Handler(IPAddress.Parse(server.Address));
-        handler.SslOptions.ClientCertificates =
-        [
-            X509Certificate2.CreateFromPem(Pem("client-certificate"), Pem("client-key")),
-        ];
-        var trust = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        trust.CustomTrustStore.ImportFromPem(Pem("certificate-authority"));
-        handler.SslOptions.CertificateChainPolicy = trust;
-        var http = new HttpClient(handler) { BaseAddress = new Uri($"https://{server.Address}:6440") };
-        http.DefaultRequestHeaders.UserAgent.ParseAdd(userAgent);
-        return new ApiClient(http);
-
-        string Pem(string key) =>
-            Encoding.ASCII.GetString(
-                Convert.FromBase64String(Regex.Match(kubeconfig, $@"{key}-data: ""?([\w+/=]+)").Groups[1].Value)
-            );
     }
 }
 
