@@ -54,8 +54,16 @@ public abstract class ReconcileTask(string author, ClusterStore store, RequestPi
 
     async Task WriteAsync(Fence fence, List<Operation> operations, CancellationToken token)
     {
-        if (await pipeline.WriteAsync(author, fence, operations, token) is not Applied)
-            await Task.Delay(AfterConflict, clock, token);
+        try
+        {
+            if (await pipeline.WriteAsync(author, fence, operations, token) is not Applied)
+                await Task.Delay(AfterConflict, clock, token);
+        }
+        catch (CommandTooLargeException) when (operations.Count > 1)
+        {
+            // One user's oversized object must not hold up the others. Its own failure is thrown, and so logged.
+            await Task.WhenAll(operations.Select(each => WriteAsync(fence, [each], token)));
+        }
     }
 }
 

@@ -12,6 +12,9 @@ sealed class AccountAdmission : IAdmissionPlugin
 {
     const string Field = $"spec.{PodIdentity.AccountField}";
 
+    /// <summary>Each is signed and sent to the node, whose session all of its pods share.</summary>
+    const int MaxTokens = 32;
+
     public WriteStep Validate(Draft draft, WriteStep write)
     {
         if (write is not { Operation: Create or Update, Resource: { } resource } || SpecOf(resource) is not { } spec)
@@ -32,6 +35,13 @@ sealed class AccountAdmission : IAdmissionPlugin
             return write;
         }
 
+        if (spec.Tokens().Count() > MaxTokens)
+            draft.Problems.Add(
+                new(write.Index, "spec", $"a pod projects at most {MaxTokens} service account tokens")
+                {
+                    Key = resource.Key,
+                }
+            );
         var pod = new Pod { Metadata = resource.Metadata, Spec = spec };
         if (
             !TokenMount.LacksAccount(draft.State, pod)

@@ -53,7 +53,7 @@ static class CaCommand
             status = await FollowAsync(cluster, status, token);
             Console.WriteLine($"the cluster's CA is {Short(status.Signing)} now, and the one before is trusted no more");
             if (await shared.RenewAsync(parsed, cluster, token)) Console.WriteLine($"the certificate in {ConfigFile.Path} is a new one");
-            Console.WriteLine("join tokens from before are worth nothing, and so are copies of admin.json: copy it anew from a server's data directory");
+            Console.WriteLine("earlier join tokens, kubeconfigs and copies of admin.json are invalid: copy admin.json again, run `orch user add` for each user, and restart pods that call the API");
             return 0;
         });
         return command;

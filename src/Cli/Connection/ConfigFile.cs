@@ -44,7 +44,7 @@ static class ConfigFile
     public static void Write(Contexts contexts)
     {
         if (IsKubeconfig) throw new CliException($"{Path} is a kubeconfig; change it with `kubectl config`");
-        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(Path) ?? ".");
+        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path)) ?? ".");
         contexts.Write(Path);
     }
 

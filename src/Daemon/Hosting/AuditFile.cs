@@ -13,9 +13,17 @@ sealed class AuditFile : ILoggingFailureListener, IDisposable
 {
     const int ReportIntervalMilliseconds = 60_000;
 
+    const int SpaceIntervalMilliseconds = 1000;
+
+    /// <summary>On a full disk the store frees its reserve for heartbeats and deletions, and this log must not take it.</summary>
+    const long MinFreeBytes = 64 << 20;
+
+    readonly DriveInfo _disk;
     readonly Logger _lines;
     readonly Serilog.ILogger _log;
     long _nextReport;
+    long _nextSpaceCheck;
+    volatile bool _hasSpace = true;
 
     /// <exception cref="StartException">The directory that was asked for can't be made.</exception>
     public AuditFile(ServerSettings settings, Serilog.ILogger log)
@@ -36,6 +44,7 @@ sealed class AuditFile : ILoggingFailureListener, IDisposable
             Report(failure.Message); // a server must start on a full disk
         }
 
+        _disk = new DriveInfo(settings.Audit.Directory ?? settings.DataDirectory);
         _lines = new LoggerConfiguration()
             .WriteTo.Fallible(
                 sinks =>
@@ -54,7 +63,23 @@ sealed class AuditFile : ILoggingFailureListener, IDisposable
 
     public static string DefaultDirectory(ServerSettings settings) => Path.Combine(settings.DataDirectory, "audit");
 
-    public void Write(string line) => _lines.Information("{Line}", line);
+    public void Write(string line)
+    {
+        try
+        {
+            if (IsDue(ref _nextSpaceCheck, SpaceIntervalMilliseconds))
+                _hasSpace = _disk.AvailableFreeSpace >= MinFreeBytes;
+        }
+        catch (IOException failure)
+        {
+            Report(failure.Message);
+        }
+
+        if (_hasSpace)
+            _lines.Information("{Line}", line);
+        else
+            Report($"less than {MinFreeBytes >> 20} MiB are free in {_disk.Name}");
+    }
 
     public void OnLoggingFailed(
         object sender,
@@ -66,11 +91,17 @@ sealed class AuditFile : ILoggingFailureListener, IDisposable
 
     public void Dispose() => _lines.Dispose();
 
+    static bool IsDue(ref long next, int intervalMilliseconds)
+    {
+        if (Environment.TickCount64 < Volatile.Read(ref next))
+            return false;
+        Volatile.Write(ref next, Environment.TickCount64 + intervalMilliseconds);
+        return true;
+    }
+
     void Report(string problem)
     {
-        if (Environment.TickCount64 < Volatile.Read(ref _nextReport))
-            return;
-        Volatile.Write(ref _nextReport, Environment.TickCount64 + ReportIntervalMilliseconds);
-        _log.Warning("Failed to write the audit log; requests are served but not recorded: {Problem}", problem);
+        if (IsDue(ref _nextReport, ReportIntervalMilliseconds))
+            _log.Warning("Failed to write the audit log; requests are served but not recorded: {Problem}", problem);
     }
 }

@@ -158,6 +158,18 @@ public sealed class ServiceAccountTests
         Assert.Equal(401, (await client.WhoAmIAsync()).Code);
     }
 
+    [Theory]
+    [InlineData("'path':'../token'", 1)]
+    [InlineData("'path':'token','expirationSeconds':599", 1)]
+    [InlineData("'path':'token'", 33)]
+    public async Task Invalid_token_projections_are_rejected(string projection, int count)
+    {
+        await using var server = await TestApiServer.StartAsync();
+        var sources = string.Join(',', Enumerable.Repeat($"{{'serviceAccountToken':{{{projection}}}}}", count));
+        var pod = Pod("p", $"'volumes':[{{'name':'v','projected':{{'sources':[{sources}]}}}}],");
+        Assert.Equal((422, "Invalid"), (await server.Api.SendAsync("POST", $"{Core}/pods", pod)).Failure);
+    }
+
     static string Pod(string name, string spec, string container = "") =>
         Json(
             $"{{'apiVersion':'v1','kind':'Pod','metadata':{{'name':'{name}'}},'spec':{{{spec}'containers':[{{'name':'c','image':'i'{container}}}]}}}}"
