@@ -7,7 +7,6 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Orchestrator.Testing;
-using Orchestrator.Testing.Clusters;
 using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.Cluster;

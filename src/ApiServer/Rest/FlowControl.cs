@@ -2,7 +2,6 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
-using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer.Rest;
 

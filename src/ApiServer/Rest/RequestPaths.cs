@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
-using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer.Rest;
 

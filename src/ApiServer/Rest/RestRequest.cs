@@ -4,7 +4,6 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Documents;
-using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.ApiServer.Rest;
