@@ -21,6 +21,7 @@ public sealed class SecretTests(SharedCluster shared)
             StringComparison.Ordinal
         );
         Assert.Empty(await secret.FilesWithItAsync());
+        Assert.DoesNotContain("is not on a tmpfs", secret.Host.LogText(), StringComparison.Ordinal);
 
         var key = (await Cluster.OrchAsync("cluster", "rotate-key")).Lines[0].Split(' ')[^1];
         Assert.Equal(
@@ -37,7 +38,7 @@ public sealed class SecretTests(SharedCluster shared)
         Assert.Contains("password: ", (await Cluster.OrchAsync(readPast)).Output, StringComparison.Ordinal);
         Assert.Equal(
             "secret/marked: 1 past version purged",
-            (await Cluster.OrchAsync("cluster", "purge-secret", "marked")).Lines[0]
+            (await Cluster.OrchAsync("cluster", "purge-secret", "secret/marked")).Lines[0]
         );
         foreach (var server in Cluster.Hosts)
             Assert.DoesNotMatch(

@@ -65,10 +65,11 @@ static class EncryptionCommands
         command.SetAction(
             async (parsed, token) =>
             {
+                var word = parsed.GetRequiredValue(name);
                 var request = new PurgeSecretRequest
                 {
                     Namespace = shared.Namespace(parsed),
-                    Name = parsed.GetRequiredValue(name),
+                    Name = word.Split('/') is ["secret" or "secrets", var bare] ? bare : word,
                 };
                 using var cluster = shared.Connect(parsed);
                 var reply = await CallAsync(cluster, client =>

@@ -89,7 +89,11 @@ static class ObjectEdits
         };
         try
         {
-            await cluster.AskAsync(client => client.PatchAsync(request, cancellationToken: token).ResponseAsync);
+            var reply = await cluster.AskAsync(client =>
+                client.PatchAsync(request, cancellationToken: token).ResponseAsync
+            );
+            foreach (var warning in reply.Warnings)
+                await Console.Error.WriteLineAsync($"warning: {warning}");
         }
         catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
         {
