@@ -109,7 +109,7 @@ sealed partial class AgentSession(
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
         var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
         if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
-        IReadOnlyList<Operation> updates = starts && NodeDrain.Undo(state.With(node), said.Name) is [_, ..] undone ? undone : known is null || ReferenceEquals(node, known) ? [] : [new Update(node)];
+        var updates = starts && NodeDrain.Undo(state.With(node), said.Name) is [_, ..] undone ? undone : known is null || ReferenceEquals(node, known) ? [] : [new Update(node)];
         var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{said.Name}") { Operations = known is null ? [new Expect(node.Key, 0), new OpenSession(node)] : [.. updates, new OpenSession(unlabelled)] };
         var result = await store.WriteAsync(command, token);
         if (result is Conflict) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");

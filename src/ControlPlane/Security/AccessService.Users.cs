@@ -101,7 +101,7 @@ sealed partial class AccessService
     UserSummary Summary(ClusterState state, UserRecord user)
     {
         var isAdmin = user.Name == UserRecord.Admin;
-        string[] groups = isAdmin ? [Caller.Administrators] : user.Groups;
+        var groups = isAdmin ? [Caller.Administrators] : user.Groups;
         return new()
         {
             Name = user.Name,

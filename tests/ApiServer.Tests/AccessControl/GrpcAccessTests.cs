@@ -3,7 +3,6 @@ using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts;
 using Orchestrator.Testing;
-using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.AccessControl.Given;
 
 namespace Orchestrator.ApiServer.Tests.AccessControl;

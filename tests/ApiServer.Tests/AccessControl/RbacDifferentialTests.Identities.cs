@@ -31,7 +31,7 @@ public sealed partial class RbacDifferentialTests
             await SettledAsync(api, "rbac-tokens");
             var token = await api.TokenAsync(Account, "{'boundObjectRef':{'apiVersion':'v1','kind':'Pod','name':'p'}}");
             var foreign = await api.TokenAsync(Account, "{'audiences':['vault']}");
-            (string, string) dev = ("Impersonate-User", "dev");
+            var dev = ("Impersonate-User", "dev");
             ApiClient[] clients =
             [
                 api.WithToken(token),
