@@ -173,6 +173,10 @@ sealed class WriteAdmission(
             Metadata = written.Metadata with
             {
                 Uid = old.Uid,
+                Finalizers =
+                    Step.IsWhole || written.Metadata.Finalizers.Count > 0
+                        ? written.Metadata.Finalizers
+                        : old.Finalizers,
                 ResourceVersion = old.ResourceVersion,
                 ChangeIndex = old.ChangeIndex,
                 CreationTimestamp = old.CreationTimestamp,

@@ -49,6 +49,24 @@ public sealed class WebhookTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_webhook_sees_the_finalizers_that_a_gRPC_client_left_out()
+    {
+        await Api.PostAsync(Samples.ConfigMaps, Samples.ConfigMap("a", metadata: Json(",'finalizers':['a.io/old']")));
+        await RegisterAsync(Mutating, "m");
+        _webhook.Responses["m"] = Adds("/metadata/finalizers/-", "'a.io/new'");
+        var put = new TransactOperation { Put = Google.Protobuf.ByteString.CopyFromUtf8(Samples.ConfigMap("a", "2")) };
+
+        await _server
+            .Services.GetRequiredService<ClusterService>()
+            .Transact(new() { Operations = { put } }, new DirectCall());
+
+        Assert.Equal(
+            ["a.io/old", "a.io/new"],
+            _server.Store.Current.Find(new("ConfigMap", "default", "a"))?.Metadata.Finalizers
+        );
+    }
+
+    [Fact]
     public async Task A_namespace_of_the_same_manifest_selects_webhooks()
     {
         await RegisterAsync(Validating, "v", "'namespaceSelector':{'matchLabels':{'guarded':'yes'}}");
