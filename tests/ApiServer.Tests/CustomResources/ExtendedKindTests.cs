@@ -5,7 +5,6 @@ using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.Reconcile.Routes;
-using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.CustomResources.TestCrds;
 

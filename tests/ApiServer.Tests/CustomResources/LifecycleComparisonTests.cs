@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Orchestrator.ApiServer.Tests.Differential;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;

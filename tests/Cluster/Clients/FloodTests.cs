@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
-using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.Cluster.Clients;
 
