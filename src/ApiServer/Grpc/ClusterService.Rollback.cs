@@ -26,6 +26,7 @@ public sealed partial class ClusterService
             draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
+        Warn(context, outcome);
         reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
         return reply;
     });

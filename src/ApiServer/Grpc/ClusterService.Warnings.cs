@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -7,11 +8,23 @@ using Orchestrator.Model.State;
 
 namespace Orchestrator.ApiServer.Grpc;
 
-/// <summary>Says in a response's trailers when the status that it shows may be stale.</summary>
+/// <summary>Warnings in a response's trailers: those of admission, and that a status may be stale.</summary>
 public sealed partial class ClusterService
 {
     /// <summary>Trailers have to stay small.</summary>
-    const int MaxNamedNodes = 10;
+    const int MaxNamedNodes = 10,
+        MaxWarnings = 8,
+        MaxWarningLength = 1024;
+
+    /// <summary>For writes whose response has no field for warnings. A trailer takes printable ASCII only.</summary>
+    static void Warn(ServerCallContext context, WriteOutcome outcome)
+    {
+        foreach (var warning in outcome.Decision.Steps.SelectMany(step => step.Warnings).Distinct().Take(MaxWarnings))
+            context.ResponseTrailers.Add(
+                ResponseWarnings.Trailer,
+                string.Concat(warning.Take(MaxWarningLength).Select(each => each is < ' ' or > '~' ? '?' : each))
+            );
+    }
 
     void WarnIfStale(ClusterState state, IEnumerable<Resource> shown, ServerCallContext context)
     {

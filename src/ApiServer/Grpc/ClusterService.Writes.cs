@@ -83,6 +83,7 @@ public sealed partial class ClusterService
                 draft.Steps.Add(new WriteStep(0, delete) { Propagation = policy })
             );
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
+            Warn(context, outcome);
             return new DeleteReply { Resource = outcome.Stored[0]?.ToUserMessage() };
         });
 
@@ -103,6 +104,7 @@ public sealed partial class ClusterService
                     },
             };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
+            Warn(context, outcome);
             return new ScaleReply
             {
                 Resource = VisibleTo(context).Shows(key)
@@ -134,6 +136,7 @@ public sealed partial class ClusterService
                 ],
             };
             var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
+            Warn(context, outcome);
             var resources = outcome.Decision.Steps.Select(
                 (step, i) => outcome.Stored[i]?.ToUserMessage() ?? Gone(request.Operations[step.Index])
             );

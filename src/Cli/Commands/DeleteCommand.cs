@@ -92,7 +92,7 @@ static class DeleteCommand
             throw new CliException("the server is of an earlier release and deletes only with --cascade=background; nothing was deleted");
         }
 
-        return await client.DeleteAsync(request, cancellationToken: token);
+        return await client.DeleteAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print);
     }
 
     /// <summary>Waits until an object that stops in its own time is gone, whatever has come in its place.</summary>

@@ -66,7 +66,9 @@ sealed class ObjectCreation(SharedOptions shared)
                 }
             );
             request.Operations.Add(new TransactOperation { Put = ByteString.CopyFrom(json) });
-            await cluster.AskAsync(client => client.TransactAsync(request, cancellationToken: token).ResponseAsync);
+            await cluster.AskAsync(client =>
+                client.TransactAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
+            );
         }
 
         Console.Write(

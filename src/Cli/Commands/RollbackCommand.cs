@@ -33,7 +33,7 @@ static class RollbackCommand
                 RequestId = Guid.NewGuid().ToString("N"),
             };
             using var cluster = shared.Connect(parsed);
-            var reply = await cluster.AskAsync(client => client.RollbackAsync(request, cancellationToken: token).ResponseAsync);
+            var reply = await cluster.AskAsync(client => client.RollbackAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print));
             foreach (var step in reply.Objects) Show(step, request.DryRun);
             if (reply.Objects.Count == 0) Console.WriteLine($"nothing differs from revision {reply.ToRevision}");
             else if (!request.DryRun) Console.WriteLine($"as at revision {reply.ToRevision}, by revision {reply.Revision}");

@@ -29,7 +29,7 @@ static class ScaleCommand
                     RequestId = Guid.NewGuid().ToString("N"),
                 };
                 if (parsed.GetValue(current) is { } present) request.CurrentReplicas = present;
-                await cluster.AskAsync(client => client.ScaleAsync(request, cancellationToken: token).ResponseAsync);
+                await cluster.AskAsync(client => client.ScaleAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print));
                 Console.WriteLine($"{target.Kind.Singular}/{target.Name} scaled");
             });
         });

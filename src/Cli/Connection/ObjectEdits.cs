@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 
@@ -127,7 +128,9 @@ static class ObjectEdits
             },
             Operations = { new TransactOperation { Put = ByteString.CopyFromUtf8(whole.ToJsonString()) } },
         };
-        return cluster.AskAsync(client => client.TransactAsync(request, cancellationToken: token).ResponseAsync);
+        return cluster.AskAsync(client =>
+            client.TransactAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
+        );
     }
 
     static async Task<(T Before, bool Changed)> RetryAsync<T>(
