@@ -1,5 +1,6 @@
 using System.Text;
 using Orchestrator.Model.Configuration;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Values;
 
@@ -29,7 +30,7 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
                 { ConfigMap: { } map } => Keys(ConfigMap.KindName, map.Name, map.Items, map.Optional, projected.DefaultMode),
                 { Secret: { } secret } => Keys(Secret.KindName, secret.Name, secret.Items, secret.Optional, projected.DefaultMode),
                 { DownwardApi: { } fields } => Fields(fields.Items, projected.DefaultMode),
-                _ when TokenProjection.In(source) is { } token => [TokenFile(token, projected.DefaultMode)],
+                _ when TokenProjection.In(source) is { } token => TokenFile(token, projected.DefaultMode),
                 _ => [],
             }),
             _ => [],
@@ -66,10 +67,12 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         _ => null,
     };
 
-    ContentFile TokenFile(TokenProjection token, int mode) =>
+    /// <summary>A pod of `orch apply` starts without a token, as it did under the release that had none.</summary>
+    IEnumerable<ContentFile> TokenFile(TokenProjection token, int mode) =>
         !token.HasSafePath ? throw new IOException($"token path \"{token.Path}\" must be relative and without ..")
-        : token.Token.Length == 0 ? throw new MissingContentException($"serviceaccount \"{Pod.Spec.ServiceAccountName()}\" not found")
-        : new ContentFile(token.Path, Encoding.ASCII.GetBytes(token.Token), mode);
+        : token.Token.Length > 0 ? [new ContentFile(token.Path, Encoding.ASCII.GetBytes(token.Token), mode)]
+        : Pod.Metadata.Behavior != WorkloadBehavior.Kubernetes ? []
+        : throw new MissingContentException($"serviceaccount \"{Pod.Spec.ServiceAccountName()}\" not found");
 
     IEnumerable<ContentFile> Keys(string kind, string name, IReadOnlyList<KeyToPath> items, bool optional, int mode)
     {
