@@ -8,6 +8,6 @@ public sealed class AdmissionWarningTests
     {
         await using var cluster = await ApiCluster.StartAsync();
         await cluster.OrchAsync("label namespace/default pod-security.kubernetes.io/warn=restricted");
-        Assert.Contains("warning: would violate PodSecurity", (await cluster.TryAsync("run web --image nginx")).Error);
+        Assert.Contains("warning: would violate PodSecurity", (await cluster.TryAsync("run web --image nginx")).Errors);
     }
 }

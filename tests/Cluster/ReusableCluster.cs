@@ -72,7 +72,7 @@ public abstract class ReusableCluster(params IReadOnlyList<string> options) : IA
     /// <summary>True once none is left.</summary>
     static async Task<bool> DeleteAllAsync(TestCluster cluster, string kind)
     {
-        var names = await cluster.TryOrchAsync("get", kind, "-o", "name");
+        var names = await cluster.TryOrchAsync("get", kind, "-l", "component!=apiserver", "-o", "name");
         if (names is { ExitCode: 0, Lines.Count: > 0 })
             await cluster.TryOrchAsync(["delete", .. names.Lines]); // the next poll shows whether it worked
         return names is { ExitCode: 0, Lines.Count: 0 };

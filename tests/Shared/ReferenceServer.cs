@@ -9,7 +9,10 @@ public sealed class ReferenceServerUsers : ICollectionFixture<ReferenceServer>
 
 public sealed class ReferenceServer : IAsyncLifetime
 {
-    readonly Lazy<Task<ReferenceApiServer>> _server = new(ReferenceApiServer.StartAsync);
+    // Only the API server's tests compare authorization.
+    readonly Lazy<Task<ReferenceApiServer>> _server = new(() =>
+        ReferenceApiServer.StartAsync(rbac: typeof(ReferenceServer).Assembly.GetName().Name == "ApiServer.Tests")
+    );
 
     public Task<ReferenceApiServer> GetAsync() => _server.Value;
 

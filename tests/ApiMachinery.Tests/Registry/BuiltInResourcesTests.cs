@@ -28,9 +28,27 @@ public sealed class BuiltInResourcesTests(ReferenceServer reference)
     }
 
     [Fact]
-    public void Every_other_stored_kind_warns_unless_storing_it_is_its_purpose() =>
+    public void Every_other_stored_kind_warns_unless_the_API_server_itself_gives_it_its_effect() =>
         Assert.Equal(
-            ["Endpoints", "Event", "IngressClass", "Lease", "PodTemplate"],
+            [
+                "APIService",
+                "CertificateSigningRequest",
+                "ClusterRole",
+                "ClusterRoleBinding",
+                "CustomResourceDefinition",
+                "Endpoints",
+                "Event",
+                "IngressClass",
+                "Lease",
+                "MutatingWebhookConfiguration",
+                "PodTemplate",
+                "Role",
+                "RoleBinding",
+                "ServiceAccount",
+                "ValidatingAdmissionPolicy",
+                "ValidatingAdmissionPolicyBinding",
+                "ValidatingWebhookConfiguration",
+            ],
             UpstreamRequests
                 .StoredResources.Where(each =>
                     each.NoEffectWarning is null && Kinds.Find(each.ApiVersion, each.Kind) is null

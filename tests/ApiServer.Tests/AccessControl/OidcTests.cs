@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ApiServer.Authentication;
-using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.AccessControl.Given;
 
 namespace Orchestrator.ApiServer.Tests.AccessControl;

@@ -49,7 +49,10 @@ public sealed class HelmTests(SharedCluster shared)
 
         (await HelmAsync("uninstall greeter --wait")).Succeeded();
         await ns.WaitAsync("pods --all", "delete"); // Helm waits only for what it created itself
-        Assert.Empty(await ns.KubectlAsync("get all,configmaps,secrets,endpoints,endpointslices -o name"));
+        Assert.Equal(
+            "configmap/kube-root-ca.crt",
+            await ns.KubectlAsync("get all,configmaps,secrets,endpoints,endpointslices -o name")
+        );
 
         Task<ShellResult> HelmAsync(string line, params string[] more) =>
             Shell.TryAsync(ns.Command(helm, $"{line} {TestNamespace.TimeoutFlag}", more));

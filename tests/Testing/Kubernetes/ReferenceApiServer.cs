@@ -41,13 +41,14 @@ public sealed class ReferenceApiServer : IAsyncDisposable
     /// <summary>The JSON gateway of its etcd, to store objects that validation would reject.</summary>
     public HttpClient Etcd { get; }
 
-    public static async Task<ReferenceApiServer> StartAsync()
+    /// <param name="rbac">Without it everything is allowed, and a rules review has the same order each time.</param>
+    public static async Task<ReferenceApiServer> StartAsync(bool rbac)
     {
         var network = await NetworkNamespace.MakeAsync($"reference-{RandomNumberGenerator.GetHexString(8)}");
         var server = new ReferenceApiServer(network);
         try
         {
-            await server.LaunchAsync();
+            await server.LaunchAsync(rbac);
             return server;
         }
         catch
@@ -77,7 +78,7 @@ public sealed class ReferenceApiServer : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    async Task LaunchAsync()
+    async Task LaunchAsync(bool rbac)
     {
         Launch(
             "etcd",
@@ -95,7 +96,7 @@ public sealed class ReferenceApiServer : IAsyncDisposable
             $"--tls-cert-file={PathOf("tls.crt")}",
             $"--tls-private-key-file={PathOf("tls.key")}",
             $"--token-auth-file={PathOf("tokens.csv")}",
-            "--authorization-mode=RBAC",
+            $"--authorization-mode={(rbac ? "RBAC" : "AlwaysAllow")}",
             "--allow-privileged",
             "--watch-cache=false", // with etcd 3.4 the cache rejects sendInitialEvents
             "--disable-admission-plugins=ServiceAccount", // no controller creates the accounts
