@@ -5,7 +5,7 @@ using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;
 
-/// <summary>Tells a watch when its kind gets, changes or loses its CRD, so that the client watches anew under the new schema.</summary>
+/// <summary>Tells a watch when its kind gets, changes or loses its CRD, so that the client watches again under the new schema.</summary>
 sealed class DefinitionWatch : IAsyncDisposable
 {
     readonly CancellationTokenSource _changed = new();
