@@ -21,6 +21,7 @@ static class AccessControlHosting
             .AddSingleton<IApiProxy, IssuerDiscovery>()
             .AddSingleton<IAdmissionPlugin, RbacAdmission>()
             .AddSingleton<IAdmissionPlugin, AccountAdmission>()
+            .AddSingleton<IAdmissionPlugin, ExternalIpPlugin>()
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()
             .AddSingleton<ILeaderTask, RoleAggregation>()

@@ -22,6 +22,7 @@ static class DynamicAdmissionHosting
             .AddSingleton<IAdmissionPlugin, ApiServicePlugin>()
             .AddSingleton<ExtensionServers>()
             .AddSingleton<MergedDiscovery>()
+            .AddSingleton<MetricsApiClient>()
             .AddSingleton<IApiProxy, ApiServiceProxy>()
             .AddSingleton<ILeaderTask, FrontProxyPublisher>()
             .AddSingleton<ILeaderTask, ApiServiceAvailability>();

@@ -49,6 +49,7 @@ public static class Kinds
         new("scheduling.k8s.io/v1", PriorityClass.KindName, true, ModelJson.SchemaOf<PriorityClass>()),
         new("internal/v1", Record.KindName, false, ModelJson.SchemaOf<Record>()),
         new("apps/v1", ReplicaSet.KindName, true, ModelJson.SchemaOf<ReplicaSet>()),
+        new("v1", ReplicationController.KindName, true, ModelJson.SchemaOf<ReplicationController>()),
         new("v1", ResourceQuota.KindName, true, ModelJson.SchemaOf<ResourceQuota>()),
         new("v1", Secret.KindName, true, ModelJson.SchemaOf<Secret>()),
         new("v1", Service.KindName, true, ModelJson.SchemaOf<Service>()),

@@ -112,6 +112,7 @@ public static class ModelJson
 [JsonSerializable(typeof(Pod))]
 [JsonSerializable(typeof(Record))]
 [JsonSerializable(typeof(ReplicaSet))]
+[JsonSerializable(typeof(ReplicationController))]
 [JsonSerializable(typeof(LimitRange))]
 [JsonSerializable(typeof(PodDisruptionBudget))]
 [JsonSerializable(typeof(PodGroup))]

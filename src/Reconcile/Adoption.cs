@@ -4,57 +4,183 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Deployments;
+using Orchestrator.Reconcile.Jobs;
 
 namespace Orchestrator.Reconcile;
 
 /// <summary>
-/// Before a workload creates anything, it adopts the orphans that its selector matches. A StatefulSet that was deleted
-/// with <c>--cascade=orphan</c> and created again so gets its pods back. Workloads of <c>orch apply</c> adopt nothing,
-/// as released.
+/// Workloads adopt the orphans that their selector matches, and release what it no longer matches. Those of
+/// <c>orch apply</c> have always lived beside matching objects of others, so they adopt only what an earlier workload
+/// of their name left behind, and only instead of creating something. An upgrade therefore takes over no pod.
 /// </summary>
 static class Adoption
 {
-    /// <summary>The adoption if there is one to make, and otherwise the owner's plan.</summary>
-    public static Plan AfterAdoption(this Plan plan, ClusterState state, Resource owner, DateTimeOffset now)
+    static readonly string[] OwnerKinds =
+    [
+        Deployment.KindName,
+        ReplicaSet.KindName,
+        ReplicationController.KindName,
+        StatefulSet.KindName,
+        DaemonSet.KindName,
+        Job.KindName,
+    ];
+
+    /// <summary>Revisions come before their pods, which would otherwise look outdated.</summary>
+    static readonly string[] DependentKinds = [ReplicaSet.KindName, ControllerRevision.KindName, Pod.KindName];
+
+    /// <summary>What controllers add to a template's labels.</summary>
+    static readonly string[] GeneratedLabels =
+    [
+        TemplateHash.Label,
+        ControllerRevision.Label,
+        StatefulSet.PodNameLabel,
+        StatefulSet.PodIndexLabel,
+        Job.IndexKey,
+    ];
+
+    /// <summary>Whether a workload adopts and releases by its selector alone, as in Kubernetes.</summary>
+    public static bool IsComplete(Resource owner) =>
+        owner is ReplicationController || (owner.FollowsKubernetes() && OwnerKinds.Contains(owner.Kind));
+
+    /// <summary>The namespaces in which an orphan may find an owner.</summary>
+    public static IEnumerable<string> Namespaces(ClusterState state) =>
+        OwnerKinds.SelectMany(state.All<Resource>).Where(IsComplete).Select(each => each.Namespace).Distinct();
+
+    /// <summary>Whether a change may have brought an orphan and an owner together.</summary>
+    public static bool Concerns(Change change) =>
+        change.After is { } after
+        && (
+            (IsComplete(after) && change.Before?.Metadata.Generation != after.Metadata.Generation)
+            || (
+                after is Pod or ReplicaSet or ControllerRevision
+                && IsOrphan(after)
+                && !(
+                    ReferenceEquals(change.Before?.Metadata.Labels, after.Metadata.Labels)
+                    && change.Before.Metadata.Controller() is null
+                )
+            )
+        );
+
+    /// <summary>Gives each orphan of a namespace to the first workload that wants it.</summary>
+    public static Plan Reconcile(ClusterState state, string @namespace, DateTimeOffset now)
     {
-        if (owner.Metadata.Behavior != WorkloadBehavior.Kubernetes || !plan.Operations.Any(each => each is Create))
-            return plan;
-        var adoption = PlanBatch.Combine(Orphans(state, owner).Select(each => Adopt(owner, each)), now);
-        return adoption.IsEmpty
-            ? plan
-            : adoption with
-            {
-                Operations = [new Expect(owner.Key, owner.Metadata.Revision()), .. adoption.Operations],
-            };
+        var owners = OwnerKinds
+            .SelectMany(kind => state.In<Resource>(kind, @namespace))
+            .Where(owner => IsComplete(owner) && owner.Metadata.DeletionTimestamp is null);
+        return Adopt(state, @namespace, [.. owners], now);
     }
 
-    static IEnumerable<Resource> Orphans(ClusterState state, Resource owner)
+    /// <summary>The owner's plan, unless it must first release something, or can adopt instead of creating.</summary>
+    public static Plan Around(ClusterState state, Resource owner, Func<Plan> reconcile, DateTimeOffset now)
     {
-        return owner switch
+        if (Release(state, owner, now) is { IsEmpty: false } release)
+            return release;
+        var plan = reconcile();
+        return
+            OwnerKinds.Contains(owner.Kind)
+            && plan.Operations.Any(each => each is Create)
+            && Adopt(state, owner.Namespace, [owner], now) is { IsEmpty: false } adoption
+            ? adoption
+            : plan;
+    }
+
+    /// <summary>
+    /// Whether the selector still matches a dependent. Generated labels do not count, or a selector that names one
+    /// would release each new object at once.
+    /// </summary>
+    public static bool Keeps(Resource owner, Resource dependent)
+    {
+        if (
+            !DependentKinds.Contains(dependent.Kind)
+            || SelectorOf(owner) is not { } selector
+            || selector.Matches(dependent.Metadata.Labels)
+        )
+            return true;
+        var written = WorkloadTraits.TemplateOf(owner)!.Metadata.Labels; // what has a selector has a template
+        return ReplicaOwner.From(owner) is null
+            && selector.Matches(
+                dependent
+                    .Metadata.Labels.Where(label => !GeneratedLabels.Contains(label.Key))
+                    .Concat(written.Where(label => GeneratedLabels.Contains(label.Key)))
+                    .ToDictionary()
+            );
+    }
+
+    // A ReplicaSet or ReplicationController releases a pod in the plan that replaces it.
+    static Plan Release(ClusterState state, Resource owner, DateTimeOffset now) =>
+        !IsComplete(owner) || ReplicaOwner.From(owner) is not null
+            ? Plan.Nothing
+            : PlanBatch.Combine(
+                from dependent in DependentKinds.SelectMany(kind => state.ControlledBy<Resource>(kind, owner))
+                where dependent.Metadata.DeletionTimestamp is null && !Keeps(owner, dependent)
+                select new Plan(
+                    [new Update(JobTracking.Untracked(dependent.WithoutOwner(owner)))],
+                    $"releases {dependent.Key}: the selector no longer matches it"
+                ),
+                now
+            );
+
+    static Plan Adopt(ClusterState state, string @namespace, List<Resource> owners, DateTimeOffset now) =>
+        owners.Count == 0
+            ? Plan.Nothing
+            : PlanBatch.Combine(
+                from orphan in DependentKinds.SelectMany(kind => state.In<Resource>(kind, @namespace))
+                where IsOrphan(orphan)
+                let owner = owners.Find(each => Wants(each, orphan))
+                where owner is not null
+                let others = orphan.Metadata.OwnerReferences.Where(each => each.Uid != owner.Metadata.Uid)
+                select new Plan(
+                    [
+                        new Expect(owner.Key, owner.Metadata.Revision()),
+                        new Update(orphan.WithOwners(others.Append(Owners.ReferenceTo(owner)))),
+                    ],
+                    $"{owner.Key} adopts {orphan.Key}"
+                ),
+                now
+            );
+
+    public static bool WouldAdopt(Resource owner, Resource other) => IsOrphan(other) && Wants(owner, other);
+
+    static bool IsOrphan(Resource resource) =>
+        resource.Metadata.Controller() is null && resource.Metadata.DeletionTimestamp is null;
+
+    static bool Wants(Resource owner, Resource orphan) =>
+        (owner, orphan) switch
         {
-            Deployment deployment => Matching(ReplicaSet.KindName, deployment.Spec.Selector),
-            ReplicaSet set => Matching(Pod.KindName, set.Spec.Selector).Where(pod => !((Pod)pod).IsTerminal()),
-            DaemonSet set => Matching(ControllerRevision.KindName, set.Spec.Selector)
-                .Concat(Matching(Pod.KindName, set.Spec.Selector)),
-            StatefulSet set => Matching(ControllerRevision.KindName, set.Spec.Selector)
-                .Concat(Matching(Pod.KindName, set.Spec.Selector).Where(pod => IsMemberName(set, pod.Name))),
-            _ => [],
+            (Deployment, ReplicaSet) or (StatefulSet or DaemonSet, ControllerRevision) or (DaemonSet, Pod) => true,
+            (StatefulSet set, Pod pod) => IsMemberName(set, pod.Name),
+            (ReplicaSet or ReplicationController or Job, Pod pod) => !pod.IsTerminal(),
+            _ => false,
+        }
+        && (
+            IsComplete(owner)
+            || (orphan.Metadata.CreationTimestamp < owner.Metadata.CreationTimestamp && IsNamedAfter(owner, orphan))
+        )
+        && SelectorOf(owner) is { IsEmpty: false } selector
+        && selector.Matches(orphan.Metadata.Labels);
+
+    static bool IsNamedAfter(Resource owner, Resource orphan) =>
+        (owner, orphan) switch
+        {
+            (Deployment, ReplicaSet set) => set.Name == $"{owner.Name}-{TemplateHash.On(set)}",
+            (StatefulSet or DaemonSet, Pod pod) => HasPrefix(owner, TemplateRevisions.NameOn(pod) ?? ""),
+            (ReplicaSet, Pod) => HasPrefix(owner, orphan.Name)
+                && orphan.Name.Length == owner.Name.Length + 1 + Ids.EndingLength,
+            _ => HasPrefix(owner, orphan.Name),
         };
 
-        IEnumerable<Resource> Matching(string kind, LabelSelector selector) =>
-            state
-                .In<Resource>(kind, owner.Namespace)
-                .Where(each => each.Metadata.Controller() is null && each.Metadata.DeletionTimestamp is null)
-                .Where(each => !selector.IsEmpty && selector.Matches(each.Metadata.Labels));
-    }
+    static bool HasPrefix(Resource owner, string name) => name.StartsWith($"{owner.Name}-", StringComparison.Ordinal);
 
     static bool IsMemberName(StatefulSet set, string pod) =>
-        pod.StartsWith($"{set.Name}-", StringComparison.Ordinal)
+        HasPrefix(set, pod)
         && int.TryParse(pod.AsSpan(set.Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
 
-    static Plan Adopt(Resource owner, Resource orphan)
-    {
-        var others = orphan.Metadata.OwnerReferences.Where(each => each.Uid != owner.Metadata.Uid);
-        return new([new Update(orphan.WithOwners(others.Append(Owners.ReferenceTo(owner))))], $"adopts {orphan.Key}");
-    }
+    static LabelSelector? SelectorOf(Resource owner) =>
+        owner switch
+        {
+            DaemonSet set => set.Spec.Selector,
+            Job job => job.IsManagedExternally() ? null : job.PodSelector(),
+            _ => Scale.Of(owner)?.Selector,
+        };
 }

@@ -5,7 +5,7 @@ public sealed class Ids(int seed)
 {
     // No vowels and no digits that look like letters, so that no name spells a word or is misread.
     const string Letters = "bcdfghjklmnpqrstvwxz2456789";
-    const int EndingLength = 5;
+    internal const int EndingLength = 5;
 
     readonly Random _random = new(seed);
 

@@ -30,6 +30,9 @@ static class Owners
     public static Resource WithOwners(this Resource resource, IEnumerable<OwnerReference> owners) =>
         resource with { Metadata = resource.Metadata with { OwnerReferences = [.. owners] } };
 
+    public static Resource WithoutOwner(this Resource resource, Resource owner) =>
+        resource.WithOwners(resource.Metadata.OwnerReferences.Where(each => each.Uid != owner.Metadata.Uid));
+
     public static Resource WithFinalizers(this Resource resource, IEnumerable<string> finalizers) =>
         resource with { Metadata = resource.Metadata with { Finalizers = [.. finalizers] } };
 

@@ -1,10 +1,12 @@
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.DaemonSets;
+using Orchestrator.Reconcile.ReplicaSets;
 
 namespace Orchestrator.Reconcile;
 
@@ -22,6 +24,7 @@ public static class RejectedPlans
         {
             Controller.Deployments => Deployment.KindName,
             Controller.ReplicaSets => ReplicaSet.KindName,
+            Controller.ReplicationControllers => ReplicationController.KindName,
             Controller.StatefulSets => StatefulSet.KindName,
             Controller.DaemonSets => DaemonSet.KindName,
             Controller.Jobs => Job.KindName,
@@ -78,21 +81,17 @@ public static class RejectedPlans
     /// <param name="rejected">The index of that operation.</param>
     public static Plan WithoutCreates(Resource workload, Plan plan, int rejected, string reason, DateTimeOffset now)
     {
-        if (workload is CronJob)
-            return plan with { Operations = [] }; // it would record the run as started, and may delete the run before
+        // The rest of the plan would record the run or rollout as started, and may stop the one before.
+        if (workload is CronJob or Deployment)
+            return plan with { Operations = [] };
         var kept = plan.Operations.Where((each, i) => i < rejected || !NeedsAdmission(each)).ToList();
         var dropped = plan.Operations.Count - kept.Count;
         var planned = kept.OfType<UpdateStatus>().FirstOrDefault(each => each.Resource.Key == workload.Key);
         var observed = (planned?.Resource ?? workload) switch
         {
             Job job => job with { Status = job.Status with { Active = Math.Max(0, job.Status.Active - dropped) } },
-            ReplicaSet set => set with
-            {
-                Status = set.Status with
-                {
-                    Conditions = ReplicaSets.ReplicaSetReconciler.Conditions((ReplicaSet)workload, reason, now),
-                },
-            },
+            var each when (ReplicaOwner.From(each), ReplicaOwner.From(workload)) is ({ } set, { } stored) =>
+                set.WithStatus(set.Status with { Conditions = ReplicaSetReconciler.Conditions(stored, reason, now) }),
             var other => other,
         };
         kept.RemoveAll(each => ReferenceEquals(each, planned));
@@ -102,15 +101,58 @@ public static class RejectedPlans
         };
     }
 
+    /// <summary>
+    /// The plan without the creates that a quota has no room for, and with the room reserved for the rest.
+    /// </summary>
+    public static (Plan Plan, string? Rejection) WithinQuota(
+        ClusterState state,
+        Resource workload,
+        Plan plan,
+        DateTimeOffset now
+    )
+    {
+        if (!state.In<ResourceQuota>(ResourceQuota.KindName, workload.Namespace).Any())
+            return (plan, null);
+        var ledger = new QuotaLedger(state);
+        string? rejection = null;
+        foreach (var (index, operation) in plan.Operations.Index())
+        {
+            // A pod keeps its room until it has stopped.
+            if (
+                operation is Delete delete
+                && state.Find(delete.Key) is (not Pod and { Metadata.Finalizers: [] }) and var removed
+            )
+                ledger.Charge(removed, null);
+            if (
+                operation is not Create { Resource: var created }
+                || !(NeedsAdmission(operation) || created is ReplicaSet)
+            )
+                continue;
+            if (ledger.Rejection(null, created) is { } reason)
+            {
+                rejection = $"{GroupResources.Of(state, created.ApiVersion, created.Kind)} are forbidden: {reason}";
+                plan = WithoutCreates(workload, plan, index, rejection, now);
+                break;
+            }
+
+            ledger.Charge(null, created);
+        }
+
+        return (
+            plan.IsEmpty ? plan : plan with { Operations = [.. plan.Operations, .. ledger.Reservations()] },
+            rejection
+        );
+    }
+
     /// <summary>Whether the workload would take a mutated object for another's or an outdated one, and so create it again without end.</summary>
     public static bool IsDisowned(Resource workload, Resource planned, Resource mutated) =>
         mutated.Metadata.Controller()?.Uid != planned.Metadata.Controller()?.Uid
         || mutated.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label)
             != planned.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label)
         || (
-            workload is ReplicaSet { Spec.Selector: var selector }
-            && selector.Matches(planned.Metadata.Labels)
-            && !selector.Matches(mutated.Metadata.Labels)
+            (workload is ReplicaSet || Adoption.IsComplete(workload))
+            && Adoption.Keeps(workload, planned)
+            && !Adoption.Keeps(workload, mutated)
         )
         || (workload is DaemonSet && (planned, mutated) is (Pod before, Pod after) && NodeOf(before) != NodeOf(after));
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
@@ -9,7 +10,6 @@ using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
-using Orchestrator.Model.Meta;
 using Orchestrator.Reconcile.DaemonSets;
 using Orchestrator.Reconcile.Dependencies;
 using Orchestrator.Reconcile.Deployments;
@@ -17,11 +17,12 @@ using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Garbage;
 using Orchestrator.Reconcile.Jobs;
 using Orchestrator.Reconcile.Policies;
+using Orchestrator.Reconcile.Quotas;
 using Orchestrator.Reconcile.ReplicaSets;
 using Orchestrator.Reconcile.Routes;
 using Orchestrator.Reconcile.Services;
-using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.StatefulSets;
+using Orchestrator.Reconcile.Volumes;
 
 namespace Orchestrator.Reconcile;
 
@@ -34,6 +35,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     static readonly Work Ingresses = new(Controller.Ingresses, "", "");
     static readonly Work Gateways = new(Controller.Gateways, "", "");
     static readonly Work Balanced = new(Controller.LoadBalancers, "", "");
+    static readonly Work ExternalIps = new(Controller.ExternalIps, "", "");
     static readonly Work Volumes = new(Controller.Volumes, "", "");
 
     /// <summary>Set for <see cref="Controller.Garbage"/>.</summary>
@@ -46,6 +48,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     [
         .. state.All<Deployment>(Deployment.KindName).Select(each => new Work(Controller.Deployments, each.Namespace, each.Name)),
         .. state.All<ReplicaSet>(ReplicaSet.KindName).Select(each => new Work(Controller.ReplicaSets, each.Namespace, each.Name)),
+        .. Each(state, ReplicationController.KindName, Controller.ReplicationControllers),
         .. state.All<StatefulSet>(StatefulSet.KindName).Select(each => new Work(Controller.StatefulSets, each.Namespace, each.Name)),
         .. state.All<DaemonSet>(DaemonSet.KindName).Select(each => new Work(Controller.DaemonSets, each.Namespace, each.Name)),
         .. state.All<Job>(Job.KindName).Select(each => new Work(Controller.Jobs, each.Namespace, each.Name)),
@@ -54,6 +57,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         .. state.All<Service>(Service.KindName).Select(each => new Work(Controller.Endpoints, each.Namespace, each.Name)),
         .. Policies(state, static _ => true),
         .. state.All<Pod>(Pod.KindName).Where(DependencyReconciler.Waits).Select(pod => Waiting(pod.Namespace)).Distinct(),
+        .. Adoption.Namespaces(state).Select(name => new Work(Controller.Adoption, name, "")),
+        .. Each(state, ResourceQuota.KindName, Controller.Quotas),
+        .. Each(state, PodDisruptionBudget.KindName, Controller.Budgets),
         Cidrs,
         Evictions,
         Taints,
@@ -61,6 +67,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Gateways,
         Balanced,
         Volumes,
+        ExternalIps,
     ];
 
     /// <summary>What a change of one object may have an effect on.</summary>
@@ -72,6 +79,12 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             && earlier.Controller() is { } former && former.Uid != later.Controller()?.Uid && ControllerOf(former.Kind) is { } bereft)
             yield return new Work(bereft, resource.Namespace, former.Name); // it has one object less
         if (resource is Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or EndpointSlice or Pod) yield return Waiting(resource.Namespace); // pods may wait for it
+        if (resource is IpAddressPool || (resource is Service exposed
+            && (ExternalIpReconciler.Concerns(exposed) || exposed.Spec.Type == ServiceType.LoadBalancer)))
+            yield return ExternalIps;
+        if (Adoption.Concerns(change)) yield return new Work(Controller.Adoption, resource.Namespace, "");
+        foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
+        foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
         if (change.Key == ControllerSwitches.Key) yield return Balanced;
         if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy) yield return Gateways;
         switch (resource)
@@ -87,6 +100,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return new Work(Controller.ReplicaSets, resource.Namespace, resource.Name);
                 if (resource.Metadata.Controller() is { Kind: Deployment.KindName } deployment) yield return new Work(Controller.Deployments, resource.Namespace, deployment.Name);
                 break;
+            case ReplicationController:
+                yield return Of(Controller.ReplicationControllers, resource);
+                break;
             case StatefulSet:
                 yield return new Work(Controller.StatefulSets, resource.Namespace, resource.Name);
                 break;
@@ -97,7 +113,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return new Work(controller, resource.Namespace, owning.Name);
                 break;
             case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been upgraded or downgraded
-                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints)) yield return each;
+                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints
+                    or Controller.Quotas or Controller.Budgets)) yield return each;
                 break;
             case Job:
                 yield return new Work(Controller.Jobs, resource.Namespace, resource.Name);
@@ -108,6 +125,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 break;
             case Pod pod:
                 if (ControllerOf(pod.Metadata.Controller()?.Kind) is { } kept) yield return new Work(kept, pod.Namespace, pod.Metadata.Controller()!.Name); // it has one
+                if (change.After is null && StatefulSetReconciler.WaitingFor(state, pod) is { } blocked)
+                    yield return Of(Controller.StatefulSets, blocked);
                 if (Eviction.IsAsked(pod)) yield return Evictions;
                 if (pod.Spec.NodeName is { } on && state.Find<Node>(Node.KindName, "", on) is { } home && TaintReconciler.Expels(home)) yield return Taints;
                 if (pod.Spec.NodeName is not null)
@@ -165,10 +184,14 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 foreach (var each in Referring(state, resource).Concat(Over(state, resource))) yield return each;
                 break;
             case LimitRange:
-                foreach (var each in AllButGarbage(state).Where(each => each.Namespace == resource.Namespace && each.Controller is Controller.ReplicaSets or Controller.StatefulSets or Controller.DaemonSets or Controller.Jobs)) yield return each;
+                foreach (var each in AllButGarbage(state).Where(each => each.Namespace == resource.Namespace && each.Controller is Controller.ReplicaSets or Controller.StatefulSets or Controller.DaemonSets or Controller.Jobs
+                    or Controller.ReplicationControllers)) yield return each;
                 break;
             case Node node:
                 yield return Cidrs;
+                foreach (var job in JobPods.WaitingFor(state, change)) yield return Of(Controller.Jobs, job);
+                foreach (var service in EndpointHints.Concerned(state, change))
+                    yield return Of(Controller.Endpoints, service);
                 if (TaintReconciler.Expels(node)) yield return Taints;
                 yield return Ingresses;
                 yield return Gateways;
@@ -182,7 +205,11 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     /// Whether one look may serve several changes of this kind: what pods have come to moves the numbers of their ReplicaSet and Deployment, and a hundred that start together
     /// would have both written a hundred times. What is wanted, made, deleted or has ended is not gathered.
     /// </summary>
-    public bool CanGather(Change change) => Controller is Controller.ReplicaSets or Controller.Deployments && change switch
+    public bool CanGather(Change change) => Controller is Controller.Quotas or Controller.Budgets
+        ? change.Key.Kind is not (ResourceQuota.KindName or PodDisruptionBudget.KindName)
+        : IsProgress(change);
+
+    bool IsProgress(Change change) => Controller is Controller.ReplicaSets or Controller.Deployments && change switch
     {
         { Before: Pod was, After: Pod pod } => ReferenceEquals(was.Spec, pod.Spec) && IsSameButNewer(was, pod) && !pod.IsTerminal(),
         { Before: ReplicaSet was, After: ReplicaSet set } => ReferenceEquals(was.Spec, set.Spec) && IsSameButNewer(was, set),
@@ -195,6 +222,11 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
 
     static bool HasPools(ClusterState state) => state.All<IpAddressPool>(IpAddressPool.KindName).Any();
 
+    static Work Of(Controller controller, Resource resource) => new(controller, resource.Namespace, resource.Name);
+
+    static IEnumerable<Work> Each(ClusterState state, string kind, Controller controller) =>
+        state.All<Resource>(kind).Select(each => Of(controller, each));
+
     static Work Collecting(GarbageTask task) => new(Controller.Garbage, "", "") { Garbage = task };
 
     static Work Waiting(string @namespace) => new(Controller.Dependencies, @namespace, "");
@@ -203,6 +235,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     {
         Deployment.KindName => Controller.Deployments,
         ReplicaSet.KindName => Controller.ReplicaSets,
+        ReplicationController.KindName => Controller.ReplicationControllers,
         StatefulSet.KindName => Controller.StatefulSets,
         DaemonSet.KindName => Controller.DaemonSets,
         Job.KindName => Controller.Jobs,
@@ -259,6 +292,12 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => TaintReconciler.Reconcile(state, now),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),
+        Controller.ReplicationControllers => OfOwner<ReplicationController>(state, ReplicationController.KindName, now,
+            each => ReplicaSetReconciler.Reconcile(state, ReplicaOwner.Of(each), now, ids)),
+        Controller.ExternalIps => ExternalIpReconciler.Reconcile(state, pods, ipv6, now),
+        Controller.Adoption => Adoption.Reconcile(state, Namespace, now),
+        Controller.Quotas => QuotaReconciler.Reconcile(state, Namespace, Name),
+        Controller.Budgets => BudgetReconciler.Reconcile(state, Namespace, Name, now),
         Controller.Garbage => Garbage?.Reconcile(state, now, nodeLease) ?? Plan.Nothing,
     };
 
@@ -266,7 +305,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         where T : Resource => state.Find<T>(kind, Namespace, Name) switch
         {
             null => Plan.Nothing,
-            { Metadata.DeletionTimestamp: null } owner => reconcile(owner).AfterAdoption(state, owner, now),
+            { Metadata.DeletionTimestamp: null } owner => Adoption.Around(state, owner, () => reconcile(owner), now),
             var owner => reconcile(owner).ForDeleted(owner),
         };
 
@@ -293,4 +332,9 @@ public enum Controller
     LoadBalancers,
     Volumes,
     Garbage,
+    ReplicationControllers,
+    Adoption,
+    Quotas,
+    Budgets,
+    ExternalIps,
 }

@@ -36,7 +36,7 @@ sealed record Cluster(Fleet Fleet, Quotas Quotas, FairShare Shares, Budgets Budg
         var shares = new FairShare(fleet, name => namespaces.GetValueOrDefault(name, 1));
         foreach (var occupant in fleet.InOrder.SelectMany(fleet.PodsOn)) shares.Take(occupant.Pod, occupant.Shape);
         var groups = state.All<PodGroup>(PodGroup.KindName).ToDictionary(each => (each.Namespace, each.Name), each => each.Spec.MinMember ?? 1);
-        return new Cluster(fleet, Quotas.Of(state), shares, Budgets.Of(state), groups);
+        return new Cluster(fleet, new Quotas(state), shares, Budgets.Of(state), groups);
     }
 
     /// <summary>How many pods of a group must run for any to run; null for a group that is not there.</summary>

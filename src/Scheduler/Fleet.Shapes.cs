@@ -49,8 +49,7 @@ sealed partial class Fleet
         var shapes = _shapes.GetAlternateLookup<ReadOnlySpan<char>>();
         if (shapes.TryGetValue(_signature.Text, out var known)) return known;
         var text = _signature.Text.ToString();
-        var @namespace = pod.Namespace;
-        var near = spec.Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution.Select(term => TermOf(term, @namespace)).ToArray() ?? [];
+        var near = spec.Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution.Select(term => TermOf(term, pod)).ToArray() ?? [];
         var shape = new Shape
         {
             Number = _shapes.Count,
@@ -63,10 +62,10 @@ sealed partial class Fleet
             Priority = priority,
             MayPreempt = mayPreempt,
             Near = near,
-            Far = spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution.Select(term => TermOf(term, @namespace)).ToArray() ?? [],
+            Far = spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution.Select(term => TermOf(term, pod)).ToArray() ?? [],
             MayBeFirst = near.All(identity.Matched(this).Contains),
             Spreads = [.. spec.TopologySpreadConstraints.Select(each => SpreadOf(each, pod, identity))],
-            Likings = [.. LikingsOf(spec, @namespace)],
+            Likings = [.. LikingsOf(pod)],
             Spec = spec,
         };
         return _shapes[text] = shape;
@@ -80,9 +79,9 @@ sealed partial class Fleet
         {
             var spec = pod.Spec;
             if (spec.Affinity is null && spec.TopologySpreadConstraints.Count == 0) continue;
-            foreach (var term in spec.Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? []) TermOf(term, pod.Namespace);
-            foreach (var term in spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? []) TermOf(term, pod.Namespace);
-            foreach (var _ in LikingsOf(spec, pod.Namespace)) continue;
+            foreach (var term in spec.Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? []) TermOf(term, pod);
+            foreach (var term in spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? []) TermOf(term, pod);
+            foreach (var _ in LikingsOf(pod)) continue;
             foreach (var each in spec.TopologySpreadConstraints) TermOf(each, pod);
         }
 
@@ -165,12 +164,13 @@ sealed partial class Fleet
                 .Add(each.MatchLabelKeys).Add((long)(each.NodeAffinityPolicy ?? NodeInclusionPolicy.Honor)).Add((long)(each.NodeTaintsPolicy ?? NodeInclusionPolicy.Ignore));
     }
 
-    IEnumerable<Liking> LikingsOf(PodSpec spec, string @namespace)
+    IEnumerable<Liking> LikingsOf(Pod pod)
     {
+        var spec = pod.Spec;
         foreach (var each in spec.Affinity?.PodAffinity?.PreferredDuringSchedulingIgnoredDuringExecution ?? [])
-            yield return new Liking(TermOf(each.PodAffinityTerm, @namespace), each.Weight);
+            yield return new Liking(TermOf(each.PodAffinityTerm, pod), each.Weight);
         foreach (var each in spec.Affinity?.PodAntiAffinity?.PreferredDuringSchedulingIgnoredDuringExecution ?? [])
-            yield return new Liking(TermOf(each.PodAffinityTerm, @namespace), -each.Weight);
+            yield return new Liking(TermOf(each.PodAffinityTerm, pod), -each.Weight);
     }
 
     Spread SpreadOf(TopologySpreadConstraint each, Pod pod, Identity identity)
@@ -182,20 +182,16 @@ sealed partial class Fleet
 
     Term TermOf(TopologySpreadConstraint said, Pod pod)
     {
-        var selector = said.LabelSelector;
-        foreach (var key in said.MatchLabelKeys)
-        {
-            if (selector is null || !pod.Metadata.Labels.TryGetValue(key, out var value)) continue;
-            selector = selector with { MatchExpressions = [.. selector.MatchExpressions, new LabelRequirement { Key = key, Operator = LabelOperator.In, Values = [value] }] };
-        }
-
+        var selector = said.LabelSelector?.Narrowed(said.MatchLabelKeys, LabelOperator.In, pod.Metadata.Labels);
         return TermOf(PlacesOf(said, pod.Spec), selector, [pod.Namespace], null, staying: true);
     }
 
-    Term TermOf(PodAffinityTerm said, string @namespace)
+    Term TermOf(PodAffinityTerm said, Pod pod)
     {
-        var namespaces = said.Namespaces.Count == 0 && said.NamespaceSelector is null ? (IReadOnlyList<string>)[@namespace] : said.Namespaces;
-        return TermOf(PlacesOf(said.TopologyKey, said.TopologyKey, null), said.LabelSelector, namespaces, said.NamespaceSelector, staying: false);
+        var selector = said.LabelSelector?.Narrowed(said.MatchLabelKeys, LabelOperator.In, pod.Metadata.Labels)
+            .Narrowed(said.MismatchLabelKeys, LabelOperator.NotIn, pod.Metadata.Labels);
+        var namespaces = said.Namespaces.Count == 0 && said.NamespaceSelector is null ? (IReadOnlyList<string>)[pod.Namespace] : said.Namespaces;
+        return TermOf(PlacesOf(said.TopologyKey, said.TopologyKey, null), selector, namespaces, said.NamespaceSelector, staying: false);
     }
 
     Term TermOf(Places places, LabelSelector? selector, IReadOnlyList<string> namespaces, LabelSelector? namespaceSelector, bool staying)

@@ -49,6 +49,7 @@ sealed record AppManifest(string Kind, string Name)
         {
             "Pod" => ("v1", pod),
             "Job" => ("batch/v1", Map($"parallelism: {Replicas}", template, Spec)),
+            "ReplicationController" => ("v1", Map($"replicas: {Replicas}", template, Spec)),
             "DaemonSet" => ("apps/v1", Map(selector, template, Spec)),
             _ => ("apps/v1", Map($"replicas: {Replicas}", selector, template, Spec)),
         };

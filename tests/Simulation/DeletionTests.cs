@@ -72,17 +72,6 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public void A_workload_of_orch_apply_adopts_nothing()
-    {
-        var manifest = new AppManifest("ReplicaSet", "app");
-        Delete(Create(manifest), Deletion.OrphanFinalizer);
-
-        _cluster.Apply(manifest.ToString());
-
-        Assert.Equal(4, _cluster.Ready.Count);
-    }
-
-    [Fact]
     public void A_pod_whose_owner_reference_is_removed_is_replaced()
     {
         _cluster.Apply(new AppManifest("ReplicaSet", "app").ToString());

@@ -198,14 +198,15 @@ public sealed class KubernetesBehaviorTests
     [InlineData("Deployment", 3)]
     [InlineData("ReplicaSet", 3)]
     [InlineData("StatefulSet", 2)]
-    [InlineData("DaemonSet", 2)]
+    [InlineData("ReplicationController", 3)]
+    [InlineData("DaemonSet", 3)]
     public void A_relabelled_pod_keeps_running(string kind, int pods)
     {
         _api.Apply($"{new AppManifest(kind, "app")}");
         var pod = _cluster.Pods[0];
         _api.Merge("Pod", pod.Name, """{"metadata":{"labels":{"app":"debug"}}}""");
         Assert.Equal(pods, _cluster.Ready.Count);
-        Assert.Contains(_cluster.Ready, each => each.Metadata.Uid == pod.Metadata.Uid);
+        Assert.Empty(_cluster.Ready.Single(each => each.Metadata.Uid == pod.Metadata.Uid).Metadata.OwnerReferences);
     }
 
     [Fact]

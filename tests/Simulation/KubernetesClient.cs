@@ -38,7 +38,32 @@ sealed class KubernetesClient(SmallCluster cluster)
         Patch(kind.StorageName, $"{body["metadata"]!["name"]}", PatchType.Apply, body);
     }
 
+    /// <summary>Why admission rejects the apply of a YAML document.</summary>
+    public string Rejection(string document)
+    {
+        var body = ManifestReader.Read([new ManifestFile("test.yaml", document)]).Objects.Single().Written;
+        var kind = Registry.FindByKind($"{body["apiVersion"]}", $"{body["kind"]}")!;
+        return Rejection(Admit(kind.StorageName, $"{body["metadata"]!["name"]}", PatchType.Apply, body));
+    }
+
+    /// <summary>Why admission rejects a merge patch.</summary>
+    public string Rejection(string kind, string name, string patch) =>
+        Rejection(Admit(kind, name, PatchType.Merge, JsonNode.Parse(patch)));
+
+    static string Rejection(Decision decision) =>
+        string.Join('\n', decision.Problems.Select(each => $"{each.Kind} {each.Path}: {each.Message}"));
+
     public void Patch(string kind, string name, PatchType type, JsonNode? patch, string subresource = "")
+    {
+        var decision = Admit(kind, name, type, patch, subresource);
+        Assert.Empty(decision.Problems);
+        Caused = CausedRollout.By(cluster.State, decision.Operations, cluster.Now);
+        Assert.IsType<Applied>(cluster.Write(decision.Operations));
+        cluster.Settle();
+    }
+
+    /// <summary>Writes nothing.</summary>
+    public Decision Admit(string kind, string name, PatchType type, JsonNode? patch, string subresource = "")
     {
         var definition = Registry.FindByStorageName(kind)!;
         var target = new WriteTarget(definition, definition.Namespaced ? Namespace.Default : "", name, "test")
@@ -51,11 +76,7 @@ sealed class KubernetesClient(SmallCluster cluster)
             Caller = new Caller("admin", [Caller.Administrators]),
         };
         new DocumentWriter(draft, target).Patch(type, patch);
-        var decision = AdmissionChain.Admit(draft, new AdmissionContext(_ids.Uid));
-        Assert.Empty(decision.Problems);
-        Caused = CausedRollout.By(cluster.State, decision.Operations, cluster.Now);
-        Assert.IsType<Applied>(cluster.Write(decision.Operations));
-        cluster.Settle();
+        return AdmissionChain.Admit(draft, new AdmissionContext(_ids.Uid));
     }
 
     public void Merge(string kind, string name, string patch, string subresource = "") =>

@@ -7,6 +7,7 @@ namespace Orchestrator.Simulation;
 /// <summary>
 /// What the nodes do. How a container fares is said by its image's name: <c>crash</c> ends with an error soon after each start, <c>stuck</c> is never ready,
 /// <c>done</c> ends well after two seconds and <c>fail</c> badly, <c>slow</c> ends well after a quarter of an hour, and any other runs until it is stopped.
+/// <c>lingering</c> ignores the stop signal, and so runs for its whole grace period.
 /// </summary>
 sealed partial class SmallCluster
 {
@@ -23,11 +24,22 @@ sealed partial class SmallCluster
         _agentsTakeTheirTime = false;
         foreach (var pod in InSomeOrder(Pods.Where(pod => pod.Spec.NodeName is { } node && !_dead.ContainsKey(node))))
         {
+            if (pod.Spec.Containers[0].Image == "lingering" && pod.Metadata.DeletionTimestamp > Now) continue;
             if (pod.IsBeingDeleted() && _stopped.Add(pod.Metadata.Uid ?? "")) Write(new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0));
             else if (pod.IsTerminal()) continue;
             else if (shuffled && pod.Status.StartTime is null && _random.Next(3) == 0) _agentsTakeTheirTime = true;
             else if (Next(pod) is { } status) Write(new UpdateStatus(pod with { Status = status }));
         }
+    }
+
+    /// <summary>Ends a running pod's container, and lets the cluster settle.</summary>
+    public void Exit(Pod pod, int code)
+    {
+        var state = new ContainerState { Terminated = new TerminatedState { ExitCode = code, FinishedAt = Now } };
+        var status = Seen(pod, pod.Status.ContainerStatuses[0] with { Ready = false, State = state });
+        var ended = pod with { Status = status with { Phase = code == 0 ? PodPhase.Succeeded : PodPhase.Failed } };
+        Assert.IsType<Applied>(Write(new UpdateStatus(ended)));
+        Settle();
     }
 
     /// <summary>The next thing that is seen of a pod; null when nothing has changed.</summary>

@@ -25,6 +25,12 @@ sealed partial class SmallCluster
             _due.Remove(work);
             var plan = work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), Lease, PodRange);
             if (plan.NextCheck is { } next) _due[work] = next;
+            if (RejectedPlans.WorkloadOf(work, State) is { } workload)
+            {
+                (plan, var rejection) = RejectedPlans.WithinQuota(State, workload, plan, Now);
+                if (rejection is not null) _due[work] = Now; // the leader retries with back-off
+            }
+
             if (!CarryOut(plan, work.Controller.ToString())) _due[work] = Now;
         }
     }

@@ -11,7 +11,6 @@ static class NoEffectWarnings
             "FlowSchema" or "PriorityLevelConfiguration" =>
                 "not enforced: requests are not prioritized or limited by it",
             "RuntimeClass" => "not enforced: every pod runs with the default container runtime and its isolation",
-            "ReplicationController" => "creates no pods; use a Deployment",
             "CSIDriver" or "CSINode" or "CSIStorageCapacity" or "VolumeAttachment" or "VolumeAttributesClass" =>
                 "has no effect: CSI drivers are not supported",
             "DeviceClass" or "ResourceClaim" or "ResourceClaimTemplate" or "ResourceSlice" =>

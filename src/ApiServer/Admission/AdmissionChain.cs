@@ -6,6 +6,7 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Services;
 
@@ -56,6 +57,7 @@ public sealed class AdmissionChain
         if (draft.Origin == Origin.Controller)
             return new Decision([.. draft.Steps.Select(chain.MutatePod)], []);
         var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Fit(draft, step))).ToList();
+        steps = QuotaAdmission.Admit(draft, chain._policies, steps);
         return new Decision(AdmissionWarnings.Add(draft.State, chain._policies, steps), chain._problems);
     }
 
@@ -124,6 +126,7 @@ public sealed class AdmissionChain
         {
             Pod pod => PodAdmission.Mutate(_policies, pod),
             PersistentVolumeClaim claim => claim.Unbound(),
+            ReplicationController controller => controller.WithDefaultSelector(),
             PersistentVolume volume => volume with
             {
                 Status = new() { Phase = VolumeChoice.PhaseOf(_draft.State, volume) },

@@ -6,6 +6,7 @@ using Orchestrator.ApiServer.Documents;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Admission;
@@ -27,7 +28,7 @@ static class SystemFields
     public static Resource ForCreate(Resource wanted, Origin origin, string uid)
     {
         var metadata = wanted.Metadata;
-        var isWorkload = wanted is Pod or Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or CronJob;
+        var hasBehavior = WorkloadTraits.IsWorkload(wanted) || wanted is Service;
         return wanted with
         {
             Metadata = metadata.Unversioned() with
@@ -36,7 +37,7 @@ static class SystemFields
                 Uid = uid,
                 DeletionTimestamp = null,
                 DeletionGracePeriodSeconds = null,
-                Behavior = origin == Origin.Kubernetes && isWorkload ? WorkloadBehavior.Kubernetes : metadata.Behavior,
+                Behavior = origin == Origin.Kubernetes && hasBehavior ? WorkloadBehavior.Kubernetes : metadata.Behavior,
             },
         };
     }

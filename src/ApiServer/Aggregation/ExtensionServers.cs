@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Webhooks;
 using Orchestrator.Model.Meta;
@@ -26,6 +27,23 @@ public sealed class ExtensionServers(WebhookClient client, ClusterStore store, I
         CancellationToken token
     ) => client.SendAsync(service.Client, url => create(url).As(caller), Certificate(), token);
 
+    /// <param name="path">What follows the API's version.</param>
+    /// <exception cref="WebhookException">There was no JSON object with a success code in time.</exception>
+    internal Task<JsonObject> GetAsync(
+        ApiService service,
+        Caller caller,
+        string path,
+        TimeSpan timeout,
+        CancellationToken token
+    ) =>
+        client.CallAsync(
+            service.Client,
+            url => new HttpRequestMessage(HttpMethod.Get, $"{url}/apis/{service.ApiVersion}{path}").As(caller),
+            Certificate(),
+            timeout,
+            token
+        );
+
     /// <returns>The resources that it serves, or else why they are not known.</returns>
     internal async Task<(RemoteResource[] Resources, string? Failure)> DiscoverAsync(
         ApiService service,
@@ -34,13 +52,7 @@ public sealed class ExtensionServers(WebhookClient client, ClusterStore store, I
     {
         try
         {
-            var list = await client.CallAsync(
-                service.Client,
-                url => new HttpRequestMessage(HttpMethod.Get, $"{url}/apis/{service.ApiVersion}").As(Aggregator),
-                Certificate(),
-                DiscoveryTimeout,
-                token
-            );
+            var list = await GetAsync(service, Aggregator, "", DiscoveryTimeout, token);
             return (
                 [
                     .. (

@@ -22,7 +22,7 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
     {
         using var queue = new WorkQueue<Work>(clock);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        var admission = new PlanAdmission(writer, clock);
+        var admission = new PlanAdmission(store, writer, clock);
         Task[] parts = [FeedAsync(queue, over.Token), .. Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, admission, writer, over.Token))];
         try
         {

@@ -6,11 +6,12 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Events;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;
 
 /// <summary>Puts what a workload's plan creates through admission, and backs off after a rejection.</summary>
-sealed class PlanAdmission(LeaderWriter writer, TimeProvider clock)
+sealed class PlanAdmission(ClusterStore store, LeaderWriter writer, TimeProvider clock)
 {
     /// <summary>Batches double from one up to this size, so a template that is rejected costs one call.</summary>
     const int MaxBatch = 32;
@@ -38,11 +39,13 @@ sealed class PlanAdmission(LeaderWriter writer, TimeProvider clock)
         var waiting = last is not null && clock.GetElapsedTime(last.Since) < last.Delay ? last : null;
 
         var (admitted, reason) = await ReviewAsync(state, workload, plan, decide, ReviewObjectAsync);
-        if (reason is null)
+        // Quotas count what webhooks have added, against the usage after their calls.
+        (admitted, var exceeded) = RejectedPlans.WithinQuota(store.Current, workload, admitted, clock.GetUtcNow());
+        if ((reason = exceeded ?? reason) is null)
             return admitted;
         var delay = last is null ? FirstDelay : TimeSpan.FromTicks(Math.Min(2 * last.Delay.Ticks, MaxDelay.Ticks));
         var rejection = _rejections[work] = waiting ?? new Rejection(version, reason, clock.GetTimestamp(), delay);
-        if (waiting is null && workload is not ReplicaSet) // whose Event follows from its condition
+        if (waiting is null && ReplicaOwner.From(workload) is null) // whose Event follows from its condition
             await RecordAsync(state, workload, reason, token);
         var retry = clock.GetUtcNow() + rejection.Delay - clock.GetElapsedTime(rejection.Since);
         return admitted with { Because = reason, NextCheck = plan.NextCheck < retry ? plan.NextCheck : retry };
@@ -119,6 +122,7 @@ sealed class PlanAdmission(LeaderWriter writer, TimeProvider clock)
         workload switch
         {
             Deployment => "replicaset-controller",
+            ReplicationController => "replication-controller",
             DaemonSet => "daemon-set-controller",
             _ => $"{workload.Kind.ToLowerInvariant()}-controller",
         };

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Aggregation;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
@@ -9,7 +10,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Metrics;
 
 /// <summary>Looks at every autoscaler while this server leads, as often as metrics come in.</summary>
-sealed partial class AutoscalingLoop(ClusterStore store, ClusterMetrics metrics, TimeProvider clock, ILogger<AutoscalingLoop> log)
+sealed partial class AutoscalingLoop(
+    ClusterStore store, ClusterMetrics metrics, MetricsApiClient apis, TimeProvider clock, ILogger<AutoscalingLoop> log)
 {
     static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -22,7 +24,9 @@ sealed partial class AutoscalingLoop(ClusterStore store, ClusterMetrics metrics,
             var all = store.Current.All<HorizontalPodAutoscaler>(HorizontalPodAutoscaler.KindName).ToList();
             foreach (var gone in memories.Keys.Except(all.Select(UidOf)).ToList()) memories.Remove(gone);
             if (all.Count == 0) continue;
-            var usage = UsageReading.Of(await metrics.GatherAsync(token), store.Current);
+            var state = store.Current;
+            var queried = await apis.QueryAsync(state, all.SelectMany(each => MetricQuery.All(state, each)), token);
+            var usage = UsageReading.Of(await metrics.GatherAsync(token), store.Current) with { Queried = queried };
             foreach (var autoscaler in all)
                 memories[UidOf(autoscaler)] = await LookAsync(autoscaler.Key, usage, memories.GetValueOrDefault(UidOf(autoscaler)) ?? AutoscalerMemory.Empty, writer, token);
         }

@@ -3,6 +3,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 using Orchestrator.Scheduler;
 
 namespace Orchestrator.ControlPlane.Scheduling;
@@ -38,6 +39,8 @@ public static class Bindings
         var status = Waiting(pod.Status, $"{preempting.Victims.Count} pods of lower priority are being stopped on {preempting.Node} to make way", now);
         return
         [
+            .. preempting.Victims.Where(victim => victim.FollowsKubernetes())
+                .Select(victim => Disruption.Mark(victim, "PreemptionByScheduler", $"preempted by {pod.Key}", now)),
             .. preempting.Victims.Select(victim => new Delete(victim.Key, victim.Metadata.Uid)),
             new UpdateStatus(pod with { Status = status with { NominatedNodeName = preempting.Node } }),
         ];

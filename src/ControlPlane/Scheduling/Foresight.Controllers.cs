@@ -47,6 +47,13 @@ public sealed partial class Foresight
                 nodeLease: TimeSpan.Zero,
                 ControlPlaneOptions.UsualClusterCidr
             );
+            if (RejectedPlans.WorkloadOf(work, State) is { } workload)
+            {
+                (plan, var rejection) = RejectedPlans.WithinQuota(State, workload, plan, TimeOf(work));
+                if (rejection is not null)
+                    _woken.Add(work); // the leader retries by a timer
+            }
+
             CarryOut(plan);
             if (plan.NextCheck is { } next && WaitsForTimer(work))
                 _timers[work] = next;
@@ -63,6 +70,9 @@ public sealed partial class Foresight
                 or Controller.Ingresses
                 or Controller.Gateways
                 or Controller.LoadBalancers
+                or Controller.ExternalIps
+                or Controller.Quotas
+                or Controller.Budgets
             );
 
     DateTimeOffset TimeOf(Work work) =>

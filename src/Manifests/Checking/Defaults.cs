@@ -15,7 +15,8 @@ static class Defaults
             case JsonObject map when schema.Kind == JsonTypeInfoKind.Object:
                 foreach (var property in schema.Properties.Where(static property => !property.IsExtensionData))
                 {
-                    if (!map.ContainsKey(property.Name) && property.Said<DefaultAttribute>() is { } said) map[property.Name] = JsonNode.Parse(said.Json);
+                    if (!map.ContainsKey(property.Name) && property.Said<DefaultAttribute>() is { } said
+                        && (said.Unless is null || !map.ContainsKey(said.Unless))) map[property.Name] = JsonNode.Parse(said.Json);
                     Fill(map[property.Name], Field.TypeOf(property));
                 }
 

@@ -90,7 +90,8 @@ public static class Apply
 
     /// <summary>The fields that differ though they can't be changed once the object exists.</summary>
     public static IEnumerable<(string Path, string Message)> Fixed(Resource after, Resource live) =>
-        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "").Concat(Sealed(after, live));
+        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "").Concat(Sealed(after, live))
+            .Concat(UpdateRules.Check(after, live));
 
     /// <summary>A pod runs as it was started. Only its gates are there to be opened.</summary>
     public static IEnumerable<(string Path, string Message)> OfPod(Resource after, Resource live)
@@ -102,7 +103,7 @@ public static class Apply
     /// <summary>A claim keeps the volume that it is bound to.</summary>
     public static IEnumerable<(string Path, string Message)> OfClaim(Resource after, Resource live)
     {
-        if (live is PersistentVolumeClaim bound && bound.NodeName() is not null && after is PersistentVolumeClaim { Spec.VolumeName: { } other } && other != bound.Spec.VolumeName)
+        if (live is PersistentVolumeClaim bound && bound.IsBound() && after is PersistentVolumeClaim { Spec.VolumeName: { } other } && other != bound.Spec.VolumeName)
             yield return ("spec.volumeName", $"can't be changed, as the claim is bound to {bound.Spec.VolumeName}; make another claim for {other}");
     }
 
@@ -126,7 +127,7 @@ public static class Apply
         {
             var below = Field.Below(path, property.Name);
             if (property.Said<ImmutableAttribute>() is not null && !JsonNode.DeepEquals(after[property.Name], live[property.Name]))
-                yield return (below, "can't be changed once the object exists; delete the object and apply it again");
+                yield return (below, UpdateRules.Immutable);
             if (property.Said<CopiedAttribute>() is not null) continue;
             foreach (var problem in Fixed(after[property.Name], live[property.Name], Field.SchemaOf(Field.TypeOf(property)), below)) yield return problem;
         }

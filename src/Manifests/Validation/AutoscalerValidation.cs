@@ -11,7 +11,8 @@ static class AutoscalerValidation
 {
     const int MostSeconds = 3600, MostPeriod = 1800;
 
-    static readonly string[] Scaled = [Deployment.KindName, StatefulSet.KindName, ReplicaSet.KindName];
+    static readonly string[] Scaled =
+        [Deployment.KindName, StatefulSet.KindName, ReplicaSet.KindName, ReplicationController.KindName];
 
     public static void Check(Findings findings, HorizontalPodAutoscalerSpec spec)
     {
@@ -21,8 +22,8 @@ static class AutoscalerValidation
         var least = spec.MinReplicas ?? 1;
         findings.Require(least >= 0, "spec.minReplicas", "must not be negative");
         findings.Require(spec.MaxReplicas >= Math.Max(1, least), "spec.maxReplicas", $"is {spec.MaxReplicas}; it must be at least {Math.Max(1, least)}");
-        findings.Require(least != 0 || spec.Metrics.Any(metric => metric.Type == MetricType.Object), "spec.minReplicas",
-            $"0 needs a metric of type Object, {ObjectMetric.RequestsPerSecond} of an Ingress: without pods only that can ask for one");
+        findings.Require(least != 0 || spec.Metrics.Any(metric => metric.Type is MetricType.Object or MetricType.External),
+            "spec.minReplicas", "0 needs a metric of type Object or External: without pods only those can ask for one");
         for (var i = 0; i < spec.Metrics.Count; i++) Metric(findings, $"spec.metrics[{i}]", spec.Metrics[i]);
         Rules(findings, "spec.behavior.scaleUp", spec.Behavior?.ScaleUp);
         Rules(findings, "spec.behavior.scaleDown", spec.Behavior?.ScaleDown);
@@ -33,6 +34,8 @@ static class AutoscalerValidation
         Belongs(findings, $"{at}.resource", metric.Type, MetricType.Resource, metric.Resource is not null);
         Belongs(findings, $"{at}.containerResource", metric.Type, MetricType.ContainerResource, metric.ContainerResource is not null);
         Belongs(findings, $"{at}.object", metric.Type, MetricType.Object, metric.Object is not null);
+        Belongs(findings, $"{at}.pods", metric.Type, MetricType.Pods, metric.Pods is not null);
+        Belongs(findings, $"{at}.external", metric.Type, MetricType.External, metric.External is not null);
         if (metric is { Type: MetricType.Resource, Resource: { } resource }) OfPods(findings, $"{at}.resource", resource.Name, resource.Target);
         if (metric is { Type: MetricType.ContainerResource, ContainerResource: { } part })
         {
@@ -40,12 +43,34 @@ static class AutoscalerValidation
             OfPods(findings, $"{at}.containerResource", part.Name, part.Target);
         }
 
-        if (metric is not { Type: MetricType.Object, Object: { } requests }) return;
-        findings.Require(requests.DescribedObject.Kind is Ingress.KindName or HttpRoute.KindName, $"{at}.object.describedObject.kind", $"must be {Ingress.KindName} or {HttpRoute.KindName}: nothing else is counted");
-        findings.Require(requests.DescribedObject.Name.Length > 0, $"{at}.object.describedObject.name", "is required");
-        findings.Require(requests.Metric.Name == ObjectMetric.RequestsPerSecond, $"{at}.object.metric.name", $"must be {ObjectMetric.RequestsPerSecond}, the one metric there is of it");
-        findings.Require(requests.Target.Type != MetricTargetType.Utilization, $"{at}.object.target.type", "must be Value or AverageValue: an Ingress requests nothing that this could be a percentage of");
-        Target(findings, $"{at}.object.target", requests.Target);
+        if (metric is { Type: MetricType.Pods, Pods: { } pods })
+        {
+            findings.Require(pods.Target.Type != MetricTargetType.Value, $"{at}.pods.target.type", "must be AverageValue");
+            Named(findings, $"{at}.pods", pods.Metric, pods.Target);
+        }
+
+        if (metric is { Type: MetricType.External, External: { } external })
+            Named(findings, $"{at}.external", external.Metric, external.Target);
+        if (metric is not { Type: MetricType.Object, Object: { } described }) return;
+        Segment(findings, $"{at}.object.describedObject.kind", described.DescribedObject.Kind);
+        Segment(findings, $"{at}.object.describedObject.name", described.DescribedObject.Name);
+        Named(findings, $"{at}.object", described.Metric, described.Target);
+    }
+
+    static void Named(Findings findings, string at, MetricIdentifier metric, MetricTarget target)
+    {
+        Segment(findings, $"{at}.metric.name", metric.Name);
+        if (metric.Selector is { } selector) WorkloadValidation.Selector(findings, $"{at}.metric.selector", selector);
+        findings.Require(target.Type != MetricTargetType.Utilization, $"{at}.target.type",
+            "must be Value or AverageValue: only cpu and memory have a request that this could be a percentage of");
+        Target(findings, $"{at}.target", target);
+    }
+
+    /// <summary>It becomes a part of the path of a query.</summary>
+    static void Segment(Findings findings, string at, string name)
+    {
+        if (name.Length == 0) findings.Add(at, "is required");
+        else Names.PathSegment(findings, at, name);
     }
 
     static void Belongs(Findings findings, string at, MetricType type, MetricType its, bool there) =>

@@ -10,7 +10,7 @@ static class BatchValidation
     const int MaxCronJobName = 52;
 
     /// <summary>Each completed index is kept in the status as text.</summary>
-    const int MaxIndexes = 100_000;
+    public const int MaxIndexes = 100_000;
 
     public static void Job(Findings findings, string path, JobSpec spec)
     {
@@ -30,7 +30,7 @@ static class BatchValidation
         RolloutValidation.Misplaced(findings, $"{path}.template.metadata", spec.Template.Metadata);
         PodValidation.Spec(findings, $"{path}.template.spec", spec.Template.Spec);
         findings.Require(spec.Template.Spec.RestartPolicy != RestartPolicy.Always, $"{path}.template.spec.restartPolicy", "must be OnFailure or Never, as the pods of a job come to an end");
-        findings.Require(spec.Template.Spec.NodeName is null, $"{path}.template.spec.nodeName", "is chosen by the scheduler; use nodeSelector");
+        JobPolicyValidation.Check(findings, path, spec);
         if (spec.PodFailurePolicy is not { } policy) return;
         findings.Require(spec.Template.Spec.RestartPolicy == RestartPolicy.Never, $"{path}.podFailurePolicy", "goes only with restartPolicy: Never");
         for (var i = 0; i < policy.Rules.Count; i++) Rule(findings, $"{path}.podFailurePolicy.rules[{i}]", policy.Rules[i], spec.Template.Spec);

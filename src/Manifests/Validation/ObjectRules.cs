@@ -24,6 +24,7 @@ public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = fal
             .. Apply.OfPod(updated, live),
             .. Apply.OfClaim(updated, live),
             .. NewFinalizers(updated, live),
+            .. AsUpstream ? UpdateRules.CheckUpstream(updated, live) : [],
             .. broken.Count == 0 ? [] : broken.Except(CheckCreate(live)),
         ];
     }

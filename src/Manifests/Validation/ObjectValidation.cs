@@ -35,6 +35,9 @@ static class ObjectValidation
             case ReplicaSet set:
                 WorkloadValidation.ReplicaSet(findings, set.Spec);
                 break;
+            case ReplicationController controller:
+                WorkloadValidation.ReplicaSet(findings, ReplicaOwner.Of(controller).Spec);
+                break;
             case ConfigMap map:
                 ConfigurationValidation.ConfigMap(findings, map);
                 break;

@@ -46,7 +46,8 @@ static class SchedulingValidation
         {
             case PodDisruptionBudget budget:
                 findings.Require(budget.Spec.MinAvailable is null || budget.Spec.MaxUnavailable is null, "spec", "needs either minAvailable or maxUnavailable, and not both");
-                findings.Supported((budget.Spec.MinAvailable ?? budget.Spec.MaxUnavailable) is not null, "spec", "needs either minAvailable or maxUnavailable, and not both", "protects no pod without minAvailable or maxUnavailable");
+                if ((budget.Spec.MinAvailable ?? budget.Spec.MaxUnavailable) is null)
+                    findings.Warnings.Add(("spec", "protects no pod without minAvailable or maxUnavailable"));
                 Count(findings, "spec.minAvailable", budget.Spec.MinAvailable);
                 Count(findings, "spec.maxUnavailable", budget.Spec.MaxUnavailable);
                 break;
@@ -54,27 +55,12 @@ static class SchedulingValidation
                 findings.Require(group.Spec.MinMember is null or > 0, "spec.minMember", "must be more than 0");
                 break;
             case ResourceQuota quota:
-                foreach (var (name, amount) in quota.Spec.Hard)
-                {
-                    findings.Require(amount.Value >= 0, $"spec.hard.{name}", "must not be negative");
-                    findings.Supported(IsCounted(name), $"spec.hard.{name}", "is not limited here; pods, cpu, memory, ephemeral-storage and extended resources are", "is stored but not enforced");
-                }
-
+                QuotaValidation.Check(findings, quota.Spec);
                 break;
             case LimitRange range:
                 for (var i = 0; i < range.Spec.Limits.Count; i++) Limits(findings, $"spec.limits[{i}]", range.Spec.Limits[i]);
                 break;
         }
-    }
-
-    /// <summary>Whether the scheduler counts it: what pods ask for, and the pods themselves.</summary>
-    static bool IsCounted(string name)
-    {
-        if (name is ResourceNames.Pods or "count/pods") return true;
-        var resource = name.StartsWith("requests.", StringComparison.Ordinal) ? name["requests.".Length..] : name.StartsWith("limits.", StringComparison.Ordinal) ? name["limits.".Length..] : name;
-        return resource is ResourceNames.Cpu or ResourceNames.Memory or ResourceNames.EphemeralStorage
-            || resource.StartsWith("hugepages-", StringComparison.Ordinal)
-            || (resource.Contains('/') && !resource.StartsWith("count/", StringComparison.Ordinal) && !resource.Contains(".storageclass.storage.k8s.io/", StringComparison.Ordinal));
     }
 
     static void Term(Findings findings, string path, NodeSelectorTerm term)
@@ -102,12 +88,27 @@ static class SchedulingValidation
     {
         if (affinity is null) return;
         for (var i = 0; i < affinity.RequiredDuringSchedulingIgnoredDuringExecution.Count; i++)
-            Topology(findings, $"{path}.requiredDuringSchedulingIgnoredDuringExecution[{i}].topologyKey", affinity.RequiredDuringSchedulingIgnoredDuringExecution[i].TopologyKey);
+            PodTerm(findings, $"{path}.requiredDuringSchedulingIgnoredDuringExecution[{i}]", affinity.RequiredDuringSchedulingIgnoredDuringExecution[i]);
         for (var i = 0; i < affinity.PreferredDuringSchedulingIgnoredDuringExecution.Count; i++)
         {
             var each = affinity.PreferredDuringSchedulingIgnoredDuringExecution[i];
             Weight(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].weight", each.Weight);
-            Topology(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].podAffinityTerm.topologyKey", each.PodAffinityTerm.TopologyKey);
+            PodTerm(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].podAffinityTerm", each.PodAffinityTerm);
+        }
+    }
+
+    static void PodTerm(Findings findings, string path, PodAffinityTerm term)
+    {
+        Topology(findings, $"{path}.topologyKey", term.TopologyKey);
+        Keys($"{path}.matchLabelKeys", term.MatchLabelKeys);
+        Keys($"{path}.mismatchLabelKeys", term.MismatchLabelKeys);
+        foreach (var (i, key) in term.MatchLabelKeys.Index().Where(each => term.MismatchLabelKeys.Contains(each.Item)))
+            findings.Add($"{path}.matchLabelKeys[{i}]", $"{key} is in mismatchLabelKeys too");
+
+        void Keys(string at, IReadOnlyList<string> keys)
+        {
+            findings.Require(keys.Count == 0 || term.LabelSelector is not null, at, "goes only with a labelSelector");
+            for (var i = 0; i < keys.Count; i++) Names.LabelName(findings, $"{at}[{i}]", keys[i]);
         }
     }
 
@@ -155,7 +156,8 @@ static class SchedulingValidation
         }
 
         foreach (var (name, ratio) in item.MaxLimitRequestRatio) findings.Require(ratio.Value >= 1, $"{path}.maxLimitRequestRatio.{name}", $"{ratio} is less than 1");
-        findings.Supported(item.Type != LimitType.PersistentVolumeClaim, $"{path}.type", "must be Container or Pod: the size of claims is not limited here", "is stored but not enforced");
+        var boundsStorage = item.Min.ContainsKey(ResourceNames.Storage) || item.Max.ContainsKey(ResourceNames.Storage);
+        findings.Require(item.Type != LimitType.PersistentVolumeClaim || boundsStorage, path, "needs min or max storage");
         if (item.Type != LimitType.Pod) return;
         findings.Require(item.Default.Count == 0, $"{path}.default", "goes only with type: Container");
         findings.Require(item.DefaultRequest.Count == 0, $"{path}.defaultRequest", "goes only with type: Container");

@@ -16,6 +16,7 @@ static class ServiceValidation
         if (spec.ClusterIp is { } address) Address(findings, spec, "spec.clusterIP", address);
         for (var i = 0; i < spec.ClusterIps.Count; i++) Address(findings, spec, $"spec.clusterIPs[{i}]", spec.ClusterIps[i]);
         Families(findings, spec);
+        Routing(findings, spec);
         if (spec.SessionAffinityConfig is { ClientIp.TimeoutSeconds: var seconds })
             findings.Require(seconds is > 0 and <= 86400, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", $"is {seconds}, but must be between 1 and 86400");
         findings.Require(spec.LoadBalancerSourceRanges.Count == 0 || spec.Type == ServiceType.LoadBalancer, "spec.loadBalancerSourceRanges", "is for services of type LoadBalancer only");
@@ -55,6 +56,17 @@ static class ServiceValidation
         }
 
         for (var i = 0; i < slice.Ports.Count; i++) Names.Port(findings, $"ports[{i}].port", slice.Ports[i].Port);
+    }
+
+    static void Routing(Findings findings, ServiceSpec spec)
+    {
+        findings.Require(spec.TrafficDistribution() is null or "PreferClose" or "PreferSameZone" or "PreferSameNode",
+            "spec.trafficDistribution", "must be PreferClose, PreferSameZone or PreferSameNode");
+        findings.Require(spec.LoadBalancerClass() is null || spec.Type == ServiceType.LoadBalancer,
+            "spec.loadBalancerClass", "is for services of type LoadBalancer only");
+        foreach (var (i, address) in spec.ExternalIps().Index())
+            findings.Require(EndpointAddresses.IsAllowed(address, IpFamilies.Of(address)), $"spec.externalIPs[{i}]",
+                $"\"{address}\" must be an IP address that is neither loopback, link-local nor multicast");
     }
 
     static void Families(Findings findings, ServiceSpec spec)

@@ -6,6 +6,8 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>What must hold of a volume of a pod.</summary>
 static class VolumeValidation
 {
+    const string OneNode = $"a nodeAffinity with the one term {PersistentVolume.Hostname} In [NODE]";
+
     public static void Volume(Findings findings, string path, Volume volume)
     {
         Names.Label(findings, $"{path}.name", volume.Name);
@@ -44,6 +46,7 @@ static class VolumeValidation
     {
         findings.Require(spec.AccessModes.Count > 0, $"{path}.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Resources.Requests.TryGetValue(ResourceNames.Storage, out var amount) && amount.Value > 0, $"{path}.resources.requests.storage", "says how much, such as 1Gi");
+        if (spec.IsBlock()) findings.Warnings.Add(($"{path}.volumeMode", "Block is not supported: its pods wait"));
         if (spec.VolumeName is { } name) Names.Subdomain(findings, $"{path}.volumeName", name);
     }
 
@@ -52,25 +55,32 @@ static class VolumeValidation
         var spec = volume.Spec;
         findings.Require(spec.AccessModes.Count > 0, "spec.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
-        const string Unused = "no claim is bound to this volume: only a local volume with the node affinity of one node is supported";
-        findings.Supported(volume.NodeName() is not null, "spec.nodeAffinity",
-            $"must name the one node that has the directory: required: {{nodeSelectorTerms: [{{matchExpressions: [{{key: {PersistentVolume.Hostname}, operator: In, values: [NODE]}}]}}]}}", Unused);
-        if (spec.Local is not { Path: var directory })
+        findings.Require(spec.Local is null || spec.HostPath is null, "spec", "has more than one source; keep one");
+        if (spec.HostPath is { } host)
+            findings.Require(PodValidation.IsAbsolute(host.Path), "spec.hostPath.path", "must be an absolute path without ..");
+        if (spec.Local is { Path: var directory })
         {
-            findings.Supported(PersistentVolume.IsProvisioned(volume.Name) && !volume.HasOtherSource(), "spec.local", "is required: a volume is a directory of a node here, such as local: {path: /mnt/disk1}", Unused);
-            return;
+            findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name", $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
+            findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path", "must be an absolute path, without ..");
+            findings.Require(spec.NodeAffinity?.Required is not null, "spec.nodeAffinity", $"is required: {OneNode}");
         }
 
-        findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name", $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
-        findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path", "must be an absolute path, without ..");
-        findings.Require(spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Retain, "spec.persistentVolumeReclaimPolicy", "must be Retain: the cluster removes no directory that it has not made");
+        findings.Require(volume.IsStatic() || volume.HasOtherSource() || PersistentVolume.IsProvisioned(volume.Name),
+            "spec", "needs a source, such as hostPath: {path: /mnt/disk1}");
+        if (!volume.IsUsable() && (spec.Local is null || spec.NodeAffinity?.Required is not null))
+            findings.Warnings.Add(("spec", "no claim is bound to this volume: only filesystems with hostPath, or with "
+                + $"local and {OneNode}, are supported"));
+        if (volume.IsStatic() && spec.PersistentVolumeReclaimPolicy != ReclaimPolicy.Retain)
+            findings.Warnings.Add(("spec.persistentVolumeReclaimPolicy",
+                "is taken as Retain: the cluster removes no directory that it has not made"));
     }
 
     public static void Class(Findings findings, StorageClass storageClass)
     {
         findings.Require(storageClass.Provisioner.Length > 0, "provisioner", "is required; all volumes are directories of a node here, so any word will do, such as orchestrator/local");
-        findings.Supported(storageClass.VolumeBindingMode == VolumeBindingMode.WaitForFirstConsumer, "volumeBindingMode", "must be WaitForFirstConsumer: a volume is a directory of the node of the first pod that uses it",
-            "claims of this class are bound when their first pod is scheduled, as with WaitForFirstConsumer");
+        if (storageClass.VolumeBindingMode == VolumeBindingMode.Immediate)
+            findings.Warnings.Add(("volumeBindingMode",
+                "Immediate holds for hostPath volumes only; other claims are bound when their first pod is scheduled"));
     }
 
     static void Projection(Findings findings, string path, VolumeProjection source)

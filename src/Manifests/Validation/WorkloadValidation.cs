@@ -84,15 +84,20 @@ static class WorkloadValidation
     {
         findings.Require(replicas is null or >= 0, "spec.replicas", "must not be negative");
         Names.Labels(findings, "spec.template.metadata.labels", template.Metadata.Labels);
-        Names.Labels(findings, "spec.selector.matchLabels", selector.MatchLabels);
-        for (var i = 0; i < selector.MatchExpressions.Count; i++) Requirement(findings, $"spec.selector.matchExpressions[{i}]", selector.MatchExpressions[i]);
+        Selector(findings, "spec.selector", selector);
         if (selector.IsEmpty) findings.Add("spec.selector", "must choose the template's labels, for example matchLabels: {app: web}");
         else if (!selector.Matches(template.Metadata.Labels)) findings.Add("spec.selector", "does not match spec.template.metadata.labels, so that the pods would not be found again");
         PodValidation.Annotations(findings, "spec.template.metadata", template.Metadata);
         RolloutValidation.Misplaced(findings, "spec.template.metadata", template.Metadata);
         PodValidation.Spec(findings, "spec.template.spec", template.Spec);
         findings.Require(template.Spec.RestartPolicy == RestartPolicy.Always, "spec.template.spec.restartPolicy", "must be Always here");
-        findings.Require(template.Spec.NodeName is null, "spec.template.spec.nodeName", "is chosen by the scheduler; use nodeSelector");
+    }
+
+    public static void Selector(Findings findings, string path, LabelSelector selector)
+    {
+        Names.Labels(findings, $"{path}.matchLabels", selector.MatchLabels);
+        for (var i = 0; i < selector.MatchExpressions.Count; i++)
+            Requirement(findings, $"{path}.matchExpressions[{i}]", selector.MatchExpressions[i]);
     }
 
     static void Requirement(Findings findings, string path, LabelRequirement requirement)

@@ -14,6 +14,10 @@ public sealed record MetricSpec : Extensible
     public ContainerResourceMetric? ContainerResource { get; init; }
 
     public ObjectMetric? Object { get; init; }
+
+    public NamedMetric? Pods { get; init; }
+
+    public NamedMetric? External { get; init; }
 }
 
 public enum MetricType
@@ -24,8 +28,14 @@ public enum MetricType
     /// <summary>Cpu or memory of one container of each pod.</summary>
     ContainerResource,
 
-    /// <summary>A number of another object: the requests a second that come in through an Ingress.</summary>
+    /// <summary>A number of another object: its requests a second, or a value of the custom metrics API.</summary>
     Object,
+
+    /// <summary>A value of each pod, from the custom metrics API.</summary>
+    Pods,
+
+    /// <summary>The sum of some series of the external metrics API.</summary>
+    External,
 }
 
 public sealed record ResourceMetric : Extensible
@@ -46,7 +56,10 @@ public sealed record ContainerResourceMetric : Extensible
 
 public sealed record ObjectMetric : Extensible
 {
-    /// <summary>The one metric there is of objects: the requests a second through an Ingress or an HTTPRoute, over all ingress hosts.</summary>
+    /// <summary>
+    /// The built-in metric of objects: the requests a second through an Ingress or an HTTPRoute, over all ingress
+    /// hosts.
+    /// </summary>
     public const string RequestsPerSecond = "requests-per-second";
 
     public CrossVersionObjectReference DescribedObject { get; init => field = value ?? new(); } = new();
@@ -57,11 +70,27 @@ public sealed record ObjectMetric : Extensible
 
     /// <summary>The Ingress or HTTPRoute it is about.</summary>
     public ResourceKey Described(string @namespace) => new(DescribedObject.Kind, @namespace, DescribedObject.Name);
+
+    /// <summary>Whether the ingress measures it, so that no metrics API is asked.</summary>
+    public bool IsBuiltIn() =>
+        Metric.Name == RequestsPerSecond
+        && DescribedObject.Kind is Services.Ingress.KindName or Gateways.HttpRoute.KindName;
+}
+
+/// <summary>A metric of type Pods or External.</summary>
+public sealed record NamedMetric : Extensible
+{
+    public MetricIdentifier Metric { get; init => field = value ?? new(); } = new();
+
+    public MetricTarget Target { get; init => field = value ?? new(); } = new();
 }
 
 public sealed record MetricIdentifier : Extensible
 {
     public string Name { get; init => field = value ?? ""; } = "";
+
+    /// <summary>Chooses among the metric's series by their labels.</summary>
+    public LabelSelector? Selector { get; init; }
 }
 
 public sealed record MetricTarget : Extensible
@@ -95,6 +124,17 @@ public sealed record MetricStatus : Extensible
     public ContainerResourceMetricStatus? ContainerResource { get; init; }
 
     public ObjectMetricStatus? Object { get; init; }
+
+    public NamedMetricStatus? Pods { get; init; }
+
+    public NamedMetricStatus? External { get; init; }
+}
+
+public sealed record NamedMetricStatus : Extensible
+{
+    public MetricIdentifier Metric { get; init => field = value ?? new(); } = new();
+
+    public MetricValueStatus Current { get; init => field = value ?? new(); } = new();
 }
 
 public sealed record ResourceMetricStatus : Extensible

@@ -24,9 +24,19 @@ public sealed record Namespace() : Resource<NamespaceSpec, NamespaceStatus>("v1"
     public bool IsBeingDeleted() => Metadata.DeletionTimestamp is not null;
 }
 
-public sealed record NamespaceSpec : Extensible;
+[ExtensionFields("finalizers")]
+public sealed record NamespaceSpec : Extensible
+{
+    /// <summary>
+    /// Whether another controller has yet to release the namespace, through its finalize subresource.
+    /// </summary>
+    public bool HasForeignFinalizers() => this.ExtensionItems("finalizers").Any(each => $"{each}" != "kubernetes");
+}
 
 public sealed record NamespaceStatus : Extensible
 {
     public string? Phase { get; init; }
+
+    [MergeKey("type")]
+    public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

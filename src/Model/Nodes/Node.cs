@@ -26,6 +26,7 @@ public sealed record Node() : Resource<NodeSpec, NodeStatus>("v1", KindName)
     public IEnumerable<Taint> Taints() => Status.Conditions.Count < 2 ? Spec.Taints : Spec.Taints.Concat(NodeConditions.Pressures.Where(Status.Conditions.IsTrue).Select(NodeConditions.TaintOf));
 }
 
+[ExtensionFields("providerID")] // a record for cloud controllers, as upstream
 public sealed record NodeSpec : Extensible
 {
     /// <summary>The range its pods get their addresses from, given by the control plane: <c>10.244.1.0/24</c>.</summary>

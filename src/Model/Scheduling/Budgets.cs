@@ -15,11 +15,22 @@ public sealed class Budgets
         var budgets = new Budgets();
         foreach (var budget in state.All<PodDisruptionBudget>(PodDisruptionBudget.KindName))
         {
-            var pods = state.In<Pod>(Pod.KindName, budget.Namespace).Where(pod => !pod.IsTerminal() && Covers(budget, pod)).ToList();
-            budgets._budgets.Add((budget, budget.Allowed(Expected(state, pods), pods.Count(pod => pod.IsReady() && !pod.IsBeingDeleted()))));
+            var (_, healthy, desired) = Count(state, budget);
+            budgets._budgets.Add((budget, healthy - desired));
         }
 
         return budgets;
+    }
+
+    /// <summary>How many pods of a budget there should be, are ready and stay, and must be so.</summary>
+    public static (int Expected, int Healthy, int Desired) Count(ClusterState state, PodDisruptionBudget budget)
+    {
+        var pods = state.In<Pod>(Pod.KindName, budget.Namespace)
+            .Where(pod => !pod.IsTerminal() && budget.Covers(pod)).ToList();
+        var expected = budget.Spec.MinAvailable is { Text: null } ? pods.Count : Expected(state, pods);
+        var healthy = pods.Count(pod =>
+            pod.IsReady() && !pod.IsBeingDeleted() && budget.Status.DisruptedPods?.ContainsKey(pod.Name) != true);
+        return (expected, healthy, budget.DesiredHealthy(expected));
     }
 
     /// <summary>
@@ -29,17 +40,17 @@ public sealed class Budgets
     public bool Allow(IReadOnlyCollection<Pod> pods)
     {
         foreach (var (budget, left) in _budgets)
-            if (left < pods.Count && pods.Any(pod => Keeps(budget, pod)) && pods.Count(pod => Covers(budget, pod) && pod.IsReady()) > left) return false;
+            if (left < pods.Count && pods.Any(pod => Keeps(budget, pod)) && pods.Count(pod => budget.Covers(pod) && pod.IsReady()) > left) return false;
         return true;
     }
 
     /// <summary>Whether any budget says how many of such pods may be missing.</summary>
-    public bool Cover(Pod pod) => _budgets.Exists(each => Covers(each.Budget, pod));
+    public bool Cover(Pod pod) => _budgets.Exists(each => each.Budget.Covers(pod));
 
     public void Spend(Pod pod)
     {
         for (var i = 0; i < _budgets.Count; i++)
-            if (Covers(_budgets[i].Budget, pod) && pod.IsReady()) _budgets[i] = (_budgets[i].Budget, _budgets[i].Left - 1);
+            if (_budgets[i].Budget.Covers(pod) && pod.IsReady()) _budgets[i] = (_budgets[i].Budget, _budgets[i].Left - 1);
     }
 
     /// <summary>How many there should be: what their controllers are to keep, however many of those are missing or doubled at the moment. Source: Kubernetes, pkg/controller/disruption.</summary>
@@ -54,8 +65,5 @@ public sealed class Budgets
         return state.Find(key)?.Metadata.Controller() is { Kind: Deployment.KindName } above ? new ResourceKey(above.Kind, pod.Namespace, above.Name) : key;
     }
 
-    static bool Keeps(PodDisruptionBudget budget, Pod pod) => (pod.IsReady() || (pod.Status.Phase == PodPhase.Running && budget.Spec.UnhealthyPodEvictionPolicy != UnhealthyPodEvictionPolicy.AlwaysAllow)) && Covers(budget, pod);
-
-    static bool Covers(PodDisruptionBudget budget, Pod pod) =>
-        budget.Namespace == pod.Namespace && budget.Spec.Selector is { } selector && selector.Matches(pod.Metadata.Labels);
+    static bool Keeps(PodDisruptionBudget budget, Pod pod) => (pod.IsReady() || (pod.Status.Phase == PodPhase.Running && budget.Spec.UnhealthyPodEvictionPolicy != UnhealthyPodEvictionPolicy.AlwaysAllow)) && budget.Covers(pod);
 }

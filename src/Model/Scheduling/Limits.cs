@@ -60,6 +60,20 @@ public static class Limits
         }
     }
 
+    /// <summary>Every bound of type PersistentVolumeClaim that a claim's request does not keep.</summary>
+    public static IEnumerable<(string Path, string Message)> Broken(
+        Storage.PersistentVolumeClaimSpec claim, IReadOnlyList<LimitRange> ranges)
+    {
+        var requests = claim.Resources.Requests;
+        var resources = new ResourceRequirements { Requests = requests, Limits = requests };
+        return from range in ranges
+               from item in range.Spec.Limits
+               where item.Type == LimitType.PersistentVolumeClaim
+               from broken in Broken(resources, item)
+               where broken.Path.StartsWith("requests.", StringComparison.Ordinal)
+               select ($"spec.resources.{broken.Path}", $"{broken.Message} (LimitRange {range.Name})");
+    }
+
     static Container Filled(Container container, List<LimitRangeItem> defaults, List<string> said, string what)
     {
         var limits = new SortedDictionary<string, Quantity>(container.Resources.Limits.ToDictionary(), StringComparer.Ordinal);

@@ -9,16 +9,14 @@ public sealed record PodDisruptionBudget() : Resource<PodDisruptionBudgetSpec, P
 {
     public const string KindName = "PodDisruptionBudget";
 
-    /// <summary>How many more of the matching pods may go, by the spec and the pods as they are; less than 0 while some are missing already.</summary>
+    /// <summary>How many of the matching pods must stay ready.</summary>
     /// <param name="expected">How many pods there should be.</param>
-    /// <param name="healthy">How many of them are ready and stay.</param>
-    public int Allowed(int expected, int healthy)
-    {
-        var needed = Spec.MinAvailable is { } min
-            ? min.CountOf(expected, roundUp: true) ?? expected
-            : Spec.MaxUnavailable is { } max ? expected - (max.CountOf(expected, roundUp: true) ?? 0) : 0;
-        return healthy - needed;
-    }
+    public int DesiredHealthy(int expected) => Spec.MinAvailable is { } min
+        ? min.CountOf(expected, roundUp: true) ?? expected
+        : Spec.MaxUnavailable is { } max ? expected - (max.CountOf(expected, roundUp: true) ?? 0) : 0;
+
+    public bool Covers(Pods.Pod pod) =>
+        Namespace == pod.Namespace && Spec.Selector is { } selector && selector.Matches(pod.Metadata.Labels);
 }
 
 public sealed record PodDisruptionBudgetSpec : Extensible
@@ -43,4 +41,24 @@ public enum UnhealthyPodEvictionPolicy
     AlwaysAllow,
 }
 
-public sealed record PodDisruptionBudgetStatus : Extensible;
+/// <summary>The numbers are null until they are first observed.</summary>
+public sealed record PodDisruptionBudgetStatus : Extensible
+{
+    public const string DisruptionAllowed = "DisruptionAllowed";
+
+    public long? ObservedGeneration { get; init; }
+
+    /// <summary>Pods that a client is about to evict, by name, and since when. They do not count as healthy.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset>? DisruptedPods { get; init; }
+
+    public int? DisruptionsAllowed { get; init; }
+
+    public int? CurrentHealthy { get; init; }
+
+    public int? DesiredHealthy { get; init; }
+
+    public int? ExpectedPods { get; init; }
+
+    [MergeKey("type")]
+    public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
+}

@@ -15,6 +15,9 @@ public sealed class MergeKeyAttribute(string name, string? second = null) : Attr
 public sealed class DefaultAttribute(string json) : Attribute
 {
     public string Json => json;
+
+    /// <summary>A sibling field in whose presence there is no default.</summary>
+    public string? Unless { get; set; }
 }
 
 /// <summary>A field that can't be changed once the object exists.</summary>

@@ -22,6 +22,12 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
     /// <summary>What the control plane's own slices say there.</summary>
     public const string ManagedByUs = "endpointslice-controller.orchestrator";
 
+    /// <summary>What they say for a Service of the Kubernetes API, whose clients expect upstream's values.</summary>
+    public const string ManagedByController = "endpointslice-controller.k8s.io";
+
+    /// <summary>Likewise for the slices that mirror an Endpoints object.</summary>
+    public const string ManagedByMirror = "endpointslicemirroring-controller.k8s.io";
+
     /// <summary>Addresses in a slice: a change rewrites one slice, not the whole of a large service. Upstream's default.</summary>
     public const int MaxEndpoints = 100;
 
@@ -47,6 +53,7 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
         other is EndpointSlice same && ModelJson.Same(this with { Metadata = new ObjectMeta() }, same with { Metadata = new ObjectMeta() });
 }
 
+[ExtensionFields("zone", "hints")]
 public sealed record Endpoint : Extensible
 {
     public IReadOnlyList<string> Addresses { get; init => field = value ?? []; } = [];
@@ -85,6 +92,7 @@ public sealed record EndpointTarget : Extensible
     public string? Uid { get; init; }
 }
 
+[ExtensionFields("appProtocol")]
 public sealed record EndpointPort : Extensible
 {
     public string? Name { get; init; }

@@ -10,12 +10,22 @@ public sealed record Service() : Resource<ServiceSpec, ServiceStatus>("v1", Kind
 {
     public const string KindName = "Service";
 
+    /// <summary>The externalIPs at which nodes serve one of its ports.</summary>
+    public IEnumerable<string> ExternalAddresses(ServicePort port) => Status.ExternalPorts
+        .Where(each => each.Port == port.Port && each.Protocol == port.Protocol).Select(each => each.Ip);
+
     /// <summary>Whether its selector chooses this pod of its namespace; one without a selector chooses none.</summary>
     public bool Chooses(Pods.Pod pod) => Spec.Selector.Count > 0 && Spec.Selector.All(pair => pod.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value);
 }
 
+[ExtensionFields(ClassField, AllocateField, DistributionField, ExternalIpsField)]
 public sealed record ServiceSpec : Extensible
 {
+    const string ExternalIpsField = "externalIPs";
+    const string ClassField = "loadBalancerClass";
+    const string AllocateField = "allocateLoadBalancerNodePorts";
+    const string DistributionField = "trafficDistribution";
+
     /// <summary>What <see cref="ClusterIp"/> says for a service without an address of its own: a name for the pods' addresses.</summary>
     public const string NoAddress = "None";
 
@@ -86,6 +96,19 @@ public sealed record ServiceSpec : Extensible
     /// <summary>True when it takes connections on a port of every node.</summary>
     [JsonIgnore]
     public bool IsOnNodes => Type is ServiceType.NodePort or ServiceType.LoadBalancer;
+
+    /// <summary>The other implementation that gives it its external address; null for the built-in one.</summary>
+    public string? LoadBalancerClass() => this.ExtensionText(ClassField);
+
+    /// <summary>Addresses that are routed to the nodes by other means, as they are asked for.</summary>
+    public IEnumerable<string> ExternalIps() => this.ExtensionItems(ExternalIpsField).Select(each => $"{each}");
+
+    /// <summary>False for a LoadBalancer that has only the node ports that it names.</summary>
+    public bool AllocatesNodePorts() => Type != ServiceType.LoadBalancer
+        || OtherFields?.GetValueOrDefault(AllocateField).ValueKind != System.Text.Json.JsonValueKind.False;
+
+    /// <summary>PreferSameNode, PreferSameZone or its older name PreferClose; null for any endpoint.</summary>
+    public string? TrafficDistribution() => this.ExtensionText(DistributionField);
 }
 
 public enum ServiceType
@@ -163,6 +186,16 @@ public sealed record ServiceStatus : Extensible
     /// <summary>The node that answers for the address.</summary>
     public string? AnnouncedBy { get; init; }
 
+    /// <summary>
+    /// What it was granted of its externalIPs. Not upstream's: nodes can't serve one for two services.
+    /// </summary>
+    public IReadOnlyList<ExternalPort> ExternalPorts { get; init => field = value ?? []; } = [];
+
+    [MergeKey("type")]
+    public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
+
     [JsonIgnore]
     public IEnumerable<string> Addresses => LoadBalancer.Ingress.Select(each => each.Ip).OfType<string>();
 }
+
+public sealed record ExternalPort(string Ip, int Port, Pods.PortProtocol Protocol) : Extensible;

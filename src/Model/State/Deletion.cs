@@ -74,7 +74,7 @@ public static class Deletion
         stored switch
         {
             // Its content goes first, so that no new namespace of the name finds what is left of the old one.
-            Namespace => state.IsInUse(stored.Name),
+            Namespace home => state.IsInUse(home.Name) || home.Spec.HasForeignFinalizers(),
             PersistentVolumeClaim claim => claim.IsInUse(state),
             PersistentVolume volume => delete.OnceReleased == true
                 && VolumeChoice.PhaseOf(state, volume) == VolumePhase.Bound,

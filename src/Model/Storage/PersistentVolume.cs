@@ -26,9 +26,18 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     public string? NodeName() =>
         Spec.NodeAffinity?.Required?.NodeSelectorTerms is [{ MatchExpressions: [{ Key: Hostname, Operator: NodeSelectorOperator.In, Values: [var node] }] }] ? node : null;
 
-    /// <summary>Whether it was deleted while a claim had it, and goes after that.</summary>
-    /// <summary>Whether it is a directory of one node. The Kubernetes API stores other volumes too, which are never bound.</summary>
-    public bool IsUsable() => NodeName() is not null && (Spec.Local is not null || (IsProvisioned(Name) && !HasOtherSource()));
+    /// <summary>Whether its node affinity, if it has one, allows the node.</summary>
+    public bool IsOn(Nodes.Node node) => NodeName() is { } only
+        ? only == node.Name
+        : Spec.NodeAffinity?.Required?.NodeSelectorTerms.Any(term => term.Matches(node.Name, node.Metadata.Labels))
+            != false;
+
+    /// <summary>Whether its path is the operator's, so that the cluster never removes it.</summary>
+    public bool IsStatic() => Spec.Local is not null || Spec.HostPath is not null;
+
+    /// <summary>Whether it is a path of a node. Other volumes are stored too, and are never bound.</summary>
+    public bool IsUsable() => !Spec.IsBlock() && (Spec.HostPath is not null
+        || (NodeName() is not null && (Spec.Local is not null || (IsProvisioned(Name) && !HasOtherSource()))));
 
     /// <summary>Such as nfs or csi: of the fields that the spec does not declare, only sources are objects.</summary>
     public bool HasOtherSource() => Spec.OtherFields?.Any(field => field.Value.ValueKind == System.Text.Json.JsonValueKind.Object && field.Key[0] != '$') == true;
@@ -39,6 +48,7 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     public bool IsBoundTo(PersistentVolumeClaim claim) => Spec.ClaimRef is { Uid: { } uid } reference && uid == claim.Metadata.Uid && reference.Key == claim.Key;
 }
 
+[ExtensionFields(VolumeModes.Field)]
 public sealed record PersistentVolumeSpec : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
@@ -58,6 +68,18 @@ public sealed record PersistentVolumeSpec : Extensible
     /// <summary>Null for one that the cluster has made.</summary>
     [Immutable]
     public LocalVolume? Local { get; init; }
+
+    /// <summary>A path of whichever node its pods run on.</summary>
+    [Immutable]
+    public HostPathVolume? HostPath { get; init; }
+}
+
+/// <summary>The volumeMode of a volume or claim. Only Filesystem, the default, is supported.</summary>
+public static class VolumeModes
+{
+    public const string Field = "volumeMode";
+
+    public static bool IsBlock(this Extensible spec) => spec.ExtensionText(Field) == "Block";
 }
 
 /// <summary>A directory that the node has already, such as a disk's mount point. The cluster neither makes nor removes it.</summary>

@@ -25,8 +25,16 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
     /// <summary>The node that its volume is on; null as long as it is not bound.</summary>
     public string? NodeName() => Spec.VolumeName is null ? null : Metadata.Annotations.GetValueOrDefault(NodeAnnotation);
 
+    /// <summary>Whether the cluster gave it its volume. With a hostPath volume it may have no node.</summary>
+    public bool IsBound() =>
+        NodeName() is not null || (Spec.VolumeName is not null && Status.Phase != ClaimPhase.Pending);
+
+    /// <summary>Whether pods on several nodes may use it. Only a hostPath volume can offer that.</summary>
+    public bool IsShared() => Spec.AccessModes.Any(mode => mode is AccessMode.ReadWriteMany or AccessMode.ReadOnlyMany);
+
     /// <summary>This claim on the volume that <paramref name="live"/> has, and on its node; on none if that has none.</summary>
-    public PersistentVolumeClaim WithVolumeOf(PersistentVolumeClaim live) => live.NodeName() is { } node ? On(live.Spec.VolumeName, node) : Unbound();
+    public PersistentVolumeClaim WithVolumeOf(PersistentVolumeClaim live) =>
+        live.IsBound() ? On(live.Spec.VolumeName, live.NodeName()) : Unbound();
 
     /// <summary>This claim as anybody may ask for it: it may name a volume, but only the cluster says that it has it.</summary>
     public PersistentVolumeClaim Unbound() => On(Spec.VolumeName, null);
@@ -42,6 +50,7 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
     }
 }
 
+[ExtensionFields(VolumeModes.Field)]
 public sealed record PersistentVolumeClaimSpec : Extensible
 {
     public IReadOnlyList<AccessMode> AccessModes { get; init => field = value ?? []; } = [];

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
@@ -7,12 +8,15 @@ namespace Orchestrator.Model.Storage;
 /// <summary>
 /// What becomes of the volumes of claims that name it. They are provisioned as directories of the first pod's node. Source: Kubernetes storage.k8s.io/v1 StorageClass.
 /// </summary>
+[ExtensionFields(TopologiesField)]
 public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
 {
     public const string KindName = "StorageClass";
 
     /// <summary>The provisioner of a class whose claims wait for volumes that are there.</summary>
     public const string NoProvisioner = "kubernetes.io/no-provisioner";
+
+    const string TopologiesField = "allowedTopologies";
 
     /// <summary>Who makes the volumes, by its own word: the node for all but <see cref="NoProvisioner"/>.</summary>
     [JsonPropertyOrder(1)]
@@ -27,6 +31,21 @@ public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
     [JsonPropertyOrder(3)]
     [Default("\"WaitForFirstConsumer\"")]
     public VolumeBindingMode VolumeBindingMode { get; init; } = VolumeBindingMode.WaitForFirstConsumer;
+
+    /// <summary>Whether it allows volumes on some nodes only.</summary>
+    public bool HasTopologies() => this.ExtensionItems(TopologiesField).Any();
+
+    /// <summary>Whether a volume may be provisioned on the node: all requirements of one topology must hold.</summary>
+    public bool Allows(Nodes.Node node) => !HasTopologies() || this.ExtensionItems(TopologiesField).Any(term =>
+        Items(term, "matchLabelExpressions") is [_, ..] requirements && requirements.TrueForAll(each =>
+            each.TryGetProperty("key", out var key) && node.Metadata.Labels.TryGetValue($"{key}", out var label)
+            && Items(each, "values").Exists(value => $"{value}" == label)));
+
+    static List<JsonElement> Items(JsonElement parent, string name) =>
+        parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out var list)
+        && list.ValueKind == JsonValueKind.Array
+            ? [.. list.EnumerateArray().Where(each => each.ValueKind != JsonValueKind.Null)]
+            : [];
 
     public override bool SameSpecAs(Resource other) =>
         other is StorageClass same && Provisioner == same.Provisioner && ReclaimPolicy == same.ReclaimPolicy && VolumeBindingMode == same.VolumeBindingMode;

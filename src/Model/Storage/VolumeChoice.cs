@@ -9,6 +9,7 @@ public static class VolumeChoice
     /// <summary>For a claim that names none: those that are reserved for it, or else the free ones of its class; the smallest first.</summary>
     public static IReadOnlyList<PersistentVolume> Offered(ClusterState state, PersistentVolumeClaim claim)
     {
+        if (claim.Spec.IsBlock()) return [];
         var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && volume.IsUsable() && Fits(volume, claim))
             .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
         if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
@@ -19,7 +20,8 @@ public static class VolumeChoice
 
     /// <summary>Whether a directory is made for a claim that is offered none.</summary>
     public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
-        claim.Spec.Selector is null && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner;
+        claim.Spec.Selector is null && !claim.Spec.IsBlock()
+        && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner;
 
     /// <summary>Null when the claim names none, or one that is not there.</summary>
     public static StorageClass? ClassOf(ClusterState state, PersistentVolumeClaim claim) =>
@@ -31,8 +33,9 @@ public static class VolumeChoice
     public static string? Refusal(ClusterState state, PersistentVolumeClaim claim, string name)
     {
         if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"there is no volume {name}";
-        if (!volume.IsUsable()) return $"volume {name} is not a local volume of one node, and no other is supported";
+        if (!volume.IsUsable()) return $"volume {name} is neither a hostPath volume nor a local volume of one node";
         if (volume.IsBoundTo(claim)) return null;
+        if (claim.Spec.IsBlock()) return "volumeMode Block is not supported";
         return volume.Spec.ClaimRef switch
         {
             { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
@@ -48,9 +51,10 @@ public static class VolumeChoice
         : state.Find(reference.Key) is PersistentVolumeClaim claim && volume.IsBoundTo(claim) ? VolumePhase.Bound : VolumePhase.Released;
 
     /// <summary>Whether its files go when the claim that it has or had is gone.</summary>
-    public static bool IsReclaimed(PersistentVolume volume) => volume.Spec is { ClaimRef.Uid: not null, PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete };
+    public static bool IsReclaimed(PersistentVolume volume) => !volume.IsStatic()
+        && volume.Spec is { ClaimRef.Uid: not null, PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete };
 
     // A directory that the cluster has made is as large as its disk, whatever its first claim asked for.
-    static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) => volume.Spec.Local is null
+    static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) => !volume.IsStatic()
         || (volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage) >= claim.Spec.Resources.Requests.GetValueOrDefault(ResourceNames.Storage) && claim.Spec.AccessModes.All(volume.Spec.AccessModes.Contains));
 }

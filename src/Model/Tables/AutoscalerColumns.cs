@@ -27,6 +27,8 @@ static class AutoscalerColumns
             MetricType.Resource => (metric.Resource!.Name, metric.Resource.Target, status?.Resource?.Current), // a metric has what its type names, also below
             MetricType.ContainerResource => ($"{metric.ContainerResource!.Container}/{metric.ContainerResource.Name}", metric.ContainerResource.Target, status?.ContainerResource?.Current),
             MetricType.Object => (metric.Object!.Metric.Name, metric.Object.Target, status?.Object?.Current),
+            MetricType.Pods => (metric.Pods!.Metric.Name, metric.Pods.Target, status?.Pods?.Current),
+            MetricType.External => (metric.External!.Metric.Name, metric.External.Target, status?.External?.Current),
         };
         var (now, wanted) = target.Type switch
         {

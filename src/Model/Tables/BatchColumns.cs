@@ -27,6 +27,8 @@ static class BatchColumns
     {
         if (job.IsComplete()) return "Complete";
         if (job.IsFailed()) return "Failed";
+        if (job.Status.Conditions.IsTrue(JobConditions.FailureTarget)) return JobConditions.FailureTarget;
+        if (job.Status.Conditions.IsTrue(JobConditions.SuccessCriteriaMet)) return JobConditions.SuccessCriteriaMet;
         return job.Status.Conditions.IsTrue(JobConditions.Suspended) ? "Suspended" : "Running";
     }
 

@@ -3,13 +3,15 @@ using Orchestrator.Model.Scheduling;
 
 namespace Orchestrator.Model.Tables;
 
-/// <summary>What a list shows of disruption budgets, priority classes and quotas: what is set, as what is left of it depends on the pods.</summary>
+/// <summary>What a list shows of disruption budgets, priority classes and quotas.</summary>
 static class SchedulingColumns
 {
     public static readonly IReadOnlyList<Column> Budget =
     [
         new("MIN AVAILABLE", static (resource, _) => ((PodDisruptionBudget)resource).Spec.MinAvailable?.ToString() ?? "N/A"),
         new("MAX UNAVAILABLE", static (resource, _) => ((PodDisruptionBudget)resource).Spec.MaxUnavailable?.ToString() ?? "N/A"),
+        new("ALLOWED DISRUPTIONS", static (resource, _) =>
+            ((PodDisruptionBudget)resource).Status.DisruptionsAllowed?.ToString(CultureInfo.InvariantCulture) ?? "N/A"),
     ];
 
     public static readonly IReadOnlyList<Column> Priority =
@@ -27,5 +29,8 @@ static class SchedulingColumns
     ];
 
     static string Hard(ResourceQuota quota, bool limits) => string.Join(", ", quota.Spec.Hard
-        .Where(each => each.Key.StartsWith("limits.", StringComparison.Ordinal) == limits).OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}: {each.Value}"));
+        .Where(each => each.Key.StartsWith("limits.", StringComparison.Ordinal) == limits).OrderBy(each => each.Key, StringComparer.Ordinal)
+        .Select(each => quota.Status.Used.TryGetValue(each.Key, out var used)
+            ? $"{each.Key}: {used}/{each.Value}"
+            : $"{each.Key}: {each.Value}"));
 }

@@ -29,7 +29,8 @@ public static class Table
         Workloads.ControllerRevision.KindName => [.. WorkloadColumns.Revision, Age],
         Workloads.Job.KindName => [.. BatchColumns.Job, Age],
         Workloads.CronJob.KindName => [.. BatchColumns.CronJob, Age],
-        Workloads.ReplicaSet.KindName => [.. WorkloadColumns.ReplicaSet, Age],
+        Workloads.ReplicaSet.KindName or Workloads.ReplicationController.KindName =>
+            [.. WorkloadColumns.ReplicaSet, Age],
         Autoscaling.HorizontalPodAutoscaler.KindName => [.. AutoscalerColumns.Own, Age],
         Configuration.ConfigMap.KindName => [ConfigurationColumns.ConfigMapData, Age],
         Storage.PersistentVolumeClaim.KindName => [StorageColumns.ClaimStatus, StorageColumns.ClaimVolume, StorageColumns.ClaimCapacity, StorageColumns.ClaimModes, Age],

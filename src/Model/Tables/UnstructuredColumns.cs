@@ -36,12 +36,6 @@ static class UnstructuredColumns
         {
             "Endpoints" => [new("ENDPOINTS", static (resource, _) => Addresses(resource))],
             "ServiceAccount" => [Count("SECRETS", "secrets")],
-            "ReplicationController" =>
-            [
-                Text("DESIRED", "spec.replicas", "1"),
-                Text("CURRENT", "status.replicas", "0"),
-                Text("READY", "status.readyReplicas", "0"),
-            ],
             TransientKinds.Lease => [Text("HOLDER", "spec.holderIdentity")],
             "IngressClass.networking.k8s.io" =>
             [

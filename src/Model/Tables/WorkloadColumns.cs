@@ -22,9 +22,9 @@ static class WorkloadColumns
 
     public static readonly IReadOnlyList<Column> ReplicaSet =
     [
-        Of<ReplicaSet>("DESIRED", each => Text(each.Spec.Replicas ?? 1)),
-        Of<ReplicaSet>("CURRENT", each => Text(each.Status.Replicas)),
-        Of<ReplicaSet>("READY", each => Text(each.Status.ReadyReplicas)),
+        OfReplicas("DESIRED", each => each.Spec.Replicas ?? 1),
+        OfReplicas("CURRENT", each => each.Status.Replicas),
+        OfReplicas("READY", each => each.Status.ReadyReplicas),
     ];
 
     public static readonly IReadOnlyList<Column> StatefulSet =
@@ -56,6 +56,9 @@ static class WorkloadColumns
 
     static Column Of<T>(string name, Func<T, string> cell)
         where T : Meta.Resource => new(name, (resource, _) => cell((T)resource));
+
+    static Column OfReplicas(string name, Func<ReplicaOwner, int> count) =>
+        new(name, (resource, _) => Text(count(ReplicaOwner.From(resource)!))); // only those two kinds have the column
 
     static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

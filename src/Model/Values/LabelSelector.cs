@@ -19,6 +19,15 @@ public sealed record LabelSelector : Extensible
             if (!requirement.Holds(labels)) return false;
         return true;
     }
+
+    /// <summary>With one more requirement for each of the keys that the labels have: on the value there.</summary>
+    public LabelSelector Narrowed(
+        IReadOnlyList<string> keys, LabelOperator @operator, IReadOnlyDictionary<string, string> labels)
+    {
+        var added = keys.Where(labels.ContainsKey)
+            .Select(key => new LabelRequirement { Key = key, Operator = @operator, Values = [labels[key]] });
+        return keys.Count == 0 ? this : this with { MatchExpressions = [.. MatchExpressions, .. added] };
+    }
 }
 
 /// <summary>One requirement of a selector, such as <c>tier In (web, api)</c>.</summary>

@@ -5,6 +5,21 @@ namespace Orchestrator.Model.Values;
 /// </summary>
 public static class LabelSelectorText
 {
+    /// <summary>The text that <see cref="TryParse"/> reads, sorted by key.</summary>
+    public static string Format(LabelSelector selector) => string.Join(',', selector.MatchLabels
+        .Select(label => (label.Key, Text: $"{label.Key}={label.Value}"))
+        .Concat(selector.MatchExpressions.Select(each => (each.Key, Text: Format(each))))
+        .OrderBy(each => each.Key, StringComparer.Ordinal)
+        .Select(each => each.Text));
+
+    static string Format(LabelRequirement requirement) => requirement.Operator switch
+    {
+        LabelOperator.In => $"{requirement.Key} in ({string.Join(',', requirement.Values)})",
+        LabelOperator.NotIn => $"{requirement.Key} notin ({string.Join(',', requirement.Values)})",
+        LabelOperator.Exists => requirement.Key,
+        LabelOperator.DoesNotExist => $"!{requirement.Key}",
+    };
+
     /// <summary>False, with what is wrong, when the text is no selector. The empty text chooses everything.</summary>
     public static bool TryParse(string text, out LabelSelector selector, out string? problem)
     {

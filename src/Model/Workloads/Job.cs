@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Schema;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Workloads;
 
@@ -26,6 +27,25 @@ public sealed record Job() : Resource<JobSpec, JobStatus>("batch/v1", KindName)
 
     /// <summary>The variable in which each container of an Indexed job finds its index.</summary>
     public const string IndexVariable = "JOB_COMPLETION_INDEX";
+
+    /// <summary>On a pod, with backoffLimitPerIndex: how often its index has failed before it.</summary>
+    public const string IndexFailuresAnnotation = "batch.kubernetes.io/job-index-failure-count";
+
+    /// <summary>Likewise for the failures that the podFailurePolicy ignores.</summary>
+    public const string IgnoredIndexFailuresAnnotation = "batch.kubernetes.io/job-index-ignored-failure-count";
+
+    /// <summary>Keeps a deleted pod until its job has counted it.</summary>
+    public const string TrackingFinalizer = "batch.kubernetes.io/job-tracking";
+
+    /// <summary>The value of managedBy that means the cluster's own controller.</summary>
+    public const string BuiltInController = "kubernetes.io/job-controller";
+
+    public bool IsManagedExternally() => Spec.ManagedBy is not (null or "" or BuiltInController);
+
+    /// <summary>The user's with manualSelector; otherwise one that no other job's pods match.</summary>
+    public LabelSelector PodSelector() => Spec is { ManualSelector: true, Selector: { } manual }
+        ? manual
+        : new() { MatchLabels = new Dictionary<string, string> { [UidLabel] = Metadata.Uid ?? "" } };
 
     public bool IsComplete() => Status.Conditions.IsTrue(JobConditions.Complete);
 
@@ -55,7 +75,6 @@ public sealed record JobSpec : Extensible
     public int? Parallelism { get; init; }
 
     /// <summary>Pods that must end well; null is done when one has, and all others have ended.</summary>
-    [Immutable]
     public int? Completions { get; init; }
 
     [Immutable]
@@ -63,8 +82,28 @@ public sealed record JobSpec : Extensible
     public CompletionMode CompletionMode { get; init; }
 
     /// <summary>Failed pods after which the job has failed.</summary>
-    [Default("6")]
+    [Default("6", Unless = "backoffLimitPerIndex")]
     public int? BackoffLimit { get; init; }
+
+    /// <summary>Retries of each index. One that has used them up fails, and the others go on.</summary>
+    public int? BackoffLimitPerIndex { get; init; }
+
+    /// <summary>With more failed indexes than this, the job fails at once.</summary>
+    public int? MaxFailedIndexes { get; init; }
+
+    /// <summary>When an Indexed job has succeeded before all its indexes have.</summary>
+    public SuccessPolicy? SuccessPolicy { get; init; }
+
+    /// <summary>Null is Failed with a podFailurePolicy, and otherwise TerminatingOrFailed.</summary>
+    public PodReplacementPolicy? PodReplacementPolicy { get; init; }
+
+    /// <summary>The controller that runs the job and writes its status; null for the built-in one.</summary>
+    public string? ManagedBy { get; init; }
+
+    /// <summary>True if <see cref="Selector"/> and the pods' labels are the user's, and not generated.</summary>
+    public bool ManualSelector { get; init; }
+
+    public LabelSelector? Selector { get; init; }
 
     /// <summary>Seconds after its start when the job has failed, whatever its pods do.</summary>
     public long? ActiveDeadlineSeconds { get; init; }
@@ -79,7 +118,6 @@ public sealed record JobSpec : Extensible
     [Immutable]
     public PodFailurePolicy? PodFailurePolicy { get; init; }
 
-    [Immutable]
     public PodTemplate Template { get; init => field = value ?? new(); } = new();
 }
 
@@ -89,6 +127,30 @@ public enum CompletionMode
 
     /// <summary>Each of the completions has an index, from 0, that its pod knows.</summary>
     Indexed,
+}
+
+public enum PodReplacementPolicy
+{
+    /// <summary>A deleted pod is replaced while it still terminates.</summary>
+    TerminatingOrFailed,
+
+    /// <summary>Only once it has stopped.</summary>
+    Failed,
+}
+
+/// <summary>Any one rule is enough.</summary>
+public sealed record SuccessPolicy : Extensible
+{
+    public IReadOnlyList<SuccessRule> Rules { get; init => field = value ?? []; } = [];
+}
+
+public sealed record SuccessRule : Extensible
+{
+    /// <summary>The indexes that count, such as <c>0-2,5</c>; null for all.</summary>
+    public string? SucceededIndexes { get; init; }
+
+    /// <summary>How many of them must succeed; null for all.</summary>
+    public int? SucceededCount { get; init; }
 }
 
 public sealed record PodFailurePolicy : Extensible
@@ -116,6 +178,9 @@ public enum PodFailureAction
 
     /// <summary>It is counted as ever.</summary>
     Count,
+
+    /// <summary>The pod's index fails without a retry.</summary>
+    FailIndex,
 }
 
 public sealed record ExitCodeRequirement : Extensible
@@ -155,6 +220,12 @@ public sealed record JobStatus : Extensible
 
     /// <summary>The indexes whose pods have ended well, such as <c>0-2,5</c>.</summary>
     public string? CompletedIndexes { get; init; }
+
+    /// <summary>The indexes that have used up their retries. Null without backoffLimitPerIndex.</summary>
+    public string? FailedIndexes { get; init; }
+
+    /// <summary>Deleted pods that have not stopped yet.</summary>
+    public int? Terminating { get; init; }
 
     public DateTimeOffset? StartTime { get; init; }
 

@@ -4,7 +4,7 @@ using Orchestrator.Model.Values;
 
 namespace Orchestrator.Model.Workloads;
 
-/// <summary>What has a number of pods that can be set: a Deployment, a ReplicaSet or a StatefulSet. Source: Kubernetes, the scale subresource.</summary>
+/// <summary>What has a number of pods that can be set: the scale subresource.</summary>
 public sealed record Scale(Resource Owner, int Replicas, LabelSelector Selector, PodTemplate Template)
 {
     /// <summary>Null for any other kind.</summary>
@@ -13,6 +13,8 @@ public sealed record Scale(Resource Owner, int Replicas, LabelSelector Selector,
         Deployment deployment => new(deployment, deployment.Spec.Replicas ?? 1, deployment.Spec.Selector, deployment.Spec.Template),
         ReplicaSet set => new(set, set.Spec.Replicas ?? 1, set.Spec.Selector, set.Spec.Template),
         StatefulSet set => new(set, set.Spec.Replicas ?? 1, set.Spec.Selector, set.Spec.Template),
+        ReplicationController controller when ReplicaOwner.Of(controller).Spec is var spec =>
+            new(controller, spec.Replicas ?? 1, spec.Selector, spec.Template),
         _ => null,
     };
 
@@ -22,6 +24,7 @@ public sealed record Scale(Resource Owner, int Replicas, LabelSelector Selector,
         Deployment deployment => deployment with { Spec = deployment.Spec with { Replicas = replicas } },
         ReplicaSet set => set with { Spec = set.Spec with { Replicas = replicas } },
         StatefulSet set => set with { Spec = set.Spec with { Replicas = replicas } },
+        ReplicationController each => each with { Spec = each.Spec with { Replicas = replicas } },
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 }

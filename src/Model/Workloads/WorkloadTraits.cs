@@ -14,13 +14,34 @@ public static class WorkloadTraits
     public static bool FollowsKubernetes(this Resource resource) =>
         resource.Metadata.Behavior == WorkloadBehavior.Kubernetes;
 
+    /// <summary>Whether it is a pod, or creates pods directly or indirectly.</summary>
+    public static bool IsWorkload(Resource resource) =>
+        resource
+            is Pod
+                or Deployment
+                or ReplicaSet
+                or ReplicationController
+                or StatefulSet
+                or DaemonSet
+                or Job
+                or CronJob;
+
+    /// <summary>The template of a workload's pods; null for any other object, and for a CronJob.</summary>
+    public static PodTemplate? TemplateOf(Resource? workload) =>
+        workload switch
+        {
+            DaemonSet set => set.Spec.Template,
+            Job job => job.Spec.Template,
+            _ => Scale.Of(workload)?.Template,
+        };
+
     /// <summary>Whether a container that does not set <c>allowPrivilegeEscalation</c> may gain privileges.</summary>
     public static bool AllowsPrivilegeEscalation(Resource workload) => workload.FollowsKubernetes();
 
     /// <summary>Empty for an object that is no workload or pod.</summary>
     public static IReadOnlyList<WorkloadTrait> Of(Resource workload)
     {
-        if (workload is not (Pod or Deployment or ReplicaSet or StatefulSet or DaemonSet or Job or CronJob))
+        if (!IsWorkload(workload))
             return [];
         var origin = workload.FollowsKubernetes() ? "default of the Kubernetes API" : "default of orch apply";
         var rolls = RolloutAnnotations.RollsOnConfigChange(workload);

@@ -46,7 +46,8 @@ public static class Autoscaler
             if (present < least) return Told(scale, present, least, able, Limited(ConditionStatus.True, "TooFewReplicas", $"minReplicas is {least}"));
 
             var pods = state.In<Pod>(Pod.KindName, autoscaler.Namespace).Where(pod => scale.Selector.Matches(pod.Metadata.Labels)).ToList();
-            var readings = (_spec.Metrics.Count > 0 ? _spec.Metrics : [UsualMetric]).Select(metric => MetricReading.Of(metric, autoscaler.Namespace, present, pods, usage, now)).ToList();
+            var readings = (_spec.Metrics.Count > 0 ? _spec.Metrics : [UsualMetric])
+                .Select(metric => MetricReading.Of(state, metric, scale, pods, usage, now)).ToList();
             _metrics = [.. readings.Select(reading => reading.Status)];
             var wanted = readings.Max(reading => reading.Replicas);
             var problem = readings.Select(reading => reading.Problem).FirstOrDefault(problem => problem is not null);

@@ -1,7 +1,9 @@
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Autoscaling;
 
@@ -22,69 +24,123 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
     /// <summary>So long a pod that is not ready may still be starting; later it has too much to do. kube-controller-manager's --horizontal-pod-autoscaler-cpu-initialization-period.</summary>
     static readonly TimeSpan Young = TimeSpan.FromMinutes(5);
 
-    public static MetricReading Of(MetricSpec metric, string @namespace, int present, IReadOnlyList<Pod> pods, Usage usage, DateTimeOffset now) => metric switch
+    public static MetricReading Of(
+        ClusterState state, MetricSpec metric, Scale scale, IReadOnlyList<Pod> pods, Usage usage, DateTimeOffset now)
     {
-        { Type: MetricType.Resource, Resource: { } resource } => OfPods(metric, resource.Name, null, resource.Target, present, pods, usage, now),
-        { Type: MetricType.ContainerResource, ContainerResource: { } resource } => OfPods(metric, resource.Name, resource.Container, resource.Target, present, pods, usage, now),
-        { Type: MetricType.Object, Object: { } requests } => OfObject(metric, requests, @namespace, present, pods.Count(pod => pod.IsReady()), usage),
-        _ => throw new System.Diagnostics.UnreachableException("a metric has what its type names"),
-    };
-
-    static MetricReading OfObject(MetricSpec metric, ObjectMetric requests, string @namespace, int present, int ready, Usage usage)
-    {
-        if (usage.Requests is null) return new(null, StatusOf(metric, new()), "no ingress says how many requests there are");
-        var rate = usage.Requests.GetValueOrDefault(requests.Described(@namespace));
-        if (requests.Target.Type == MetricTargetType.AverageValue)
+        var (present, ready) = (scale.Replicas, pods.Count(pod => pod.IsReady()));
+        var living = pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
+        var queried = MetricQuery.Of(state, scale, metric) is { } query
+            ? usage.Queried?.GetValueOrDefault(query) ?? MetricValues.Failed($"{query.Group} was not queried yet")
+            : null;
+        return (metric, queried) switch
         {
-            var each = requests.Target.AverageValue!.Value.Value; // checked when it was applied
-            var average = present > 0 ? rate / present : rate;
-            var status = StatusOf(metric, new() { AverageValue = Quantity.FromMillicores((long)(average * 1000)) });
-            return new(present > 0 && IsClose(average / each) ? present : Whole(rate / each), status);
+            (_, { Values: [] } none) => Unknown(metric, none.Failure ?? "the metrics API returned no values"),
+            ({ Type: MetricType.Resource, Resource: { } resource }, _) =>
+                OfResource(metric, resource.Name, null, resource.Target, present, living, usage, now),
+            ({ Type: MetricType.ContainerResource, ContainerResource: { } part }, _) =>
+                OfResource(metric, part.Name, part.Container, part.Target, present, living, usage, now),
+            ({ Type: MetricType.Pods, Pods: { } each }, { } values) => OfPods(metric, each, present, living, values),
+            ({ Type: MetricType.External, External: { } external }, { Values: var series }) =>
+                OfTotal(metric, external.Target, series.Sum(each => each.Value), present, ready),
+            ({ Type: MetricType.Object, Object: { } of }, { Values: [var only, ..] }) =>
+                OfTotal(metric, of.Target, only.Value, present, ready),
+            ({ Type: MetricType.Object, Object: { } of }, _) => usage.Requests is { } rates
+                ? OfTotal(metric, of.Target, rates.GetValueOrDefault(of.Described(scale.Owner.Namespace)), present, ready)
+                : Unknown(metric, "no ingress says how many requests there are"),
+            _ => throw new System.Diagnostics.UnreachableException("a metric has what its type names"),
+        };
+    }
+
+    static MetricReading Unknown(MetricSpec metric, string problem) => new(null, StatusOf(metric, new()), problem);
+
+    /// <summary>One number for the whole workload.</summary>
+    static MetricReading OfTotal(MetricSpec metric, MetricTarget target, decimal total, int present, int ready)
+    {
+        if (target.Type == MetricTargetType.AverageValue)
+        {
+            var each = target.AverageValue!.Value.Value; // checked when it was applied
+            var average = present > 0 ? total / present : total;
+            var status = StatusOf(metric, new() { AverageValue = InThousandths(average) });
+            return new(present > 0 && IsClose(Divide(average, each)) ? present : Whole(Divide(total, each)), status);
         }
 
-        var ratio = rate / requests.Target.Value!.Value.Value; // as above
-        var now = StatusOf(metric, new() { Value = Quantity.FromMillicores((long)(rate * 1000)) });
+        var ratio = Divide(total, target.Value!.Value.Value); // as above
+        var now = StatusOf(metric, new() { Value = InThousandths(total) });
         return new(present == 0 ? Whole(ratio) : IsClose(ratio) ? present : Whole(ratio * Math.Max(1, ready)), now); // the first pod is about to be ready
     }
 
-    static MetricReading OfPods(MetricSpec metric, string resource, string? container, MetricTarget target, int present, IReadOnlyList<Pod> pods, Usage usage, DateTimeOffset now)
+    static MetricReading OfPods(MetricSpec metric, NamedMetric spec, int present, List<Pod> pods, MetricValues queried)
     {
-        var (measured, missing, unready) = (new List<(decimal Used, decimal Requested)>(), new List<decimal>(), new List<decimal>());
-        foreach (var pod in pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()))
-        {
-            if (RequestOf(pod, resource, container) is not { } requested && target.Type == MetricTargetType.Utilization)
-                return new(null, StatusOf(metric, new()), $"pod {pod.Name} requests no {resource}{(container is null ? " in all of its containers" : $" in container {container}")}, so that there is nothing to be a percentage of");
-            var request = RequestOf(pod, resource, container) ?? 0;
-            if (!IsSettled(pod, resource, now)) unready.Add(request);
-            else if (UsedBy(pod, resource, container, usage) is { } used) measured.Add((used, request));
-            else missing.Add(request);
-        }
+        var values = queried.Values.DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Value);
+        var samples = pods.ConvertAll(pod => new Sample(
+            pod.Status.Phase == PodPhase.Running, values.TryGetValue(pod.Name, out var value) ? value : null, 0));
+        var measured = Measured(samples);
+        if (measured.Count == 0) return Unknown(metric, $"no running pod has a value of {spec.Metric.Name}");
+        var wanted = spec.Target.AverageValue!.Value.Value; // checked when it was applied
+        var current = new MetricValueStatus { AverageValue = InThousandths(measured.Average(each => each.Used)) };
+        return new(ReplicasFor(samples, spec.Target, wanted, present), StatusOf(metric, current));
+    }
 
-        if (measured.Count == 0) return new(null, StatusOf(metric, new()), $"no pod that is ready tells its {resource}");
+    static MetricReading OfResource(MetricSpec metric, string resource, string? container, MetricTarget target, int present, List<Pod> pods, Usage usage, DateTimeOffset now)
+    {
+        if (target.Type == MetricTargetType.Utilization
+            && pods.Find(pod => RequestOf(pod, resource, container) is null) is { } pod)
+            return new(null, StatusOf(metric, new()), $"pod {pod.Name} requests no {resource}{(container is null ? " in all of its containers" : $" in container {container}")}, so that there is nothing to be a percentage of");
+        var samples = pods.ConvertAll(each => new Sample(
+            IsSettled(each, resource, now),
+            UsedBy(each, resource, container, usage),
+            RequestOf(each, resource, container) ?? 0));
+        var measured = Measured(samples);
+        if (measured.Count == 0) return Unknown(metric, $"no pod that is ready tells its {resource}");
         var wanted = target.Type == MetricTargetType.Utilization ? target.AverageUtilization!.Value / 100m : Of(target.AverageValue!.Value, resource); // checked when it was applied
-        var status = StatusOf(metric, Current(measured, resource, target));
+        return new(ReplicasFor(samples, target, wanted, present), StatusOf(metric, Current(measured, resource, target)));
+    }
+
+    /// <param name="Used">Null if it was not measured.</param>
+    readonly record struct Sample(bool IsSettled, decimal? Used, decimal Requested);
+
+    static List<(decimal Used, decimal Requested)> Measured(List<Sample> samples) =>
+    [
+        .. from each in samples
+           where each is { IsSettled: true, Used: not null }
+           select (each.Used.GetValueOrDefault(), each.Requested),
+    ];
+
+    static int ReplicasFor(List<Sample> samples, MetricTarget target, decimal wanted, int present)
+    {
+        var measured = Measured(samples);
+        var missing = samples.FindAll(each => each is { IsSettled: true, Used: null });
+        var unready = samples.FindAll(each => !each.IsSettled);
         var ratio = Ratio(measured);
         var counted = measured.Count;
         if (missing.Count > 0 || (unready.Count > 0 && ratio > 1))
         {
             var supposed = new List<(decimal Used, decimal Requested)>(measured);
-            supposed.AddRange(missing.Select(request => (ratio < 1 ? Target(request) : 0, request)));
-            if (ratio > 1) supposed.AddRange(unready.Select(request => (0m, request)));
+            supposed.AddRange(missing.Select(each => (ratio < 1 ? Target(each.Requested) : 0, each.Requested)));
+            if (ratio > 1) supposed.AddRange(unready.Select(each => (0m, each.Requested)));
             var cautious = Ratio(supposed);
-            if (IsClose(cautious) || (ratio > 1) != (cautious > 1)) return new(present, status);
+            if (IsClose(cautious) || (ratio > 1) != (cautious > 1)) return present;
             (ratio, counted) = (cautious, supposed.Count);
         }
 
-        if (IsClose(ratio)) return new(present, status);
+        if (IsClose(ratio)) return present;
         var replicas = Whole(ratio * counted);
         // Pods that were left out must not turn more load into fewer pods, or the other way round.
-        return new((ratio > 1 && replicas < present) || (ratio < 1 && replicas > present) ? present : replicas, status);
+        return (ratio > 1 && replicas < present) || (ratio < 1 && replicas > present) ? present : replicas;
 
         decimal Target(decimal request) => target.Type == MetricTargetType.Utilization ? Math.Max(1, wanted) * request : wanted;
 
-        decimal Ratio(List<(decimal Used, decimal Requested)> of) =>
-            of.Sum(each => each.Used) / (target.Type == MetricTargetType.Utilization ? of.Sum(each => each.Requested) * wanted : of.Count * wanted);
+        decimal Ratio(List<(decimal Used, decimal Requested)> of) => Divide(
+            of.Sum(each => each.Used),
+            target.Type == MetricTargetType.Utilization ? of.Sum(each => each.Requested) * wanted : of.Count * wanted);
     }
+
+    // Another server's values may be negative, or so far above a tiny target that the quotient would overflow.
+    static decimal Divide(decimal value, decimal target) =>
+        value <= 0 ? 0 : value / int.MaxValue > target ? int.MaxValue : value / target;
+
+    static Quantity InThousandths(decimal value) =>
+        Quantity.FromMillicores((long)Math.Clamp(value * 1000, long.MinValue, long.MaxValue));
 
     static MetricValueStatus Current(List<(decimal Used, decimal Requested)> measured, string resource, MetricTarget target)
     {
@@ -102,6 +158,8 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
         Resource = metric is { Type: MetricType.Resource, Resource: { } resource } ? new() { Name = resource.Name, Current = current } : null,
         ContainerResource = metric is { Type: MetricType.ContainerResource, ContainerResource: { } part } ? new() { Name = part.Name, Container = part.Container, Current = current } : null,
         Object = metric is { Type: MetricType.Object, Object: { } of } ? new() { DescribedObject = of.DescribedObject, Metric = of.Metric, Current = current } : null,
+        Pods = metric.Pods is { } pods ? new() { Metric = pods.Metric, Current = current } : null,
+        External = metric.External is { } external ? new() { Metric = external.Metric, Current = current } : null,
     };
 
     // Where a byte was requested, the use of a gigabyte is beyond all numbers of pods.

@@ -10,6 +10,9 @@ public sealed record Usage
 
     /// <summary>Requests a second by Ingress and HTTPRoute, over all ingress hosts; null when no host says anything.</summary>
     public IReadOnlyDictionary<ResourceKey, decimal>? Requests { get; init; }
+
+    /// <summary>What the custom and external metrics APIs have responded.</summary>
+    public IReadOnlyDictionary<MetricQuery, MetricValues>? Queried { get; init; }
 }
 
 /// <param name="Memory">Bytes.</param>

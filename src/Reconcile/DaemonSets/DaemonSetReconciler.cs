@@ -32,10 +32,13 @@ public static class DaemonSetReconciler
             if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now) checks.Add(due);
             else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it is not meant for");
+            else if (set.FollowsKubernetes() && byNode[on].Any(other => Precedes(other, pod)))
+                Remove(pod, "is a second pod of its revision on its node");
         }
 
         var rollout = new DaemonRollout(set, revisions.Update.Name, nodes, byNode, now);
-        foreach (var pod in rollout.Old()) Remove(pod, "makes room for the present revision");
+        foreach (var pod in rollout.Old().Where(pod => !operations.Contains(new Delete(pod.Key, pod.Metadata.Uid))))
+            Remove(pod, "makes room for the present revision");
         foreach (var node in rollout.Bare())
         {
             if (refusal is null) operations.Add(new Create(New(node)));
@@ -64,11 +67,17 @@ public static class DaemonSetReconciler
     static bool Fits(DaemonSet set, Node node, Func<Taint, bool> counts)
     {
         var spec = DaemonPods.For(set.Spec.Template.Spec, node.Name);
-        return spec.NodeSelector.All(pair => node.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value)
+        return (spec.NodeName ?? node.Name) == node.Name
+            && spec.NodeSelector.All(pair => node.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value)
             && set.Spec.Template.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is var required
             && (required is null || required.NodeSelectorTerms.Any(term => term.Matches(node.Name, node.Metadata.Labels)))
             && node.Taints().All(taint => !counts(taint) || spec.Tolerations.Any(toleration => toleration.Tolerates(taint)));
     }
+
+    // Adoption can bring two of one revision together.
+    static bool Precedes(Pod other, Pod pod) => !other.IsTerminal() && !other.IsBeingDeleted()
+        && TemplateRevisions.NameOn(other) == TemplateRevisions.NameOn(pod)
+        && (other.Metadata.CreationTimestamp, other.Key).CompareTo((pod.Metadata.CreationTimestamp, pod.Key)) < 0;
 
     static string? NodeOf(Pod pod) => pod.Spec.NodeName ?? DaemonPods.NodeOf(pod.Spec);
 

@@ -13,7 +13,8 @@ sealed record Rollout(int New, IReadOnlyDictionary<string, int> Old)
     /// <param name="runs">Whether a pod of a ReplicaSet may still run.</param>
     public static Rollout Next(Deployment deployment, ReplicaSet? current, IReadOnlyList<ReplicaSet> old, Func<ReplicaSet, bool> runs) => deployment.Spec.Paused ? Paused(deployment.Spec, current, old) : deployment.Spec.Strategy.Type switch
     {
-        DeploymentStrategyType.RollingUpdate => Rolling(deployment.Spec, current, old),
+        DeploymentStrategyType.RollingUpdate =>
+            ProportionalScaling.Of(deployment, current, old) ?? Rolling(deployment.Spec, current, old),
         DeploymentStrategyType.Recreate => Recreated(deployment.Spec, current, old, runs),
     };
 

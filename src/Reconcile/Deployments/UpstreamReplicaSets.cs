@@ -9,8 +9,8 @@ namespace Orchestrator.Reconcile.Deployments;
 /// <summary>What kubectl and Helm read from a Deployment's ReplicaSets.</summary>
 static class UpstreamReplicaSets
 {
-    const string DesiredReplicas = "deployment.kubernetes.io/desired-replicas";
-    const string MaxReplicas = "deployment.kubernetes.io/max-replicas";
+    public const string DesiredReplicas = "deployment.kubernetes.io/desired-replicas";
+    public const string MaxReplicas = "deployment.kubernetes.io/max-replicas";
 
     /// <summary>Annotations that say where one ReplicaSet stands, and must never reach another.</summary>
     public static bool IsProgress(string annotation) =>

@@ -27,6 +27,7 @@ public static class ChangeEvents
             is Pod
                 or Node
                 or ReplicaSet
+                or ReplicationController
                 or StatefulSet
                 or DaemonSet
                 or Job

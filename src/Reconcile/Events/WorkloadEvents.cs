@@ -17,7 +17,9 @@ static class WorkloadEvents
             .Concat(
                 change.After switch
                 {
-                    ReplicaSet set => OfReplicaSet(change.Before as ReplicaSet, set, change.Author, state),
+                    ReplicaSet set => OfReplicas(change)
+                        .Concat(OfReplicaSet(change.Before as ReplicaSet, set, change.Author, state)),
+                    ReplicationController => OfReplicas(change),
                     StatefulSet set => Refused(change, set.Spec.Template, state),
                     DaemonSet set => Refused(change, set.Spec.Template, state),
                     Job job => Refused(change, job.Spec.Template, state)
@@ -51,18 +53,20 @@ static class WorkloadEvents
             : Normal(owner, "SuccessfulCreate", $"Created {what}");
     }
 
+    static IEnumerable<Occurrence> OfReplicas(Change change) =>
+        ReplicaOwner.From(change.After) is { } set
+        && ChangeEvents.Became(
+            ReplicaOwner.From(change.Before)?.Status.Conditions,
+            set.Status.Conditions,
+            ReplicaSetConditions.ReplicaFailure,
+            ConditionStatus.True
+        )
+            is { } failure
+            ? [Warning(set.Resource, "FailedCreate", $"Error creating: {failure.Message}")]
+            : [];
+
     static IEnumerable<Occurrence> OfReplicaSet(ReplicaSet? before, ReplicaSet set, string author, ClusterState state)
     {
-        if (
-            ChangeEvents.Became(
-                before?.Status.Conditions,
-                set.Status.Conditions,
-                ReplicaSetConditions.ReplicaFailure,
-                ConditionStatus.True
-            ) is
-            { } failure
-        )
-            yield return Warning(set, "FailedCreate", $"Error creating: {failure.Message}");
         if (author != nameof(Controller.Deployments) || OwnerOf(set, state) is not { } deployment)
             yield break;
 
@@ -174,5 +178,6 @@ static class WorkloadEvents
     static Occurrence Warning(Resource workload, string reason, string message) =>
         Occurrence.Warning(workload, ControllerOf(workload), reason, message);
 
-    static string ControllerOf(Resource workload) => $"{workload.Kind.ToLowerInvariant()}-controller";
+    static string ControllerOf(Resource workload) =>
+        workload is ReplicationController ? "replication-controller" : $"{workload.Kind.ToLowerInvariant()}-controller";
 }

@@ -40,11 +40,12 @@ public static class EvictionReconciler
     /// <param name="spare">How many pods each set can still do without.</param>
     static bool MayGo(ClusterState state, Pod pod, Budgets budgets, Dictionary<string, int> spare, DateTimeOffset now)
     {
-        if (pod.Metadata.Controller() is not { Kind: ReplicaSet.KindName } owner || state.Find<ReplicaSet>(ReplicaSet.KindName, pod.Namespace, owner.Name) is not { } set) return budgets.Allow([pod]);
+        if (pod.Metadata.Controller() is not { } owner || ReplicaOwner.Controlling(state, pod) is not { } set)
+            return budgets.Allow([pod]);
         var serves = pod.IsAvailable(set.Spec.MinReadySeconds, now);
         if (!spare.TryGetValue(owner.Uid, out var left))
         {
-            left = spare[owner.Uid] = state.ControlledBy<Pod>(Pod.KindName, set).Count(each => !each.IsTerminal() && each.IsAvailable(set.Spec.MinReadySeconds, now)) - (set.Spec.Replicas ?? 1);
+            left = spare[owner.Uid] = state.ControlledBy<Pod>(Pod.KindName, set.Resource).Count(each => !each.IsTerminal() && each.IsAvailable(set.Spec.MinReadySeconds, now)) - (set.Spec.Replicas ?? 1);
         }
 
         if (serves) left--;
@@ -55,6 +56,6 @@ public static class EvictionReconciler
         return true;
 
         // With one replica a node there is no place for another. Only a budget says that fewer will do, and the last one stays whatever it says.
-        bool MayBeMissed() => budgets.Cover(pod) && left + (set.Spec.Replicas ?? 1) > 0 && Replacement.FindsNoNode(state, set);
+        bool MayBeMissed() => budgets.Cover(pod) && left + (set.Spec.Replicas ?? 1) > 0 && Replacement.FindsNoNode(state, set.Resource);
     }
 }

@@ -2,6 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Garbage;
 
@@ -25,7 +26,9 @@ public abstract record GarbageTask
         return
         [
             .. objects.Where(OwnerFinalizers.AreDue).Select(owner => new OwnerFinalizers(owner.Key)),
-            .. objects.Where(UpstreamFinalizers.AreDue).Select(each => new UpstreamFinalizers(each.Key)),
+            .. objects
+                .Where(each => UpstreamFinalizers.AreDue(state, each))
+                .Select(each => new UpstreamFinalizers(each.Key)),
             .. state.OwnerUids().Select(uid => new Dependents(uid)),
             .. namespaces.Where(name => NamespaceContent.IsDue(state, name)).Select(name => new NamespaceContent(name)),
             .. state
@@ -49,11 +52,17 @@ public abstract record GarbageTask
         if (isGoing && resource.Metadata.Uid is { } uid && state.OwnedBy(uid).Any())
             yield return new Dependents(uid);
 
+        if (resource is Job && (change.After is null || resource.Metadata.DeletionTimestamp is not null))
+        {
+            foreach (var pod in state.OwnedBy(resource.Metadata.Uid ?? "").Where(each => each.AwaitsFinalizers()))
+                yield return new UpstreamFinalizers(pod.Key);
+        }
+
         if (change.After is { } after)
         {
             if (OwnerFinalizers.AreDue(after))
                 yield return new OwnerFinalizers(after.Key);
-            if (UpstreamFinalizers.AreDue(after))
+            if (UpstreamFinalizers.AreDue(state, after))
                 yield return new UpstreamFinalizers(after.Key);
             foreach (var reference in after.Metadata.OwnerReferences)
             {
@@ -86,5 +95,6 @@ public abstract record GarbageTask
         && ReferenceEquals(before.Metadata.Finalizers, after.Metadata.Finalizers)
         && before.Metadata.DeletionTimestamp == after.Metadata.DeletionTimestamp
         && before.AwaitsFinalizers() == after.AwaitsFinalizers()
+        && ReferenceEquals((before as Namespace)?.Spec, (after as Namespace)?.Spec)
         && (before as Pod)?.Spec.NodeName == (after as Pod)?.Spec.NodeName;
 }

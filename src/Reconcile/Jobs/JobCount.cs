@@ -1,64 +1,134 @@
-using System.Globalization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Jobs;
 
-/// <summary>What has come of a job's pods so far: each that has ended is counted once, and what was counted stays when the pod is deleted.</summary>
-/// <param name="Fatal">Why the job has failed by a pod's failure that its policy calls fatal; null when none is.</param>
-/// <param name="FailedSince">When pods failed since one last succeeded, also those whose failures count as nothing: the next pod waits the longer, the more they are.</param>
-sealed record JobCount(int Succeeded, int Failed, SortedSet<int> Completed, IReadOnlyList<string> Counted, string? Fatal, IReadOnlyList<DateTimeOffset> FailedSince)
+/// <summary>
+/// What a job's pods have come to. Each is counted once, and the count stays when the pod is deleted.
+/// </summary>
+sealed class JobCount
 {
-    public static JobCount Of(Job job, IReadOnlyList<Pod> pods)
-    {
-        var status = job.Status;
-        var before = status.CountedPods.ToHashSet(StringComparer.Ordinal);
-        var completed = Indexes.Read(status.CompletedIndexes, job.Spec.Completions ?? 0);
-        var (succeeded, failed) = (status.Succeeded, status.Failed);
-        var counted = new List<string>();
-        string? fatal = null;
-        var failures = new List<DateTimeOffset>();
-        DateTimeOffset? success = null;
-        foreach (var pod in pods.Where(pod => pod.IsTerminal()))
-        {
-            var uid = pod.Metadata.Uid ?? "";
-            var isNew = !before.Contains(uid);
-            if (isNew && pod.IsBeingDeleted()) continue; // it was stopped, and many a program ends with 0 when it is asked to
-            counted.Add(uid);
-            if (pod.Status.Phase == PodPhase.Succeeded)
-            {
-                if (EndOf(pod) is { } well && !(well < success)) success = well;
-                if (!isNew) continue;
-                if (job.Spec.CompletionMode == CompletionMode.NonIndexed) succeeded++;
-                else if (IndexOf(pod) is { } index && index < job.Spec.Completions) completed.Add(index);
-                continue;
-            }
+    static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(10),
+        MaxBackoff = TimeSpan.FromMinutes(6);
 
-            if (EndOf(pod) is { } end) failures.Add(end);
-            var action = ActionOf(job, pod);
-            if (action == PodFailureAction.FailJob) fatal ??= $"pod {pod.Name} failed in a way that the job's podFailurePolicy calls the end of it";
-            if (action == PodFailureAction.Ignore) continue;
-            if (isNew) failed++;
+    readonly Job _job;
+    readonly List<DateTimeOffset> _failures = [];
+    DateTimeOffset? _lastSuccess;
+
+    public JobCount(Job job, IReadOnlyList<Pod> pods)
+    {
+        (_job, Succeeded, Failed) = (job, job.Status.Succeeded, job.Status.Failed);
+        Completed = JobIndexes.Read(job.Status.CompletedIndexes, job.Spec.Completions ?? 0);
+        FailedIndexes = JobIndexes.Read(job.Status.FailedIndexes, job.Spec.Completions ?? 0);
+        var before = job.Status.CountedPods.ToHashSet(StringComparer.Ordinal);
+        foreach (var pod in pods)
+            Add(pod, isNew: !before.Contains(pod.Metadata.Uid ?? ""));
+        if (job.Spec.CompletionMode == CompletionMode.Indexed)
+            Succeeded = Completed.Count;
+        if (job.Spec.BackoffLimitPerIndex is { } limit)
+            CountIndexes(pods, limit);
+    }
+
+    public int Succeeded { get; private set; }
+
+    public int Failed { get; private set; }
+
+    public SortedSet<int> Completed { get; }
+
+    public SortedSet<int> FailedIndexes { get; }
+
+    /// <summary>The uids of the pods that are counted by now.</summary>
+    public HashSet<string> Counted { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Why a FailJob rule ends the job; null if none does.</summary>
+    public string? Fatal { get; private set; }
+
+    /// <summary>With backoffLimitPerIndex: the attempts so far at each index that is not finished.</summary>
+    public Dictionary<int, IndexAttempts> Attempts { get; } = [];
+
+    /// <summary>When the back-off for the failures since the last success ends, ignored ones included.</summary>
+    public DateTimeOffset? BackoffEnd() =>
+        _job.Spec.BackoffLimitPerIndex is null && _failures.FindAll(end => !(end <= _lastSuccess)) is [_, ..] recent
+            ? recent.Max() + Backoff(recent.Count)
+            : null;
+
+    public bool IsFinished(int index) => Completed.Contains(index) || FailedIndexes.Contains(index);
+
+    public bool Has(Pod pod) => Counted.Contains(pod.Metadata.Uid ?? "");
+
+    static TimeSpan Backoff(int failures) =>
+        TimeSpan.FromTicks(Math.Min(MaxBackoff.Ticks, FirstBackoff.Ticks << Math.Clamp(failures - 1, 0, 10)));
+
+    void Add(Pod pod, bool isNew)
+    {
+        if (isNew && !IsDue(pod))
+            return;
+        Counted.Add(pod.Metadata.Uid ?? "");
+        if (pod.Status.Phase == PodPhase.Succeeded)
+        {
+            if (EndOf(pod) is { } success && !(success < _lastSuccess))
+                _lastSuccess = success;
+            if (isNew && _job.Spec.CompletionMode == CompletionMode.NonIndexed)
+                Succeeded++;
+            else if (isNew && JobPods.IndexOf(_job, pod) is { } index && !FailedIndexes.Contains(index))
+                Completed.Add(index);
+            return;
         }
 
-        if (job.Spec.CompletionMode == CompletionMode.Indexed) succeeded = completed.Count;
-        return new JobCount(succeeded, failed, completed, counted, fatal, [.. failures.Where(end => !(end <= success))]);
+        if (EndOf(pod) is { } end)
+            _failures.Add(end);
+        var (action, cause) = FailurePolicy.Match(_job, pod);
+        if (action == PodFailureAction.FailJob)
+            Fatal ??= cause;
+        if (isNew && action != PodFailureAction.Ignore)
+            Failed++;
     }
 
-    public static int? IndexOf(Pod pod) => int.TryParse(pod.Metadata.Annotations.GetValueOrDefault(Job.IndexKey), NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : null;
+    // A pod that was stopped counts as nothing, since many a program exits with 0 when it is asked to. Only in a job of
+    // the Kubernetes API does it count, unless the job stopped it itself and so removed the finalizer.
+    bool IsDue(Pod pod) =>
+        pod.IsBeingDeleted()
+            ? _job.FollowsKubernetes()
+                && JobTracking.IsTracked(pod)
+                && !(JobPods.IsTerminating(pod) && JobPods.ReplacesOnlyStopped(_job))
+            : pod.IsTerminal();
 
-    static PodFailureAction ActionOf(Job job, Pod pod) => job.Spec.PodFailurePolicy?.Rules.FirstOrDefault(rule => Fits(rule, pod))?.Action ?? PodFailureAction.Count;
-
-    static bool Fits(PodFailureRule rule, Pod pod)
+    void CountIndexes(IReadOnlyList<Pod> pods, int limit)
     {
-        if (rule.OnExitCodes is not { } codes) return rule.OnPodConditions.Any(each => pod.Status.Conditions.Find(each.Type)?.Status == each.Status);
-        return pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
-            .Where(each => codes.ContainerName is null || each.Name == codes.ContainerName)
-            .Any(each => each.State.Terminated is { ExitCode: not 0 and var code } && codes.Values.Contains(code) == (codes.Operator == ExitCodeOperator.In));
+        foreach (var pod in pods)
+        {
+            if (JobPods.IndexOf(_job, pod) is not { } index || Completed.Contains(index))
+                continue;
+            var attempts = IndexAttempts.Before(pod);
+            if (Has(pod))
+            {
+                var action = FailurePolicy.Match(_job, pod).Action;
+                attempts = attempts.AfterFailure(isIgnored: action == PodFailureAction.Ignore);
+                attempts = attempts with { BackoffEnd = EndOf(pod) + Backoff(attempts.Total) };
+                if (action == PodFailureAction.FailIndex || attempts.Failures > limit)
+                    FailedIndexes.Add(index);
+            }
+
+            // A retry has the numbers of the pod that it replaces, and takes over from it.
+            if (
+                !Attempts.TryGetValue(index, out var known)
+                || attempts.Total > known.Total
+                || (attempts.Total == known.Total && JobPods.IsActive(pod))
+            )
+                Attempts[index] = attempts;
+        }
+
+        foreach (var index in FailedIndexes)
+            Attempts.Remove(index);
     }
 
-    // One that its node has refused or evicted may have no container that has ended.
-    static DateTimeOffset? EndOf(Pod pod) => pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses).Select(each => each.State.Terminated?.FinishedAt).Max()
-        ?? pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime ?? pod.Metadata.CreationTimestamp;
+    // One that its node has rejected or evicted may have no container that has ended.
+    static DateTimeOffset? EndOf(Pod pod) =>
+        pod.IsTerminal()
+            ? pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
+                .Max(each => each.State.Terminated?.FinishedAt)
+                ?? pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime
+                ?? pod.Metadata.CreationTimestamp
+            : pod.Metadata.DeletionTimestamp?.AddSeconds(-(pod.Metadata.DeletionGracePeriodSeconds ?? 0));
 }

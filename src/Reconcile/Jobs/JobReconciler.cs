@@ -1,4 +1,3 @@
-using System.Globalization;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -9,135 +8,264 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Reconcile.Jobs;
 
 /// <summary>
-/// Runs a job's pods until enough of them have ended well, or the job has failed. A pod that is deleted before it has ended is made anew and counts as nothing. Source: Kubernetes, "Jobs",
-/// and pkg/controller/job.
+/// Runs a job's pods until enough of them have succeeded, or the job has failed. Source: Kubernetes, "Jobs", and
+/// pkg/controller/job.
 /// </summary>
 public static class JobReconciler
 {
-    const int DefaultBackoffLimit = 6;
-
-    /// <summary>Pods created in one step, so that one command stays small.</summary>
+    /// <summary>Pods created or updated in one step, so that one command stays small.</summary>
     const int BatchSize = 250;
 
-    /// <summary>Ended pods that a job keeps to be looked at while it runs. Its status names each of them, and is written whenever another one ends.</summary>
+    /// <summary>
+    /// Ended pods that a job keeps while it runs. Its status names each, and is written whenever one ends.
+    /// </summary>
     const int KeptPods = 1000;
-
-    /// <summary>The wait after the first failure, doubled by each further one.</summary>
-    static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(10);
-
-    static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(6);
 
     public static Plan Reconcile(ClusterState state, Job job, DateTimeOffset now, Ids ids)
     {
-        var pods = state.ControlledBy<Pod>(Pod.KindName, job).ToList();
-        var active = pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
-        if (job.IsFinished()) return Finished(job, active, now);
+        var pods = job.IsManagedExternally() ? [] : state.ControlledBy<Pod>(Pod.KindName, job).ToList();
+        if (job.IsFinished())
+            return Finished(job, pods, now);
+        return job.IsManagedExternally() ? Plan.Nothing : new Step(state, job, pods, now, ids).Decide();
+    }
 
-        var count = JobCount.Of(job, pods);
-        var operations = new List<Operation>();
-        var because = new List<string>();
-        DateTimeOffset? next = null;
-        var conditions = job.Status.Conditions;
-        DateTimeOffset? start = job.Spec.Suspend ? null : job.Status.StartTime ?? now;
-        var deadline = job.Spec.ActiveDeadlineSeconds is { } seconds ? start?.AddSeconds(seconds) : null;
-        var failure = Failure(job, active, count, deadline, now);
-        var complete = failure is null && IsComplete(job, active, count);
+    /// <summary>A finished job keeps its ended pods, to be looked at, until it is itself removed.</summary>
+    static Plan Finished(Job job, List<Pod> pods, DateTimeOffset now)
+    {
+        List<Operation> operations = [.. Untrack(pods).Operations];
+        operations.AddRange(pods.Where(JobPods.IsActive).Select(pod => new Delete(pod.Key, pod.Metadata.Uid)));
+        if (job.Spec.TtlSecondsAfterFinished is not { } ttl || job.FinishTime() is not { } ended)
+            return operations.Count == 0 ? Plan.Nothing : new Plan(operations, "its pods are no longer needed");
+        var expiry = ended.AddSeconds(ttl);
+        return expiry > now
+            ? new Plan(operations, "", expiry)
+            : new Plan([.. operations, new Delete(job.Key, job.Metadata.Uid)], $"finished {ttl} s ago");
+    }
 
-        if (failure is not null || complete || job.Spec.Suspend)
+    static Plan Untrack(IEnumerable<Pod> pods) =>
+        PlanBatch.Combine(
+            pods.Where(JobTracking.IsTracked).Select(pod => new Plan([new Update(JobTracking.Untracked(pod))])),
+            DateTimeOffset.MinValue
+        );
+
+    sealed class Step(ClusterState state, Job job, List<Pod> pods, DateTimeOffset now, Ids ids)
+    {
+        readonly JobCount _count = new(job, pods);
+        readonly List<Pod> _active = pods.FindAll(JobPods.IsActive);
+        readonly List<Pod> _terminating = pods.FindAll(JobPods.IsTerminating);
+        readonly List<Pod> _stopped = [],
+            _created = [];
+        readonly List<string> _because = [];
+        readonly List<DateTimeOffset?> _checks = [];
+        IReadOnlyList<Condition> _conditions = job.Status.Conditions;
+
+        /// <summary>
+        /// A job of <c>orch apply</c> that uses none of the later fields has the status of the first release.
+        /// </summary>
+        bool HasUpstreamStatus =>
+            job.FollowsKubernetes()
+            || job.Spec is not { PodReplacementPolicy: null, SuccessPolicy: null, BackoffLimitPerIndex: null };
+
+        public Plan Decide()
         {
-            foreach (var pod in active) operations.Add(new Delete(pod.Key, pod.Metadata.Uid));
+            DateTimeOffset? start = job.Spec.Suspend ? null : job.Status.StartTime ?? now;
+            var deadline = job.Spec.ActiveDeadlineSeconds is { } seconds
+                ? start?.AddSeconds(Math.Min(seconds, int.MaxValue))
+                : null;
+            var ending = JobEnding.Of(job, _active, _count, deadline <= now);
+            if (ending is not null || job.Spec.Suspend)
+                Stop(_active);
+            else
+                Scale(deadline);
+
+            // An ending does not wait for the outcome of pods that are still terminating.
+            var abandoned = ending is null
+                ? []
+                : _terminating.FindAll(pod => JobTracking.IsTracked(pod) && !_count.Has(pod));
+            var failed = _count.Failed;
+            if (ending is { IsSuccess: false } && job.FollowsKubernetes())
+                failed += _stopped.Count + abandoned.Count;
+            if (ending is not null)
+                End(ending);
+            else if (job.Spec.Suspend != _conditions.IsTrue(JobConditions.Suspended))
+                Set(
+                    JobConditions.Suspended,
+                    job.Spec.Suspend,
+                    job.Spec.Suspend ? "JobSuspended" : "JobResumed",
+                    job.Spec.Suspend ? "the job's pods are stopped" : "the job goes on"
+                );
+
+            var expired = Expired();
+            var status = Observed(expired) with { Failed = failed, StartTime = start };
+            List<Operation> operations =
+            [
+                .. _stopped
+                    .Concat(abandoned)
+                    .Where(JobTracking.IsTracked)
+                    .Select(pod => new Update(JobTracking.Untracked(pod))),
+                .. Untrack(pods.Where(pod => IsAccounted(pod, ending))).Operations,
+                .. _stopped.Select(pod => new Delete(pod.Key, pod.Metadata.Uid)),
+                .. _created.Select(pod => new Create(pod)),
+                .. ModelJson.Same(status, job.Status)
+                    ? []
+                    : (Operation[])[new UpdateStatus(job with { Status = status })],
+                .. expired.Select(pod => new Delete(pod.Key, pod.Metadata.Uid)),
+            ];
+            var next = _checks.Where(time => time > now).Min();
+            return operations.Count == 0 && next is null
+                ? Plan.Nothing
+                : new(operations, string.Join("; ", _because), next);
         }
-        else
+
+        // Each tracked pod is written whole. Their changes wake the job for the rest.
+        void Stop(IEnumerable<Pod> surplus) =>
+            _stopped.AddRange(JobTracking.IsUsedBy(job) ? surplus.Take(BatchSize) : surplus);
+
+        void Scale(DateTimeOffset? deadline)
         {
-            var wait = count.FailedSince.Count > 0 ? count.FailedSince.Max() + Delay(count.FailedSince.Count) : (DateTimeOffset?)null;
-            Fill(wait > now ? wait : null);
-            next = Earliest(deadline, wait > now ? wait : null);
+            _checks.Add(deadline);
+            var left =
+                job.Spec.Completions is { } completions ? Math.Max(0, completions - _count.Succeeded)
+                : _count.Succeeded > 0 ? _active.Count
+                : int.MaxValue;
+            var wanted = Math.Min(job.Spec.Parallelism ?? 1, left);
+            var ranked = _active
+                .OrderBy(pod => pod.IsReady())
+                .ThenByDescending(pod => pod.Metadata.CreationTimestamp)
+                .ThenBy(pod => pod.Name, StringComparer.Ordinal)
+                .ToList();
+            var redundant = Redundant(ranked);
+            Stop(redundant.Concat(ranked.Where(pod => !redundant.Contains(pod)).SkipLast(wanted)));
+            if (_stopped.Count > 0 || job.Metadata.DeletionTimestamp is not null)
+                return;
+
+            var occupying = _active.Concat(_terminating.Where(HoldsItsPlace)).ToList();
+            var backoffEnd = _count.BackoffEnd();
+            _checks.Add(backoffEnd);
+            if (wanted > occupying.Count && !(backoffEnd > now))
+                Create(occupying, Math.Min(BatchSize, wanted - occupying.Count));
         }
 
-        if (failure is { } why) conditions = Ended(JobConditions.Failed, why.Reason, why.Message);
-        else if (complete) conditions = Ended(JobConditions.Complete, "CompletionsReached", $"{count.Succeeded} pods have ended well");
-        else if (job.Spec.Suspend != conditions.IsTrue(JobConditions.Suspended))
-            conditions = With(JobConditions.Suspended, job.Spec.Suspend, job.Spec.Suspend ? "JobSuspended" : "JobResumed", job.Spec.Suspend ? "the job's pods are stopped" : "the job goes on");
+        /// <summary>
+        /// In an Indexed job: pods without an index, of a finished one, or beside a better pod of theirs.
+        /// </summary>
+        HashSet<Pod> Redundant(List<Pod> worstFirst) =>
+            new(
+                from same in job.Spec.CompletionMode == CompletionMode.Indexed
+                    ? worstFirst.GroupBy(pod => JobPods.IndexOf(job, pod))
+                    : []
+                from pod in same.SkipLast(same.Key is { } index && !_count.IsFinished(index) ? 1 : 0)
+                select pod,
+                ReferenceEqualityComparer.Instance
+            );
 
-        var forgotten = Forgotten(pods);
-        var made = operations.Count(operation => operation is Create) - operations.Count(operation => operation is Delete);
-        var status = job.Status with
-        {
-            Active = Math.Max(0, active.Count + made),
-            Ready = failure is null && !complete && !job.Spec.Suspend ? active.Count(pod => pod.IsReady()) : 0,
-            Succeeded = count.Succeeded,
-            Failed = count.Failed + (failure is not null && job.FollowsKubernetes() ? active.Count : 0), // upstream counts those that the failure stops
-            CompletedIndexes = Indexes.Write(count.Completed),
-            CountedPods = [.. count.Counted.Except(forgotten.Select(pod => pod.Metadata.Uid ?? ""))], // they go in the same command
-            StartTime = start,
-            CompletionTime = complete ? now : null,
-            Conditions = conditions,
-        };
-        if (!ModelJson.Same(status, job.Status)) operations.Add(new UpdateStatus(job with { Status = status }));
-        operations.AddRange(forgotten.Select(pod => new Delete(pod.Key, pod.Metadata.Uid)));
-        return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), next);
+        // A job of orch apply that did not ask for it is not held up by a lost node.
+        bool HoldsItsPlace(Pod terminating) =>
+            JobPods.ReplacesOnlyStopped(job)
+            && (
+                job.FollowsKubernetes()
+                || job.Spec.PodReplacementPolicy is not null
+                || !JobPods.IsLost(state, terminating)
+            );
 
-        void Fill(DateTimeOffset? notBefore)
+        void Create(List<Pod> occupying, int missing)
         {
-            var left = job.Spec.Completions is { } wanted ? Math.Max(0, wanted - count.Succeeded) : count.Succeeded > 0 ? active.Count : int.MaxValue;
-            var most = Math.Min(job.Spec.Parallelism ?? 1, left);
-            foreach (var pod in active.OrderBy(pod => pod.IsReady()).ThenByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).Take(Math.Max(0, active.Count - most)))
-                operations.Add(new Delete(pod.Key, pod.Metadata.Uid));
-            var missing = Math.Min(BatchSize, most - active.Count);
-            if (missing <= 0 || notBefore is not null || job.Metadata.DeletionTimestamp is not null) return;
             if (NewPods.Refusal(job.Spec.Template, Limits.Of(state, job.Namespace)) is { } refusal)
             {
-                because.Add(refusal);
+                _because.Add(refusal);
                 return;
             }
 
-            foreach (var pod in JobPods.New(state, job, active, count.Completed, missing, ids)) operations.Add(new Create(pod));
-            because.Add($"{count.Succeeded} of {job.Spec.Completions?.ToString(CultureInfo.InvariantCulture) ?? "1"} done, {count.Failed} failed: creates {missing}");
+            var indexes =
+                job.Spec.CompletionMode == CompletionMode.Indexed
+                    ? PendingIndexes(occupying).Take(missing)
+                    : Enumerable.Repeat<int?>(null, missing);
+            _created.AddRange(indexes.Select(index => JobPods.New(state, job, index, _count, ids)));
+            if (_created.Count > 0)
+                _because.Add(
+                    $"{_count.Succeeded} of {job.Spec.Completions ?? 1} done, {_count.Failed} failed: creates {_created.Count}"
+                );
         }
 
-        IReadOnlyList<Condition> Ended(string type, string reason, string message)
+        IEnumerable<int?> PendingIndexes(List<Pod> occupying)
         {
-            because.Add($"{type}: {message}");
-            if (job.FollowsKubernetes()) conditions = With(type == JobConditions.Complete ? JobConditions.SuccessCriteriaMet : JobConditions.FailureTarget, true, reason, message);
-            return With(type, true, reason, message);
+            var taken = occupying.Select(pod => JobPods.IndexOf(job, pod)).ToHashSet();
+            for (var index = 0; index < job.Spec.Completions; index++)
+            {
+                if (taken.Contains(index) || _count.IsFinished(index))
+                    continue;
+                if (_count.Attempts.GetValueOrDefault(index)?.BackoffEnd is { } end && end > now)
+                    _checks.Add(end);
+                else
+                    yield return index;
+            }
         }
 
-        IReadOnlyList<Condition> With(string type, bool holds, string reason, string message) => conditions.With(new Condition
+        void End(JobEnding ending)
         {
-            Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = message, LastTransitionTime = now,
-        });
+            if (HasUpstreamStatus)
+            {
+                Set(ending.InterimCondition, true, ending.Reason, ending.Message);
+                if (_active.Count > 0 || _terminating.Exists(pod => !JobPods.IsLost(state, pod)))
+                    return;
+            }
+
+            Set(ending.FinalCondition, true, ending.Reason, ending.Message);
+            _because.Add($"{ending.FinalCondition}: {ending.Message}");
+        }
+
+        void Set(string type, bool holds, string reason, string message) =>
+            _conditions = _conditions.With(
+                new Condition
+                {
+                    Type = type,
+                    Status = holds ? ConditionStatus.True : ConditionStatus.False,
+                    Reason = reason,
+                    Message = message,
+                    LastTransitionTime = now,
+                }
+            );
+
+        /// <summary>
+        /// Whether nothing more is to be learned from a pod. The last of an index is kept for its annotations.
+        /// </summary>
+        bool IsAccounted(Pod pod, JobEnding? ending) =>
+            (_count.Has(pod) || (pod.IsBeingDeleted() && !JobPods.IsTerminating(pod)))
+            && (
+                ending is not null
+                || JobPods.IndexOf(job, pod) is not { } index
+                || !ReferenceEquals(_count.Attempts.GetValueOrDefault(index)?.Last, pod)
+            );
+
+        /// <summary>The ended pods that are older than those that are kept.</summary>
+        List<Pod> Expired() =>
+            [
+                .. pods.Where(pod => pod.IsTerminal() && !pod.AwaitsFinalizers() && !JobTracking.IsTracked(pod))
+                    .OrderByDescending(pod => pod.Metadata.CreationTimestamp)
+                    .ThenBy(pod => pod.Name, StringComparer.Ordinal)
+                    .Skip(KeptPods)
+                    .Take(BatchSize),
+            ];
+
+        JobStatus Observed(List<Pod> expired)
+        {
+            var counted = pods.Where(_count.Has).Select(pod => pod.Metadata.Uid ?? "");
+            var isFinished = _conditions.IsTrue(JobConditions.Complete) || _conditions.IsTrue(JobConditions.Failed);
+            return job.Status with
+            {
+                Active = _active.Count + _created.Count - _stopped.Count,
+                Ready = _active.Count(pod => pod.IsReady()) - _stopped.Count(pod => pod.IsReady()),
+                Terminating =
+                    !HasUpstreamStatus ? null
+                    : isFinished ? 0
+                    : _terminating.Count + _stopped.Count,
+                Succeeded = _count.Succeeded,
+                CompletedIndexes = JobIndexes.Write(_count.Completed, pairsAsRanges: !HasUpstreamStatus),
+                FailedIndexes = job.Spec.BackoffLimitPerIndex is null ? null : JobIndexes.Write(_count.FailedIndexes),
+                CountedPods = [.. counted.Except(expired.Select(pod => pod.Metadata.Uid ?? ""))], // they go in the same command
+                CompletionTime = _conditions.IsTrue(JobConditions.Complete) ? now : null,
+                Conditions = _conditions,
+            };
+        }
     }
-
-    /// <summary>The ended pods that are older than those that are kept.</summary>
-    static List<Pod> Forgotten(List<Pod> pods) =>
-        [.. pods.Where(pod => pod.IsTerminal() && !pod.AwaitsFinalizers()).OrderByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).Skip(KeptPods).Take(BatchSize)];
-
-    static (string Reason, string Message)? Failure(Job job, List<Pod> active, JobCount count, DateTimeOffset? deadline, DateTimeOffset now)
-    {
-        if (count.Fatal is { } fatal) return ("PodFailurePolicy", fatal);
-        var limit = job.Spec.BackoffLimit ?? DefaultBackoffLimit;
-        if (count.Failed > limit) return ("BackoffLimitExceeded", $"{count.Failed} pods have failed, and the limit is {limit}");
-        var restarts = active.Sum(pod => pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses).Sum(each => each.RestartCount));
-        if (job.Spec.Template.Spec.RestartPolicy == RestartPolicy.OnFailure && restarts > 0 && restarts >= limit) return ("BackoffLimitExceeded", $"containers were restarted {restarts} times, and the limit is {limit}");
-        return deadline <= now ? ("DeadlineExceeded", $"the job ran longer than {job.Spec.ActiveDeadlineSeconds} s") : null;
-    }
-
-    static bool IsComplete(Job job, List<Pod> active, JobCount count) => job.Spec.Completions is { } wanted
-        ? count.Succeeded >= wanted
-        : count.Succeeded > 0 && active.Count == 0;
-
-    /// <summary>What is over keeps its pods, to be looked at, until it is itself removed.</summary>
-    static Plan Finished(Job job, List<Pod> active, DateTimeOffset now)
-    {
-        var operations = active.Select(pod => (Operation)new Delete(pod.Key, pod.Metadata.Uid)).ToList();
-        var end = job.FinishTime();
-        if (job.Spec.TtlSecondsAfterFinished is not { } ttl || end is not { } ended) return operations.Count == 0 ? Plan.Nothing : new Plan(operations, $"{operations.Count} pods are no longer needed");
-        var gone = ended.AddSeconds(ttl);
-        if (gone > now) return new Plan(operations, "", gone);
-        return new Plan([.. operations, new Delete(job.Key, job.Metadata.Uid)], $"finished {ttl} s ago");
-    }
-
-    static TimeSpan Delay(int failures) => failures == 0 ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min(LongestDelay.Ticks, FirstDelay.Ticks << Math.Min(failures - 1, 10)));
-
-    static DateTimeOffset? Earliest(DateTimeOffset? left, DateTimeOffset? right) => left is null || right < left ? right : left;
 }

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Evictions;
@@ -51,7 +52,7 @@ public static class NodeHealth
         {
             var fenced = IsFenced(node, lease.Lost);
             var leaving = state.PodsOn(node.Name).Where(pod => !awaited || (IsStoppedByFence(node, pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
-            operations.AddRange(Left(node, leaving, present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
+            operations.AddRange(Left(node, leaving.Where(pod => !WaitsForNamedNode(state, pod)), present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
             // An earlier word that the node is back may still be on its way into the log.
             if (fenced && Freed(state, node).ToList() is [_, ..] freed) operations = [new Expect(node.Key, node.Metadata.Revision()), .. operations, .. freed];
         }
@@ -69,7 +70,12 @@ public static class NodeHealth
 
     static bool IsStoppedByFence(Node node, Pod pod) => Fencing.RunsAtMostOnce(pod) && Fencing.Covers(node, pod);
 
-    static bool IsUntouchedReplica(Pod pod) => pod.Status is { Phase: PodPhase.Pending, StartTime: null } && pod.Metadata.Controller()?.Kind == ReplicaSet.KindName;
+    static bool IsUntouchedReplica(Pod pod) => pod.Status is { Phase: PodPhase.Pending, StartTime: null } && ReplicaOwner.IsReplica(pod);
+
+    // Its replacement would be bound to the same node and deleted again, without end.
+    static bool WaitsForNamedNode(ClusterState state, Pod pod) => pod.Status.StartTime is null
+        && pod.Metadata.Controller() is { } reference
+        && WorkloadTraits.TemplateOf(state.OwnerOf(pod, reference))?.Spec.NodeName is not null;
 
     /// <param name="since">When the node was lost.</param>
     static IEnumerable<Operation> Left(Node node, IEnumerable<Pod> pods, DateTimeOffset since, DateTimeOffset now)
@@ -78,7 +84,9 @@ public static class NodeHealth
         {
             if (pod.IsReady()) yield return Readiness(pod, ConditionStatus.False, Lost, now); // also one that goes: else it is its service's last resort for as long as the node is away
             if (Fencing.WaitsForOperator(node, pod)) continue;
-            if (!pod.IsBeingDeleted() && Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now) yield return new Delete(pod.Key, pod.Metadata.Uid);
+            if (pod.IsBeingDeleted() || !(Tolerance.EndOf(pod, NodeConditions.Unreachable, since) <= now)) continue;
+            if (pod.FollowsKubernetes()) yield return Disrupted(pod, now);
+            yield return new Delete(pod.Key, pod.Metadata.Uid);
         }
     }
 
@@ -86,6 +94,14 @@ public static class NodeHealth
     static IEnumerable<Operation> Back(ClusterState state, Node node, DateTimeOffset now) => state.PodsOn(node.Name)
         .Where(pod => !pod.IsBeingDeleted() && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost })
         .Select(pod => Readiness(pod, ConditionStatus.True, null, now));
+
+    // It follows the update of the pod's readiness, which has checked the revision and changed it.
+    static UpdateStatus Disrupted(Pod pod, DateTimeOffset now)
+    {
+        var left = pod.IsReady() ? (Pod)Readiness(pod, ConditionStatus.False, Lost, now).Resource : pod;
+        var metadata = pod.IsReady() ? left.Metadata.Unversioned() : left.Metadata;
+        return Disruption.Mark(left with { Metadata = metadata }, "DeletionByTaintManager", "its node is lost", now);
+    }
 
     // Without its spec: all pods of a node are in one command.
     static UpdateStatus Readiness(Pod pod, ConditionStatus status, string? reason, DateTimeOffset now) => new(new Pod

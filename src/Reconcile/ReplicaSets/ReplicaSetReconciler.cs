@@ -8,15 +8,22 @@ using Orchestrator.Reconcile.Evictions;
 
 namespace Orchestrator.Reconcile.ReplicaSets;
 
-/// <summary>Keeps a ReplicaSet's number of living pods: creates what is missing, deletes what is too much, forgets what has failed.</summary>
+/// <summary>Keeps the number of living pods of a ReplicaSet or ReplicationController, and deletes ended ones.</summary>
 public static class ReplicaSetReconciler
 {
     /// <summary>Pods created in one step, so that one command stays small.</summary>
     const int BatchSize = 250;
 
-    public static Plan Reconcile(ClusterState state, ReplicaSet set, DateTimeOffset now, Ids ids)
+    /// <summary>On a pod: those with a lower number are scaled in first.</summary>
+    const string DeletionCost = "controller.kubernetes.io/pod-deletion-cost";
+
+    public static Plan Reconcile(ClusterState state, ReplicaSet set, DateTimeOffset now, Ids ids) =>
+        Reconcile(state, ReplicaOwner.Of(set), now, ids);
+
+    public static Plan Reconcile(ClusterState state, ReplicaOwner set, DateTimeOffset now, Ids ids)
     {
-        var controlled = state.ControlledBy<Pod>(Pod.KindName, set).ToLookup(pod => IsTakenOut(set, pod));
+        var owner = set.Resource;
+        var controlled = state.ControlledBy<Pod>(Pod.KindName, owner).ToLookup(pod => IsTakenOut(set, pod));
         var pods = controlled[false].ToList();
         var living = pods.Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
         var wanted = set.Spec.Replicas ?? 1;
@@ -25,15 +32,16 @@ public static class ReplicaSetReconciler
 
         foreach (var pod in controlled[true])
         {
-            operations.Add(new Update(pod with { Metadata = pod.Metadata with { OwnerReferences = [.. pod.Metadata.OwnerReferences.Where(owner => owner.Uid != set.Metadata.Uid)] } }));
+            operations.Add(new Update(pod.WithoutOwner(owner)));
             because.Add($"{pod.Name} is let go: its labels are others now");
         }
 
         // Pods that are asked to leave are replaced before they go, by Evictions.
         var staying = living.Where(pod => !Eviction.IsAsked(pod) || !Replacement.ComesFirst(state, set, pod)).ToList();
         var missing = Math.Min(BatchSize, wanted - staying.Count);
-        var refusal = missing > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, set.Namespace)) : null;
-        for (var i = 0; i < missing && refusal is null; i++) operations.Add(new Create(NewPods.Of(state, set.Spec.Template, set, $"{set.Name}-{ids.Ending()}", ids)));
+        var refusal = missing > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, owner.Namespace)) : null;
+        for (var i = 0; i < missing && refusal is null; i++)
+            operations.Add(new Create(NewPods.Of(state, set.Spec.Template, owner, NewName(), ids)));
         if (missing > 0) because.Add($"{staying.Count} of {wanted} pods: {(refusal is null ? $"creates {missing}" : refusal)}");
 
         var surplus = staying.Count - wanted;
@@ -50,14 +58,16 @@ public static class ReplicaSetReconciler
         }
 
         var status = Observed(set, living, now, out var nextCheck) with { Conditions = Conditions(set, refusal, now) };
-        if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set with { Status = status }));
+        if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set.WithStatus(status)));
         return operations.Count == 0 && nextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), nextCheck);
+
+        string NewName() => $"{owner.Name}-{ids.Ending()}";
     }
 
     /// <summary>Somebody has given the pod other labels, to look at it or to keep it: it runs on by itself.</summary>
-    static bool IsTakenOut(ReplicaSet set, Pod pod) => !set.Spec.Selector.Matches(pod.Metadata.Labels) && !pod.IsTerminal() && !pod.IsBeingDeleted();
+    static bool IsTakenOut(ReplicaOwner set, Pod pod) => !set.Spec.Selector.Matches(pod.Metadata.Labels) && !pod.IsTerminal() && !pod.IsBeingDeleted();
 
-    internal static IReadOnlyList<Condition> Conditions(ReplicaSet set, string? refusal, DateTimeOffset now) => refusal is null
+    internal static IReadOnlyList<Condition> Conditions(ReplicaOwner set, string? refusal, DateTimeOffset now) => refusal is null
         ? [.. set.Status.Conditions.Where(each => each.Type != ReplicaSetConditions.ReplicaFailure)]
         : set.Status.Conditions.With(new Condition
         {
@@ -68,7 +78,8 @@ public static class ReplicaSetReconciler
             LastTransitionTime = now,
         });
 
-    // Not placed, then not running, then not ready, then those that leave most others on their node, so that what stays is spread; then the youngest; the name decides last.
+    // Not placed, then not running, then not ready, then the cheapest, then those that leave most others on their node,
+    // so that what stays is spread; then the youngest; the name decides last.
     static IEnumerable<Pod> LeastUsefulFirst(List<Pod> living)
     {
         var others = living.GroupBy(pod => pod.Spec.NodeName).SelectMany(node => YoungestFirst(LeastReadyFirst(node)).Reverse().Index()).ToDictionary(each => each.Item.Name, each => each.Index, StringComparer.Ordinal);
@@ -76,21 +87,25 @@ public static class ReplicaSetReconciler
     }
 
     static IOrderedEnumerable<Pod> LeastReadyFirst(IEnumerable<Pod> pods) =>
-        pods.OrderBy(pod => pod.Spec.NodeName is not null).ThenBy(pod => pod.Status.Phase == PodPhase.Running).ThenBy(pod => pod.IsReady());
+        pods.OrderBy(pod => pod.Spec.NodeName is not null).ThenBy(pod => pod.Status.Phase == PodPhase.Running).ThenBy(pod => pod.IsReady())
+            .ThenBy(CostOf);
+
+    static int CostOf(Pod pod) =>
+        int.TryParse(pod.Metadata.Annotations.GetValueOrDefault(DeletionCost), out var cost) ? cost : 0;
 
     static IOrderedEnumerable<Pod> YoungestFirst(IOrderedEnumerable<Pod> pods) => pods.ThenByDescending(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal);
 
-    static ReplicaSetStatus Observed(ReplicaSet set, List<Pod> living, DateTimeOffset now, out DateTimeOffset? nextCheck)
+    static ReplicaSetStatus Observed(ReplicaOwner set, List<Pod> living, DateTimeOffset now, out DateTimeOffset? nextCheck)
     {
         var ready = living.Where(pod => pod.IsReady()).ToList();
         nextCheck = ready.NextAvailable(set.Spec.MinReadySeconds, now);
         return new ReplicaSetStatus
         {
             Replicas = living.Count,
-            FullyLabeledReplicas = set.FollowsKubernetes() ? living.Count(pod => set.Spec.Template.Metadata.Labels.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value)) : null,
+            FullyLabeledReplicas = set.Resource.FollowsKubernetes() ? living.Count(pod => set.Spec.Template.Metadata.Labels.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value)) : null,
             ReadyReplicas = ready.Count,
             AvailableReplicas = ready.Count(pod => pod.IsAvailable(set.Spec.MinReadySeconds, now)),
-            ObservedGeneration = set.Metadata.Generation,
+            ObservedGeneration = set.Resource.Metadata.Generation,
         };
     }
 }

@@ -3,6 +3,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Services;
 
@@ -54,8 +55,9 @@ public static class EndpointSliceReconciler
                 continue;
             }
 
-            var slice = Slice(service, family, i, wanted[i], old, ids);
-            if (old is not null && old.SameSpecAs(slice)) continue;
+            var slice = Slice(state, service, family, i, wanted[i], old, ids);
+            if (old is not null && old.SameSpecAs(slice) && Same(old.Metadata.Labels, slice.Metadata.Labels)
+                && Same(old.Metadata.Annotations, slice.Metadata.Annotations)) continue;
             operations.AddRange(AddedBy(slice, old, state));
             operations.Add(old is null ? new Create(slice) : new Update(slice));
         }
@@ -85,9 +87,31 @@ public static class EndpointSliceReconciler
     static List<EndpointSlice> Stored(ClusterState state, Service service, IpFamily family)
     {
         List<EndpointSlice> slices = [];
-        while (state.Find<EndpointSlice>(EndpointSlice.KindName, service.Namespace, NameOf(service, family, slices.Count)) is { } slice && slice.Metadata.Labels.GetValueOrDefault(EndpointSlice.ManagedByLabel) == EndpointSlice.ManagedByUs)
+        while (state.Find<EndpointSlice>(EndpointSlice.KindName, service.Namespace, NameOf(service, family, slices.Count)) is { } slice && IsOurs(slice))
             slices.Add(slice);
         return slices;
+    }
+
+    static bool IsOurs(EndpointSlice slice) => slice.Metadata.Labels.GetValueOrDefault(EndpointSlice.ManagedByLabel)
+        is EndpointSlice.ManagedByUs or EndpointSlice.ManagedByController or EndpointSlice.ManagedByMirror;
+
+    static bool Same(IReadOnlyDictionary<string, string> left, IReadOnlyDictionary<string, string> right) =>
+        left.Count == right.Count && left.All(each => right.GetValueOrDefault(each.Key) == each.Value);
+
+    /// <summary>
+    /// Those of the Service, or of the Endpoints that are mirrored, and the two that identify a slice.
+    /// </summary>
+    static Dictionary<string, string> LabelsOf(ClusterState state, Service service)
+    {
+        var mirrored = service.Spec.Selector.Count == 0 ? EndpointsReconciler.Find(state, service) : null;
+        var labels = new Dictionary<string, string>((mirrored ?? (Resource)service).Metadata.Labels)
+        {
+            [EndpointSlice.ServiceLabel] = service.Name,
+            [EndpointSlice.ManagedByLabel] = !service.FollowsKubernetes() ? EndpointSlice.ManagedByUs
+                : mirrored is null ? EndpointSlice.ManagedByController : EndpointSlice.ManagedByMirror,
+        };
+        if (service.FollowsKubernetes() && service.Spec.IsHeadless) labels[EndpointsReconciler.HeadlessLabel] = "";
+        return labels;
     }
 
     // Pods in the order of their creation: a new one goes to the end, so that those before stay where they are until one of them goes.
@@ -100,18 +124,20 @@ public static class EndpointSliceReconciler
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
             .GroupBy(each => string.Join(',', each.Ports.Select(port => $"{port.Name}={port.Port}/{port.Protocol}")))
             .OrderBy(group => group.Key, StringComparer.Ordinal)
-            .Select(group => new EndpointGroup(group.First().Ports, [.. group.Select(each => Listed(service, family, each.Pod))]))
+            .Select(group => new EndpointGroup(group.First().Ports, [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod)))]))
             .ToList();
         return parts.Count > 0 ? parts : [new EndpointGroup([], [])];
     }
 
-    static EndpointSlice Slice(Service service, IpFamily family, int number, EndpointGroup part, EndpointSlice? old, Ids ids) => new()
+    static EndpointSlice Slice(
+        ClusterState state, Service service, IpFamily family, int number, EndpointGroup part, EndpointSlice? old, Ids ids) => new()
     {
         Metadata = new ObjectMeta
         {
             Name = NameOf(service, family, number),
             Namespace = service.Namespace,
-            Labels = new Dictionary<string, string>(service.Metadata.Labels) { [EndpointSlice.ServiceLabel] = service.Name, [EndpointSlice.ManagedByLabel] = EndpointSlice.ManagedByUs },
+            Labels = LabelsOf(state, service),
+            Annotations = EndpointHints.WithNodeZones(state, service, old),
             Uid = old?.Metadata.Uid ?? ids.Uid(),
             ResourceVersion = old?.Metadata.ResourceVersion,
             OwnerReferences = [Owners.ReferenceTo(service)],
@@ -130,7 +156,9 @@ public static class EndpointSliceReconciler
         var ports = new List<EndpointPort>(service.Spec.Ports.Count);
         foreach (var port in service.Spec.Ports)
         {
-            if (port.TargetOn(pod) is { } number) ports.Add(new EndpointPort { Name = port.Name, Port = number, Protocol = port.Protocol });
+            if (port.TargetOn(pod) is not { } number) continue;
+            var others = service.FollowsKubernetes() ? EndpointsMirror.AppProtocol(port.AppProtocol) : null;
+            ports.Add(new EndpointPort { Name = port.Name, Port = number, Protocol = port.Protocol, OtherFields = others });
         }
 
         return ports;

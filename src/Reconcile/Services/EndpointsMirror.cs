@@ -14,6 +14,10 @@ namespace Orchestrator.Reconcile.Services;
 static class EndpointsMirror
 {
     public const string SkipLabel = "endpointslice.kubernetes.io/skip-mirror";
+
+    /// <summary>Marks an Endpoints object that is the lock of a leader election.</summary>
+    const string LeaderAnnotation = "control-plane.alpha.kubernetes.io/leader";
+
     const int MaxLabelLength = 63;
 
     public static List<EndpointGroup> Groups(ClusterState state, Service service, IpFamily family)
@@ -23,7 +27,10 @@ static class EndpointsMirror
             || EndpointsReconciler.IsOurs(endpoints, service)
         )
             return [];
-        if (endpoints.Metadata.Labels.GetValueOrDefault(SkipLabel) == "true")
+        if (
+            endpoints.Metadata.Labels.GetValueOrDefault(SkipLabel) == "true"
+            || endpoints.Metadata.Annotations.ContainsKey(LeaderAnnotation)
+        )
             return [];
         List<EndpointGroup> groups = [];
         var room = EndpointsReconciler.MaxAddresses;
@@ -72,6 +79,10 @@ static class EndpointsMirror
             NodeName = address.Text("nodeName"),
         };
 
+    /// <summary>The other fields of a slice's port.</summary>
+    public static Dictionary<string, JsonElement>? AppProtocol(string? name) =>
+        string.IsNullOrEmpty(name) ? null : JsonFields.Build(json => json.WriteString("appProtocol", name));
+
     static bool IsDnsLabel(string name) =>
         name.Length is > 0 and <= MaxLabelLength
         && name.All(each => char.IsAsciiLetterLower(each) || char.IsAsciiDigit(each) || each == '-');
@@ -86,6 +97,7 @@ static class EndpointsMirror
                 Name = port.Text("name"),
                 Port = number,
                 Protocol = Enum.Parse<PortProtocol>(protocol),
+                OtherFields = AppProtocol(port.Text("appProtocol")),
             }
             : null;
 }

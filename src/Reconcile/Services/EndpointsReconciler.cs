@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 
@@ -28,7 +29,7 @@ public static class EndpointsReconciler
 
     const string ManagedByLabel = "endpoints.kubernetes.io/managed-by";
     const string ManagedByUs = "endpoint-controller";
-    const string HeadlessLabel = "service.kubernetes.io/headless";
+    internal const string HeadlessLabel = "service.kubernetes.io/headless";
     const string OverCapacity = "endpoints.kubernetes.io/over-capacity";
     const string ChangedAt = "endpoints.kubernetes.io/last-change-trigger-time";
 
@@ -131,6 +132,7 @@ public static class EndpointsReconciler
             json.WriteText("name", port.Name);
             json.WriteNumber("port", port.Port);
             json.WriteString("protocol", port.Protocol.ToString());
+            json.WriteText("appProtocol", port.ExtensionText("appProtocol"));
         });
     }
 

@@ -18,6 +18,7 @@ public static class LoadBalancerReconciler
         var pools = state.All<IpAddressPool>(IpAddressPool.KindName).OrderBy(pool => pool.Namespace, StringComparer.Ordinal).ThenBy(pool => pool.Name, StringComparer.Ordinal)
             .SelectMany(pool => pool.Spec.Addresses.Select(AddressSpan.Parse).OfType<AddressSpan>().Select(span => (Span: span, pool.Spec.AutoAssign))).ToList();
         var all = state.All<Service>(Service.KindName).Where(service => service.Spec.Type == ServiceType.LoadBalancer || service.Status.LoadBalancer.Ingress.Count > 0)
+            .Where(IsOurs)
             .OrderBy(service => service.Metadata.CreationTimestamp).ThenBy(service => service.Namespace, StringComparer.Ordinal).ThenBy(service => service.Name, StringComparer.Ordinal).ToList();
         var nodes = state.All<Node>(Node.KindName).ToList();
         // Of an address that a node or a pod has, nobody else may say that it is his.
@@ -33,16 +34,20 @@ public static class LoadBalancerReconciler
         foreach (var service in all)
         {
             var addresses = service.Spec.Families.Where(family => given.ContainsKey((service.Key, family))).Select(family => AddressSpan.TextOf(given[(service.Key, family)])).ToList();
-            var status = addresses.Count == 0 ? new ServiceStatus() : new ServiceStatus
+            var status = service.Status with
             {
                 LoadBalancer = new LoadBalancerStatus { Ingress = [.. addresses.Select(address => new LoadBalancerIngress { Ip = address })] },
-                AnnouncedBy = announcing.For(service, addresses),
+                AnnouncedBy = addresses.Count == 0 ? null : announcing.For(service, addresses),
             };
             if (!ModelJson.Same(status, service.Status)) operations.Add(new UpdateStatus(service with { Status = status }));
         }
 
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations);
     }
+
+    // The first release dropped the class. A service that is announced keeps its address when it gets the class again.
+    static bool IsOurs(Service service) => service.Spec.LoadBalancerClass() is null
+        || service.Spec.Type != ServiceType.LoadBalancer || service.Status.AnnouncedBy is not null;
 
     // Who has one keeps it; then those that ask for one, then the others, the oldest first; an address of each of a service's families.
     static Dictionary<(ResourceKey, IpFamily), UInt128> Given(List<Service> services, List<(AddressSpan Span, bool AutoAssign)> pools, List<AddressSpan> held)

@@ -40,7 +40,8 @@ public static class NodeServices
             {
                 var inside = TargetsOf(port, own, spec.InternalTrafficPolicy, node);
                 if (inside.Count > 0) yield return (new Frontend(address, port.Protocol, port.Port, family), new TargetPool(inside, sticky, HidesClient: false));
-                if (!spec.IsOnNodes) continue;
+                var external = service.ExternalAddresses(port).Where(each => IpFamilies.Of(each) == family).ToList();
+                if (!spec.IsOnNodes && external.Count == 0) continue;
                 // Which pods a node has is of no concern to clients inside the cluster: they get to any of them.
                 foreach (var policy in spec.ExternalTrafficPolicy == TrafficPolicy.Local ? [TrafficPolicy.Local, TrafficPolicy.Cluster] : (TrafficPolicy[])[TrafficPolicy.Cluster])
                 {
@@ -48,7 +49,8 @@ public static class NodeServices
                     TargetPool pool = new(targets, sticky, HidesClient: policy == TrafficPolicy.Cluster);
                     var onlyInside = policy != spec.ExternalTrafficPolicy;
                     if (port.NodePort is { } number) yield return (new Frontend(null, port.Protocol, number, family, onlyInside), pool);
-                    foreach (var balanced in service.Status.Addresses.Where(each => IpFamilies.Of(each) == family)) yield return (new Frontend(balanced, port.Protocol, port.Port, family, onlyInside), pool);
+                    foreach (var balanced in service.Status.Addresses.Where(each => spec.IsOnNodes && IpFamilies.Of(each) == family).Union(external))
+                        yield return (new Frontend(balanced, port.Protocol, port.Port, family, onlyInside), pool);
                 }
             }
         }
@@ -86,9 +88,10 @@ public static class NodeServices
                     from endpoint in slice.Endpoints
                     where policy == TrafficPolicy.Cluster || endpoint.NodeName == node
                     select (Endpoint: endpoint, target.Port);
+        var taking = EndpointSliceReconciler.Taking([.. there], static each => each.Endpoint);
         return
         [
-            .. (from each in EndpointSliceReconciler.Taking([.. there], static each => each.Endpoint)
+            .. (from each in EndpointHints.Preferred(taking, static each => each.Endpoint, slices, node)
                 let address = IPAddress.TryParse(each.Endpoint.Addresses[0], out var read) ? read : null // what is written otherwise, the kernel's rules would not take
                 where address is not null
                 select new Target(address.ToString(), each.Port)).Distinct(),

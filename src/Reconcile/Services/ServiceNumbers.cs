@@ -29,6 +29,12 @@ public static class ServiceNumbers
         for (var i = 0; i < spec.Ports.Count; i++)
         {
             var port = spec.Ports[i];
+            if (port.NodePort is null && !spec.AllocatesNodePorts())
+            {
+                ports.Add(port);
+                continue;
+            }
+
             var before = stored?.Spec.Ports.FirstOrDefault(old => old.Port == port.Port && old.Protocol == port.Protocol)?.NodePort;
             if (port.NodePort is { } asked && HolderBeside(asked) is { } holder)
                 problems.Add(($"spec.ports[{i}].nodePort", $"{asked} belongs to service {holder.Namespace}/{holder.Name}"));

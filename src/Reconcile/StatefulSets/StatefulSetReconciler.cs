@@ -30,6 +30,14 @@ public static class StatefulSetReconciler
         return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", step.Because), next);
     }
 
+    /// <summary>
+    /// The set whose pod would have the name of a pod that it does not control; null if there is none.
+    /// </summary>
+    internal static StatefulSet? WaitingFor(ClusterState state, Pod pod) =>
+        pod.Name.LastIndexOf('-') is > 0 and var end
+        && state.Find<StatefulSet>(StatefulSet.KindName, pod.Namespace, pod.Name[..end]) is { } set
+        && !pod.IsControlledBy(set) ? set : null;
+
     static StatefulSetStatus Observed(StatefulSet set, IReadOnlyCollection<Pod> pods, TemplateRevisions revisions, DateTimeOffset now)
     {
         var living = pods.Where(pod => !pod.IsTerminal()).ToList();
@@ -99,6 +107,13 @@ public static class StatefulSetReconciler
             var name = $"{set.Name}-{ordinal}";
             if (!pods.TryGetValue(name, out var pod) && claims.AreCondemned(name)) return false;
             if (pod?.Spec.NodeName is null) Operations.AddRange(claims.Missing(name, ids)); // also for one that waits: its claim may have gone meanwhile
+            if (pod is null && state.Find<Pod>(Pod.KindName, set.Namespace, name) is { } other
+                && !Adoption.WouldAdopt(set, other))
+            {
+                Because.Add($"waits for {name}, which it does not control, to be deleted");
+                return false;
+            }
+
             if (pod is null)
             {
                 Operations.Add(new Create(New(name, ordinal)));

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -14,9 +15,13 @@ public static class ClaimReconciler
     {
         if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "goes, as no pod uses it any more");
         if (claim.Spec.VolumeName is { } name) return Named(state, claim, name);
-        if (FirstUser(state, claim)?.Spec.NodeName is not { } node) return Plan.Nothing;
         var offered = VolumeChoice.Offered(state, claim);
-        if (offered.FirstOrDefault(each => each.NodeName() == node) is { } there) return Bind(claim, there);
+        if (offered is [{ Spec.HostPath: not null } first, ..]
+            && VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer)
+            return Bind(state, claim, first);
+        if (FirstUser(state, claim)?.Spec.NodeName is not { } node) return Plan.Nothing;
+        var host = state.Find<Node>(Node.KindName, "", node) ?? new Node { Metadata = new() { Name = node } };
+        if (offered.FirstOrDefault(each => each.IsOn(host)) is { } there) return Bind(state, claim, there);
 
         // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
         if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
@@ -44,16 +49,34 @@ public static class ClaimReconciler
 
     static Plan Named(ClusterState state, PersistentVolumeClaim claim, string name)
     {
-        if (VolumeChoice.Refusal(state, claim, name) is { } refusal) return claim.NodeName() is null ? Plan.Nothing : Observed(claim, claim.Status with { Phase = ClaimPhase.Lost }, refusal);
+        if (VolumeChoice.Refusal(state, claim, name) is { } refusal) return !claim.IsBound() ? Plan.Nothing : Observed(claim, claim.Status with { Phase = ClaimPhase.Lost }, refusal);
         var volume = state.Find<PersistentVolume>(PersistentVolume.KindName, "", name)!; // else it is refused
-        if (!volume.IsBoundTo(claim) || claim.NodeName() != volume.NodeName()) return Bind(claim, volume);
+        if (!volume.IsBoundTo(claim) || claim.NodeName() != NodeOf(state, claim, volume))
+            return Bind(state, claim, volume);
         var bound = Observed(claim, new PersistentVolumeClaimStatus { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity }, $"bound to {name}");
         return bound.IsEmpty ? VolumeUse.Record(state, claim, volume) : bound;
     }
 
     // Both in one command, each at the revision that was seen: of two claims only one gets it.
-    static Plan Bind(PersistentVolumeClaim claim, PersistentVolume volume) => new(
-        [new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }), new Update(claim.On(volume.Name, volume.NodeName())), .. VolumeUse.OnBind(volume)], $"gets {volume.Name} on {volume.NodeName()}");
+    static Plan Bind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
+    {
+        var node = NodeOf(state, claim, volume);
+        List<Operation> operations =
+        [
+            new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }),
+            new Update(claim.On(volume.Name, node)),
+            .. VolumeUse.OnBind(volume),
+        ];
+        // Without a node only its status says that it is bound. The update before has checked the revision.
+        var status = claim.Status with { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity };
+        if (node is null)
+            operations.Add(new UpdateStatus(claim with { Metadata = claim.Metadata.Unversioned(), Status = status }));
+        return new(operations, node is null ? $"gets {volume.Name}" : $"gets {volume.Name} on {node}");
+    }
+
+    /// <summary>An unshared hostPath volume stays on the node of its first pod, where its files are.</summary>
+    static string? NodeOf(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
+        volume.NodeName() ?? (claim.IsShared() ? null : claim.NodeName() ?? FirstUser(state, claim)?.Spec.NodeName);
 
     static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
         .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))

@@ -68,7 +68,8 @@ sealed class Signature
         return this;
     }
 
-    public Signature Add(PodAffinityTerm term) => Add(term.TopologyKey).Add(term.LabelSelector).Add(term.Namespaces).Add(term.NamespaceSelector);
+    public Signature Add(PodAffinityTerm term) => Add(term.TopologyKey).Add(term.LabelSelector).Add(term.Namespaces).Add(term.NamespaceSelector)
+        .Add(term.MatchLabelKeys).Add(term.MismatchLabelKeys);
 
     void Room(int more)
     {

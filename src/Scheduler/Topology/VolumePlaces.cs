@@ -1,4 +1,5 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -41,19 +42,31 @@ sealed class VolumePlaces(ClusterState state)
     {
         HashSet<string> places = [];
         List<PersistentVolumeClaim> choosing = [];
+        List<Func<Node, bool>> allowed = [];
         foreach (var key in ClaimsOf(pod))
         {
             if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"there is no claim {key.Name}");
             var users = _users.GetValueOrDefault(key) ?? [];
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
-            if ((NodeOf(claim) ?? users.FirstOrDefault().Node) is { } place) places.Add(place);
+            var named = NamedBy(claim);
+            var isShared = claim.IsShared() && named is { Spec.HostPath: not null };
+            var first = isShared ? null : users.FirstOrDefault().Node;
+            if ((claim.NodeName() ?? named?.NodeName() ?? first) is { } place) places.Add(place);
+            else if (named is not null) allowed.Add(named.IsOn);
             else if (Free(claim).Any()) choosing.Add(claim);
             else if (!VolumeChoice.CanBeProvisioned(state, claim)) return new([], $"claim {key.Name} waits for a free PersistentVolume that fits it");
+            else if (VolumeChoice.ClassOf(state, claim) is { } its && its.HasTopologies()) allowed.Add(its.Allows);
         }
 
-        if (places.Count == 0 && choosing.Count == 0) return null;
-        var candidates = places.Count > 0 ? places : Free(choosing[0]).Select(volume => volume.NodeName()).OfType<string>().Distinct();
-        List<string> nodes = places.Count > 1 ? [] : [.. candidates.Where(node => HasOneForEach(node, choosing)).Order(StringComparer.Ordinal)];
+        if (places.Count == 0 && choosing.Count == 0 && allowed.Count == 0) return null;
+        if (places.Count == 1 && choosing.Count == 0 && allowed.Count == 0) return new([.. places]);
+        List<string> nodes = places.Count > 1 ? [] :
+        [
+            .. from node in state.All<Node>(Node.KindName)
+               where places.Count == 0 || places.Contains(node.Name)
+               where allowed.TrueForAll(allows => allows(node)) && HasOneForEach(node, choosing)
+               select node.Name,
+        ];
         return new(nodes, nodes.Count == 0 ? "no one node has volumes for all its claims" : null);
     }
 
@@ -65,16 +78,16 @@ sealed class VolumePlaces(ClusterState state)
         return claim.NodeName() is null && claim.Spec.VolumeName is { } name && VolumeChoice.Refusal(state, claim, name) is { } refusal ? $"is not bound: {refusal}" : null;
     }
 
-    string? NodeOf(PersistentVolumeClaim claim) =>
-        claim.Spec.VolumeName is { } name ? claim.NodeName() ?? state.Find<PersistentVolume>(PersistentVolume.KindName, "", name)?.NodeName() : null;
+    PersistentVolume? NamedBy(PersistentVolumeClaim claim) =>
+        claim.Spec.VolumeName is { } name ? state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) : null;
 
-    bool HasOneForEach(string node, List<PersistentVolumeClaim> claims)
+    bool HasOneForEach(Node node, List<PersistentVolumeClaim> claims)
     {
         HashSet<string> taken = [];
         foreach (var claim in claims)
         {
             var free = Free(claim).Where(volume => !taken.Contains(volume.Name)).ToList();
-            if (free.Find(volume => volume.NodeName() == node) is { } there) taken.Add(there.Name);
+            if (free.Find(volume => volume.IsOn(node)) is { } there) taken.Add(there.Name);
             else if (free.Count > 0 || !VolumeChoice.CanBeProvisioned(state, claim)) return false;
         }
 
@@ -83,7 +96,9 @@ sealed class VolumePlaces(ClusterState state)
 
     void Promise(ResourceKey key, string node)
     {
-        if (state.Find(key) is PersistentVolumeClaim { Spec.VolumeName: null } claim && Free(claim).FirstOrDefault(volume => volume.NodeName() == node) is { } there) _promised[key] = there.Name;
+        if (state.Find(key) is PersistentVolumeClaim { Spec.VolumeName: null } claim
+            && state.Find<Node>(Node.KindName, "", node) is { } host
+            && Free(claim).FirstOrDefault(volume => volume.IsOn(host)) is { } there) _promised[key] = there.Name;
     }
 
     IEnumerable<PersistentVolume> Free(PersistentVolumeClaim claim)

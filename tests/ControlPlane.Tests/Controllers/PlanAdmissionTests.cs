@@ -48,7 +48,7 @@ public sealed class PlanAdmissionTests : IAsyncLifetime
         var chain = new DynamicAdmissionChain(new(client, NullLogger<AdmissionWebhooks>.Instance), new(client));
         _pipeline = new(_store, new ServedResources(_store), new ApiServerOptions("s1"), _clock, [], dynamic: chain);
         _writer = new(_pipeline, await _store.ClaimLeadershipAsync(CancellationToken.None));
-        _admission = new(_writer, _clock);
+        _admission = new(_store, _writer, _clock);
         await ApplyAsync("v1", "Namespace", "default", "'spec':{}");
         await WriteAsync(
             new Create(

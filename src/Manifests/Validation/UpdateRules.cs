@@ -1,0 +1,104 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Manifests.Validation;
+
+/// <summary>Fields that are immutable only in some cases, so that no attribute can say it.</summary>
+static class UpdateRules
+{
+    public const string Immutable = "can't be changed once the object exists; delete the object and apply it again";
+
+    /// <summary>For every client.</summary>
+    public static IEnumerable<(string Path, string Message)> Check(Resource after, Resource live) =>
+        (after, live) is (Job job, Job stored)
+            ? OfJob(job.Spec, stored).Select(field => ($"spec.{field}", Immutable))
+            : [];
+
+    /// <summary>For Kubernetes clients. <c>orch apply</c> has always let these change.</summary>
+    public static IEnumerable<(string Path, string Message)> CheckUpstream(Resource after, Resource live)
+    {
+        (string Path, bool IsSame)[] fields = (after, live) switch
+        {
+            (PriorityClass next, PriorityClass stored) =>
+            [
+                ("value", next.Value == stored.Value),
+                ("preemptionPolicy", (next.PreemptionPolicy ?? default) == (stored.PreemptionPolicy ?? default)),
+            ],
+            (ResourceQuota next, ResourceQuota stored) =>
+            [
+                ("spec.scopes", next.Spec.Scopes.ToHashSet().SetEquals(stored.Spec.Scopes)),
+            ],
+            _ => [],
+        };
+        return fields.Where(each => !each.IsSame).Select(each => (each.Path, Immutable));
+    }
+
+    static IEnumerable<string> OfJob(JobSpec spec, Job live)
+    {
+        var stored = live.Spec;
+        var isElastic = spec.CompletionMode == CompletionMode.Indexed && spec.Completions == spec.Parallelism;
+        if (spec.Completions != stored.Completions && !isElastic)
+            yield return "completions";
+        if (!SameTemplate(spec.Template, live))
+            yield return "template";
+
+        // The first release dropped these, so applying its manifests again sets them for the first time.
+        (string Name, bool WasSet, bool IsSame)[] fields =
+        [
+            (
+                "backoffLimitPerIndex",
+                stored.BackoffLimitPerIndex is not null,
+                spec.BackoffLimitPerIndex == stored.BackoffLimitPerIndex
+            ),
+            (
+                "successPolicy",
+                stored.SuccessPolicy is not null,
+                ModelJson.Same(spec.SuccessPolicy, stored.SuccessPolicy)
+            ),
+            ("managedBy", stored.ManagedBy is not null, spec.ManagedBy == stored.ManagedBy),
+            (
+                "selector",
+                stored.ManualSelector,
+                ModelJson.Same(live.PodSelector(), (live with { Spec = spec }).PodSelector())
+            ),
+        ];
+        foreach (var field in fields.Where(each => !each.IsSame && (each.WasSet || live.FollowsKubernetes())))
+            yield return field.Name;
+    }
+
+    // A queue decides where a suspended job will run before it lets it start (KEP-2926).
+    static bool SameTemplate(PodTemplate template, Job live)
+    {
+        var stored = live.Spec.Template;
+        if (live is { Spec.Suspend: true, Status: { StartTime: null, Active: 0 } })
+        {
+            (template, stored) = (WithoutPlacement(template), WithoutPlacement(stored));
+        }
+
+        return JsonNode.DeepEquals(
+            JsonNode.Parse(ModelJson.EncodeDeclared(template)),
+            JsonNode.Parse(ModelJson.EncodeDeclared(stored))
+        );
+    }
+
+    static PodTemplate WithoutPlacement(PodTemplate template) =>
+        template with
+        {
+            Metadata = template.Metadata with
+            {
+                Labels = new Dictionary<string, string>(),
+                Annotations = new Dictionary<string, string>(),
+            },
+            Spec = template.Spec with
+            {
+                NodeSelector = new Dictionary<string, string>(),
+                Tolerations = [],
+                SchedulingGates = [],
+                Affinity = (template.Spec.Affinity ?? new()) with { NodeAffinity = null },
+            },
+        };
+}

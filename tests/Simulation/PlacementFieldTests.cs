@@ -1,0 +1,103 @@
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes;
+
+namespace Orchestrator.Simulation;
+
+/// <summary>Where hostPath volumes, allowed topologies and label keys of affinities put pods.</summary>
+public sealed class PlacementFieldTests : ControllerScenario
+{
+    const string MountsData = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]";
+    const string OnSecondNode =
+        "nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [n1]}]}]}}";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hostPath_volume_is_bound_at_once_and_stays_on_the_node_of_its_first_pod(bool throughKubernetes)
+    {
+        Apply(throughKubernetes, Volume("ReadWriteOnce"), Claim("ReadWriteOnce"));
+        Apply(throughKubernetes, Claim("ReadWriteOnce"));
+        var claim = Stored<PersistentVolumeClaim>("data");
+        Assert.Equal((ClaimPhase.Bound, "disk"), (claim.Status.Phase, claim.Spec.VolumeName));
+
+        Apply(throughKubernetes, Pod("first", "nodeSelector: {kubernetes.io/hostname: n2}"));
+        Assert.Contains(Stored<PersistentVolume>("disk").Key, Stored<Pod>("first").Contents(Cluster.State));
+        Delete(Stored<Pod>("first"));
+        Apply(throughKubernetes, Pod("second"), Pod("third", "nodeSelector: {kubernetes.io/hostname: n1}"));
+
+        Assert.Equal(["n2", null], Cluster.Pods.Select(pod => pod.Spec.NodeName));
+    }
+
+    [Theory]
+    [InlineData("", "n1 n2")]
+    [InlineData(OnSecondNode, "n2")]
+    public void A_shared_one_serves_every_node_that_it_allows(string affinity, string nodes)
+    {
+        Api.Apply(Volume("ReadWriteMany", affinity), Claim("ReadWriteMany"));
+
+        Api.Apply($"{new AppManifest("DaemonSet", "app") { PodSpec = MountsData }}");
+
+        Assert.Equal(nodes, string.Join(' ', Cluster.Ready.Select(pod => pod.Spec.NodeName).Order()));
+    }
+
+    [Fact]
+    public void Its_files_are_never_reclaimed()
+    {
+        Api.Apply(Volume("ReadWriteOnce", "persistentVolumeReclaimPolicy: Delete"), Claim("ReadWriteOnce"));
+
+        Delete(Stored<PersistentVolumeClaim>("data"));
+
+        Assert.Equal(VolumePhase.Released, Stored<PersistentVolume>("disk").Status.Phase);
+        Assert.Empty(Reclaim.Due(Cluster.State));
+    }
+
+    [Fact]
+    public void A_block_claim_gets_no_directory()
+    {
+        Api.Apply(Volume("ReadWriteOnce"), Claim("ReadWriteOnce", "volumeMode: Block"), Pod("first"));
+
+        Assert.Null(Stored<PersistentVolumeClaim>("data").Spec.VolumeName);
+        Assert.Empty(Cluster.Ready);
+    }
+
+    [Fact]
+    public void A_class_provisions_only_in_its_allowed_topologies()
+    {
+        Api.Apply(
+            "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: manual}, provisioner: any, allowedTopologies: [{matchLabelExpressions: [{key: kubernetes.io/hostname, values: [n2]}]}]}",
+            Claim("ReadWriteOnce"),
+            Pod("first")
+        );
+
+        Assert.Equal("n2", Stored<PersistentVolumeClaim>("data").NodeName());
+    }
+
+    [Theory]
+    [InlineData("matchLabelKeys", "a a a b", "a a b")]
+    [InlineData("mismatchLabelKeys", "a a b b c", "a a b b")]
+    public void Anti_affinity_tells_pods_apart_by_their_own_label(string field, string tenants, string placed)
+    {
+        var term = $"{{topologyKey: kubernetes.io/hostname, labelSelector: {{}}, {field}: [app]}}";
+        var spec = $"affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{term}]}}}}";
+
+        foreach (var tenant in tenants.Split(' ').CountBy(each => each))
+            Cluster.Apply($"{new AppManifest("Deployment", tenant.Key) { Replicas = 1, PodSpec = spec }}");
+        foreach (var tenant in tenants.Split(' ').CountBy(each => each))
+            Cluster.Apply($"{new AppManifest("Deployment", tenant.Key) { Replicas = tenant.Value, PodSpec = spec }}");
+
+        Assert.Equal(placed, string.Join(' ', Cluster.Ready.Select(pod => pod.Metadata.Labels["app"])));
+    }
+
+    static string Pod(string name, string spec = "") =>
+        $"{new AppManifest("Pod", name) { PodSpec = AppManifest.Fields(MountsData, spec) }}";
+
+    static string Volume(string mode, string more = "") =>
+        Storage("PersistentVolume", "disk", mode, "capacity: {storage: 2Gi}, hostPath: {path: /mnt/data}", more);
+
+    static string Claim(string mode, string more = "") =>
+        Storage("PersistentVolumeClaim", "data", mode, "resources: {requests: {storage: 1Gi}}", more);
+
+    static string Storage(string kind, string name, string mode, params string[] fields) =>
+        $"{{apiVersion: v1, kind: {kind}, metadata: {{name: {name}}}, spec: {{storageClassName: manual, accessModes: [{mode}], {AppManifest.Fields(fields)}}}}}";
+}
