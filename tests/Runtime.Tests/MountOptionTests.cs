@@ -41,6 +41,17 @@ public sealed class MountOptionTests
     }
 
     [Fact]
+    public void A_bind_ignores_the_options_of_a_file_system_with_a_warning()
+    {
+        using var sandbox = new Sandbox("grep", "-o", " /work/bound r[ow],nosuid", "/proc/self/mountinfo");
+        sandbox.Bind("/tmp", "/work/bound", "nosuid", "strictatime", "mode=755", "size=1k", "ro");
+        Assert.Equal(" /work/bound ro,nosuid\n", sandbox.RunContainer().Succeeds().Output);
+        List<string> warnings = [];
+        ConfigReader.Read(Encoding.UTF8.GetBytes(sandbox.Config.ToJsonString()), warnings);
+        Assert.EndsWith("a bind ignores mode=755,size=1k", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void What_is_no_mount_can_not_change()
     {
         using var sandbox = new Sandbox("true");

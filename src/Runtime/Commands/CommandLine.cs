@@ -57,6 +57,7 @@ static class CommandLine
         "spec" => SpecCommand.Run(arguments),
         "features" => FeaturesCommand.Run(),
         "shim" => ShimCommand.Run(arguments, around),
+        "reap" => ReapCommand.Run(),
         "help" or "h" => HelpCommand.Run(arguments),
         "checkpoint" or "restore" => throw new UsageException($"{name} is not supported"),
         _ => throw new UsageException($"unknown command '{name}': orun help lists them"),

@@ -93,6 +93,7 @@ static class HelpCommand
         ("spec", "", "write an example config.json", "    -b, --bundle DIR       where\n"),
         ("features", "", "print what this runtime supports, as JSON", ""),
         ("shim", "", "start the parent of a pod's containers", "    --dir DIR              where its socket is\n    --cgroup PATH          its cgroup\n"),
+        ("reap", "", "be process 1 of a PID namespace that containers share", ""),
         ("checkpoint", "", "not supported", ""),
         ("restore", "", "not supported", ""),
         ("help", "[COMMAND]", "print this", ""),

@@ -36,6 +36,9 @@ sealed class PodContainer(string id, LogFile log, LogStream output, LogStream er
     /// <summary>What the shim removes itself in the end; null: a child does.</summary>
     public ContainerState? Remains { get; set; }
 
+    /// <summary>The path of the OCI runtime that runs it; null for orun.</summary>
+    public string? Runtime { get; init; }
+
     /// <summary>What a falling fence sends before SIGKILL.</summary>
     public int StopSignal { get; init; }
 

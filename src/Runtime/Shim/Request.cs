@@ -15,6 +15,9 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
     /// <summary>Of a fence: how long before its deadline the containers get their stop signal.</summary>
     public int GraceMilliseconds { get; private init; }
 
+    /// <summary>Of a new container: the path of another OCI runtime; empty for orun.</summary>
+    public string Runtime { get; private init; } = "";
+
     const long LeastLogBytes = 4096;
     const int MostLogFiles = 100;
     const int LastSignal = 64;
@@ -32,6 +35,7 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
                 case "op": request = request with { Op = walk.String() }; break;
                 case "id": request = request with { Id = walk.String() }; break;
                 case "bundle": request = request with { Bundle = walk.String() }; break;
+                case "runtime": request = request with { Runtime = walk.String() }; break;
                 case "log": request = request with { Log = walk.String() }; break;
                 case "signal": request = request with { Signal = (int)InRange(ref walk, 1, LastSignal) }; break;
                 case "terminal": request = request with { Terminal = walk.Bool() }; break;

@@ -24,7 +24,7 @@ sealed partial class ShimServer
         container.Program = config.Process!.Args[0]; // a container without one is not launched
         if (config.Hooks.Poststop.Count == 0) container.Remains = launched.State;
         _containers.Add(request.Id, container);
-        Created(connection, container, launched.State);
+        Created(connection, container, launched.State.Pid, launched.State.Cgroups);
         return true;
     }
 

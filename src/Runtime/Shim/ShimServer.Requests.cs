@@ -59,6 +59,7 @@ sealed partial class ShimServer
         if (!StateDirectory.IsId(request.Id)) throw new ConfigException("id", $"'{request.Id}' is not a container id");
         if (!request.Bundle.StartsWith('/')) throw new ConfigException("bundle", "must be an absolute path");
         if (!request.Log.StartsWith('/')) throw new ConfigException("log", "must be an absolute path");
+        if (request.Runtime is [not '/', ..]) throw new ConfigException("runtime", "must be an absolute path");
         if (_containers.ContainsKey(request.Id)) throw new ContainerException($"container {request.Id} exists already");
         var log = new LogFile(request.Log, request.LogMaxBytes, request.LogMaxFiles, Trouble);
         using var pipes = new StandardPipes(withInput: request is { Stdin: true, Terminal: false });
@@ -66,14 +67,16 @@ sealed partial class ShimServer
         {
             Input = pipes.NearInput is { } near ? new ContainerInput(near) : null,
             StopSignal = request.Signal == 0 ? Terminate : request.Signal,
+            Runtime = request.Runtime.Length > 0 ? request.Runtime : null,
         };
         try
         {
             if (request.Terminal) container.Console = new ConsoleInbox($"{_directory}/tty{_consoles++ % MostConsoles}");
             Kernel.RemoveFile(ExitFile(request.Id));
-            if (TryLaunch(connection, request, container, pipes)) return;
+            if (container.Runtime is null && TryLaunch(connection, request, container, pipes)) return;
             IEnumerable<string> console = container.Console is { } inbox ? ["--console-socket", inbox.Path] : [];
-            _children.Add(ChildCommand.Start(["create", "--bundle", request.Bundle, .. console, request.Id], _root, pipes, (status, errors) => Created(connection, container, status, errors)));
+            if (container.Runtime is not null) CreateWithOther(connection, container, request.Bundle, console, pipes);
+            else Spawn(container, ["create", "--bundle", request.Bundle, .. console, request.Id], pipes, (status, errors) => Created(connection, container, status, errors));
         }
         catch
         {
@@ -88,26 +91,25 @@ sealed partial class ShimServer
     void Created(Connection connection, PodContainer container, WaitStatus status, string errors)
     {
         connection.IsBusy = false;
-        var id = container.Record.Id;
-        var state = status.ExitCode == 0 ? _states.TryLoad(id) : null;
-        if (state is null)
-        {
-            _containers.Remove(id);
-            container.Dispose();
-            connection.Send(Answer.Failed(errors.Length > 0 ? errors : $"create {id}: ended with {status.ExitCode}"));
-            return;
-        }
-
-        Created(connection, container, state);
+        if (status.ExitCode == 0 && _states.TryLoad(container.Record.Id) is { } state) Created(connection, container, state.Pid, state.Cgroups);
+        else NotCreated(connection, container, status, errors);
     }
 
-    void Created(Connection connection, PodContainer container, ContainerState state)
+    void NotCreated(Connection connection, PodContainer container, WaitStatus status, string errors)
     {
-        container.Created(state.Pid, state.Cgroups.Directories.FirstOrDefault(directory => directory.Controllers.Contains("memory")));
+        var id = container.Record.Id;
+        _containers.Remove(id);
+        container.Dispose();
+        connection.Send(Answer.Failed(errors.Length > 0 ? errors : $"create {id}: ended with {status.ExitCode}"));
+    }
+
+    void Created(Connection connection, PodContainer container, int pid, ContainerCgroups? cgroups)
+    {
+        container.Created(pid, cgroups?.Directories.FirstOrDefault(directory => directory.Controllers.Contains("memory")));
         TakeConsoleOrKill(container);
-        if (_strays.Remove(state.Pid, out var ended)) Exited(container, ended);
+        if (_strays.Remove(pid, out var ended)) Exited(container, ended);
         else GuardOrKill(container);
-        connection.Send(Answer.Ok(json => json.WriteNumber("pid", state.Pid)));
+        connection.Send(Answer.Ok(json => json.WriteNumber("pid", pid)));
     }
 
     void Start(Connection connection, PodContainer container)
@@ -122,18 +124,25 @@ sealed partial class ShimServer
             return;
         }
 
-        Command(connection, ["start", container.Record.Id], succeeded =>
+        Command(connection, container, ["start", container.Record.Id], succeeded =>
         {
             if (succeeded) container.Started();
             else container.NotStarted();
         });
     }
 
-    static void Kill(Connection connection, PodContainer container, int signal)
+    void Kill(Connection connection, PodContainer container, int signal)
     {
         if (signal == 0) throw new ConfigException("signal", "is missing");
         // The pid is the shim's own child and not reaped yet, so the number can't have passed to another process.
         if (container.IsStopped) throw new ContainerException($"container {container.Record.Id} is not running");
+        if (container.Runtime is not null)
+        {
+            // The pid may be that of a sandbox or a virtual machine.
+            Command(connection, container, ["kill", container.Record.Id, $"{signal}"], static _ => { });
+            return;
+        }
+
         var errno = Kernel.Signal(container.Record.Pid, signal);
         if (errno != Errno.None) throw new SyscallException("kill", errno, $"container {container.Record.Id}");
         connection.Send(Answer.Ok());
@@ -150,7 +159,7 @@ sealed partial class ShimServer
             return;
         }
 
-        Command(connection, ["delete", id], succeeded =>
+        Command(connection, container, ["delete", id], succeeded =>
         {
             if (succeeded) Forget(container);
         });
@@ -163,15 +172,15 @@ sealed partial class ShimServer
         Kernel.RemoveFile(ExitFile(container.Record.Id));
     }
 
-    void Command(Connection connection, IReadOnlyList<string> arguments, Action<bool> done)
+    void Command(Connection connection, PodContainer container, IReadOnlyList<string> arguments, Action<bool> done)
     {
-        _children.Add(ChildCommand.Start(arguments, _root, null, (status, errors) =>
+        Spawn(container, arguments, null, (status, errors) =>
         {
             connection.IsBusy = false;
             done(status.ExitCode == 0);
             if (status.ExitCode == 0) connection.Send(Answer.Ok());
             else connection.Send(Answer.Failed(errors.Length > 0 ? errors : $"{string.Join(' ', arguments)}: ended with {status.ExitCode}"));
-        }));
+        });
         connection.IsBusy = true;
     }
 

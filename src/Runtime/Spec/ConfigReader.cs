@@ -90,7 +90,10 @@ static partial class ConfigReader
                 }
             }
 
-            mounts.Add(Mount(field, destination, type, source, options) with { Ids = ids });
+            var mount = Mount(field, destination, type, source, options) with { Ids = ids };
+            // mount(2) ignores them, and so do runc and crun.
+            if (mount.Options is { IsBind: true, Data.Length: > 0 }) walk.Warn($"a bind ignores {mount.Options.Data}");
+            mounts.Add(mount);
         }
 
         return mounts;
@@ -107,8 +110,6 @@ static partial class ConfigReader
         // New options for a mount that is there: nothing is bound.
         if (parsed.IsBind && (parsed.Flags & Ms.REMOUNT) != 0) (parsed, type) = (parsed with { IsBind = false, Flags = parsed.Flags | Ms.BIND }, "bind");
         if (parsed.IsBind && source.Length == 0) throw new ConfigException(field + ".source", "a bind needs a source");
-        if (parsed.IsBind && parsed.Data.Length > 0)
-            throw new ConfigException(field + ".options", $"a bind does not take {parsed.Data}");
         if (parsed.CopiesUp && (parsed.IsBind || type != "tmpfs")) throw new ConfigException(field + ".options", "tmpcopyup is for a tmpfs");
         if (!parsed.IsBind && type.Length == 0) throw new ConfigException(field + ".type", "is missing");
         ProcRule.Hold(field, destination, type, parsed.IsBind ? source : "");
