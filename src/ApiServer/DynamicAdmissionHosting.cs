@@ -18,6 +18,7 @@ static class DynamicAdmissionHosting
             .AddSingleton<AdmissionWebhooks>()
             .AddSingleton<DynamicAdmissionChain>()
             .AddSingleton<IAdmissionPlugin, PodSecurityAdmission>()
+            .AddSingleton<IAdmissionPlugin, PodRuntimePlugin>()
             .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()
             .AddSingleton<IAdmissionPlugin, ApiServicePlugin>()
             .AddSingleton<ExtensionServers>()

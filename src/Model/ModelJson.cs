@@ -31,6 +31,7 @@ public static class ModelJson
     {
         LeaveOutWhatSaysNothing(type);
         if (type.Properties.FirstOrDefault(static property => property.IsExtensionData) is { } others) type.Properties.Remove(others);
+        foreach (var added in type.Properties.Where(Schema.AddedAttribute.IsOn).ToList()) type.Properties.Remove(added);
     });
 
     /// <summary>The fields of a type, with the attributes they are declared with.</summary>
@@ -51,7 +52,7 @@ public static class ModelJson
     public static T Decode<T>(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize(json, InfoOf<T>()) ?? throw new JsonException($"expected a {typeof(T).Name}, found null");
 
-    /// <summary>Only the fields that have an effect: without <see cref="Schema.Extensible.OtherFields"/>.</summary>
+    /// <summary>Without <see cref="Schema.Extensible.OtherFields"/> and the fields that are marked as added.</summary>
     public static byte[] EncodeDeclared<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)Declared.GetTypeInfo(typeof(T)));
 
     /// <summary>True when two values say the same, whatever objects they are made of.</summary>

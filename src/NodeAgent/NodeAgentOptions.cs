@@ -36,6 +36,9 @@ public sealed record NodeAgentOptions
     /// <summary>The OCI runtime that also is the shim.</summary>
     public string RuntimeProgram { get; init; } = Path.Combine(AppContext.BaseDirectory, "orun");
 
+    /// <summary>Has a program, or a link to one, for each handler of a RuntimeClass that this node supports.</summary>
+    public string RuntimeHandlerDirectory => Path.Combine(DataDirectory, "runtimes");
+
     /// <summary>Labels of the node.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 

@@ -40,8 +40,9 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
         PodJournal journal = new(Path.Combine(data, "pods"), reserve, options.KeyFile);
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
-        OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"));
         PodPlaces places = new(data, options.RunDirectory);
+        PodRuntimes runtimes = new(options.RuntimeHandlerDirectory, places);
+        OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"), runtimes.OfContainer);
         using PolicyFilter policies = new(home, time, log);
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer);
@@ -56,7 +57,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
         PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
-            runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, fences, time);
+            runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, fences,
+            runtimes, services, time);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);

@@ -71,15 +71,19 @@ public sealed class StorageTests
     {
         await using var server = await TestApiServer.StartAsync();
         const string Spec = """
-            ,"hostIPC":true,"tolerations":[{"key":"a"}],"volumes":[{"name":"v","configMap":{"name":"c","optional":false}}]
+            ,"hostnameOverride":"a","tolerations":[{"key":"a"}],"volumes":[{"name":"v","configMap":{"name":"c","optional":false}}]
             """;
         var created = await server.Api.SendAsync("POST", Deployments, Deployment("web", Spec));
 
-        Assert.Contains("spec.template.spec.hostIPC", Assert.Single(created.Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "spec.template.spec.hostnameOverride",
+            Assert.Single(created.Warnings),
+            StringComparison.Ordinal
+        );
         var pod = (await server.Api.GetAsync($"{Deployments}/web"))["spec"]!["template"]!["spec"]!;
         Assert.Equal(
-            ("true", null, "false"),
-            (pod.At("hostIPC"), pod.At("tolerations.0.operator"), pod.At("volumes.0.configMap.optional"))
+            ("a", null, "false"),
+            (pod.At("hostnameOverride"), pod.At("tolerations.0.operator"), pod.At("volumes.0.configMap.optional"))
         );
         var stored = server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
         Assert.Equal(WorkloadBehavior.Kubernetes, stored.Metadata.Behavior);

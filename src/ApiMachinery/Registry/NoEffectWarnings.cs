@@ -10,7 +10,6 @@ static class NoEffectWarnings
         {
             "FlowSchema" or "PriorityLevelConfiguration" =>
                 "not enforced: requests are not prioritized or limited by it",
-            "RuntimeClass" => "not enforced: every pod runs with the default container runtime and its isolation",
             "CSIDriver" or "CSINode" or "CSIStorageCapacity" or "VolumeAttachment" or "VolumeAttributesClass" =>
                 "has no effect: CSI drivers are not supported",
             "DeviceClass" or "ResourceClaim" or "ResourceClaimTemplate" or "ResourceSlice" =>

@@ -32,7 +32,7 @@ public sealed class AdmissionChain
     readonly AdmissionContext _context;
     readonly List<WriteProblem> _problems;
 
-    /// <summary>With the namespaces, ServiceAccounts, LimitRanges and PriorityClasses of the request, which hold for all of its objects.</summary>
+    /// <summary>With the namespaces, ServiceAccounts, LimitRanges and classes of the request, which hold for all of its objects.</summary>
     readonly ClusterState _policies;
 
     /// <summary>With the Services of the steps so far, so that no two get one address.</summary>
@@ -46,6 +46,7 @@ public sealed class AdmissionChain
             .Where(resource =>
                 resource is LimitRange or PriorityClass
                 || resource?.Key.Kind == PodIdentity.AccountKind
+                || (resource?.Key.Kind == RuntimeClass.StorageName && RuntimeClassValidation.Check(resource).Count == 0)
                 || (resource is Namespace && draft.State.Find(resource.Key) is null)
             )
             .Aggregate(draft.State, (state, resource) => state.With(resource!)); // matched above
@@ -158,7 +159,9 @@ public sealed class AdmissionChain
             return wanted; // the state machine rejects it
         Report(step, wanted.Key, Apply.OfClaim(wanted, live));
         var updated = Allocate(step, SystemFields.ForUpdate(_draft, step, wanted, live));
-        var invalid = step.IsRestored ? Apply.Fixed(updated, live) : RulesFor(step, updated).CheckUpdate(updated, live);
+        var invalid = step.IsRestored
+            ? Apply.Fixed(updated, live)
+            : RulesFor(step, updated).CheckUpdate(updated, live, _draft.Access?.Subresource ?? "");
         Report(step, wanted.Key, invalid);
         return updated;
     }

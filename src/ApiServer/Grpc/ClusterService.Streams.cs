@@ -79,7 +79,7 @@ public sealed partial class ClusterService
     /// <exception cref="RpcException">The pod has no such container, or several and none was named.</exception>
     static string ContainerOf(Pod pod, string asked)
     {
-        var containers = pod.Spec.InitContainers.Concat(pod.Spec.Containers).Select(container => container.Name).ToList();
+        var containers = pod.Spec.AllContainers().Select(container => container.Name).ToList();
         if (asked.Length == 0 && pod.Spec.Containers.Count > 1)
             throw RpcErrors.Invalid($"{pod.Key} has several containers; choose one of {string.Join(", ", containers)}");
         if (asked.Length > 0 && !containers.Contains(asked))

@@ -13,7 +13,7 @@ public sealed class ServedResources(ClusterStore store)
     static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Upstream's subresources that have no implementation here. Discovery does not list them.</summary>
-    static readonly string[] Unserved = ["nodes/proxy", "pods/ephemeralcontainers", "pods/resize"];
+    static readonly string[] Unserved = ["nodes/proxy"];
 
     readonly Lock _changing = new();
 

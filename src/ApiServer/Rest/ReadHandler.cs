@@ -12,7 +12,11 @@ namespace Orchestrator.ApiServer.Rest;
 sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverter converter) : IRestHandler
 {
     public bool Handles(RestRequest request) =>
-        request is { Verb: "get" or "list", Subresource: "" or "status" or "approval" or "scale" };
+        request
+            is {
+                Verb: "get" or "list",
+                Subresource: "" or "status" or "approval" or "scale" or "ephemeralcontainers" or "resize"
+            };
 
     public Task HandleAsync(RestRequest request) => request.Verb == "get" ? GetAsync(request) : ListAsync(request);
 

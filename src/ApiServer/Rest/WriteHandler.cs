@@ -14,7 +14,7 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock, VersionC
         request
             is {
                 Verb: "create" or "update" or "patch",
-                Subresource: "" or "status" or "approval" or "finalize" or "scale"
+                Subresource: "" or "status" or "approval" or "finalize" or "scale" or "ephemeralcontainers" or "resize"
             }
         && request.Kind.Verbs.Contains("get");
 

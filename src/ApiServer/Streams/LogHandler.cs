@@ -119,9 +119,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
     /// <summary>The kubelet's words for a container without that log, which tools and scripts look for.</summary>
     static string? WhyNoLog(Pod pod, LogsRequest options)
     {
-        var status = pod
-            .Status.ContainerStatuses.Concat(pod.Status.InitContainerStatuses)
-            .FirstOrDefault(each => each.Name == options.Container);
+        var status = pod.Status.AllContainers().FirstOrDefault(each => each.Name == options.Container);
         var container = $"container \"{options.Container}\" in pod \"{pod.Name}\"";
         if (status?.LastState.Terminated is not null)
             return null;

@@ -28,7 +28,7 @@ static class PodLookup
         var (asked, spec) = (request.Query("container"), pod.Spec);
         if (asked.Length > 0)
         {
-            return spec.Containers.Concat(spec.InitContainers).Any(container => container.Name == asked)
+            return spec.AllContainers().Any(container => container.Name == asked)
                 ? asked
                 : throw ApiException.BadRequest($"container {asked} is not valid for pod {pod.Name}");
         }
@@ -36,7 +36,7 @@ static class PodLookup
         return spec.Containers is [var only]
             ? only.Name
             : throw ApiException.BadRequest(
-                $"a container name must be specified for pod {pod.Name}, choose one of: [{string.Join(' ', spec.InitContainers.Concat(spec.Containers).Select(container => container.Name))}]"
+                $"a container name must be specified for pod {pod.Name}, choose one of: [{string.Join(' ', spec.AllContainers().Select(container => container.Name))}]"
             );
     }
 

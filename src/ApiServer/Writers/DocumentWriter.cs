@@ -9,6 +9,7 @@ using Orchestrator.Manifests;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 
@@ -210,6 +211,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
             && live.Metadata.DeletionTimestamp is null
         )
             throw Invalid("metadata.deletionTimestamp", $"Invalid value: \"{time}\": field is immutable");
+        if (live is Pod && target.Subresource is PodUpdateRules.EphemeralContainers or PodUpdateRules.Resize)
+            return PodSubresources.Confine(target.Subresource, before, sent);
         if (!IsStatusWrite)
         {
             Copy(before["metadata"], sent["metadata"], ServerSet);
@@ -230,7 +233,7 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         return confined;
     }
 
-    static void Copy(JsonNode? from, JsonNode? to, params string[] names)
+    internal static void Copy(JsonNode? from, JsonNode? to, params string[] names)
     {
         foreach (var name in names)
         {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiServer.Documents;
@@ -11,9 +10,6 @@ namespace Orchestrator.ApiServer.Writers;
 /// <summary>Finds the fields of a client's object that are stored but have no effect: those that no record declares.</summary>
 static class IneffectiveFields
 {
-    /// <summary>Features that are always off here. Charts often turn them off, and so get what they ask for.</summary>
-    static readonly string[] AlwaysOff = ["enableServiceLinks", "shareProcessNamespace"];
-
     /// <summary>Each with its value, so that a caller can tell a new one from one that was there.</summary>
     public static IEnumerable<(string Path, string Value)> In(JsonObject document, JsonTypeInfo record) =>
         record.Type == typeof(Unstructured) ? [] : Below(document, record, "");
@@ -26,8 +22,6 @@ static class IneffectiveFields
                 name is "status" or "apiVersion" or "kind"
                 && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
             if (isEnvelope || value is null or JsonObject { Count: 0 })
-                continue;
-            if (value.GetValueKind() == JsonValueKind.False && AlwaysOff.Contains(name))
                 continue;
             if (
                 !record.Properties.Any(property => property.Name == name)

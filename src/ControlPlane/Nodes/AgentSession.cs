@@ -56,7 +56,10 @@ sealed partial class AgentSession(
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        using var feed = new PodFeed(store, tokens, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock);
+        using var feed = new PodFeed(store, tokens, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock)
+        {
+            KnowsRuntimeClasses = incoming.Current.Hello.KnowsRuntimeClasses,
+        };
         var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try
         {
@@ -171,10 +174,26 @@ sealed partial class AgentSession(
     {
         var read = reports.Select(report => OperationsOfAsync(session, report, token)).ToList();
         await Task.WhenAll(read.Cast<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var operations = read.Where(each => each.IsCompletedSuccessfully).SelectMany(each => each.Result).ToList();
+        var valid = reports.Zip(read).Where(each => each.Second.IsCompletedSuccessfully)
+            .ToLookup(each => IsConditional(each.Second.Result));
+        var operations = valid[false].SelectMany(each => each.Second.Result).ToList();
         // Deletions by themselves: a disk that is almost full still takes them.
-        var writes = operations.GroupBy(operation => operation is Delete).Select(kind => WriteAllAsync(session, [.. kind], token));
+        var writes = operations.GroupBy(operation => operation is Delete).Select(kind => WriteAllAsync(session, [.. kind], token))
+            .Concat(valid[true].Select(each => WriteConditionalAsync(session, each.First, each.Second.Result, token)));
         await Task.WhenAll(writes.Concat(read)); // a report that says what it may not ends the session, but keeps no other from being heard
+    }
+
+    static bool IsConditional(IReadOnlyList<Operation> operations) =>
+        operations is [UpdateStatus { Resource.Metadata.ResourceVersion: not null }, ..];
+
+    /// <summary>The status of a pod with readiness gates is merged again after each conflict with another writer.</summary>
+    async Task WriteConditionalAsync(NodeSession session, PodReport report, IReadOnlyList<Operation> operations, CancellationToken token)
+    {
+        while (operations.Count > 0 && !await WriteAsync(session, operations, token))
+        {
+            await store.ReadAsync(token);
+            operations = await OperationsOfAsync(session, report, token);
+        }
     }
 
     async Task WriteAllAsync(NodeSession session, List<Operation> operations, CancellationToken token)
@@ -194,7 +213,7 @@ sealed partial class AgentSession(
         return PodReports.ToOperations(told, report.Removed, () => StatusOf(report.Status.Span));
     }
 
-    /// <summary>False when a pod among them is gone: then nothing was written.</summary>
+    /// <summary>False when a pod among them is gone or has changed: then nothing was written.</summary>
     async Task<bool> WriteAsync(NodeSession session, IReadOnlyList<Operation> operations, CancellationToken token)
     {
         var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{session.Node}")
@@ -206,7 +225,7 @@ sealed partial class AgentSession(
         {
             case Applied:
                 return true;
-            case NotFound:
+            case NotFound or Conflict:
                 return false;
             case Fenced:
                 Superseded(session.Node, session.Epoch);

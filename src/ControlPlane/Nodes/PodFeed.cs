@@ -22,6 +22,9 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     Contents? _contents;
     long _toldUpTo;
 
+    /// <summary>False holds back new pods with a RuntimeClass until the agent is upgraded.</summary>
+    public bool KnowsRuntimeClasses { get; init; }
+
     /// <summary>Now and after every change.</summary>
     public async Task FollowAsync(CancellationToken token)
     {
@@ -44,8 +47,10 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
         try
         {
             var state = store.Current;
-            var placed = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod)).ToList();
+            var placed = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod) && !IsHeldBack(pod)).ToList();
             var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
+            if (KnowsRuntimeClasses)
+                references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
 
             // First, so that no pod begins without what it refers to.
             var contents = ContentsOf(state, references);
@@ -54,6 +59,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             if (_pods.Next(state.Revision, tokens.AddTo(state, placed)) is { } pods)
             {
                 pods.Policies = NewestPolicy(state, placed);
+                pods.Services = NewestService(state, placed.Where(pod => pod.Status.Phase == PodPhase.Pending));
                 await outgoing.WriteAsync(new ServerMessage { Pods = pods }, token);
             }
 
@@ -66,6 +72,13 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             _telling.Release();
         }
     }
+
+    bool IsHeldBack(Pod pod) =>
+        !KnowsRuntimeClasses && RuntimeClass.KeyOf(pod.Spec) is not null && pod.Status.StartTime is null && !pod.IsBeingDeleted();
+
+    static long NewestService(ClusterState state, IEnumerable<Pod> pods) =>
+        pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<Service>(Service.KindName, name))
+            .Select(service => service.Metadata.Revision()).DefaultIfEmpty().Max();
 
     static long NewestPolicy(ClusterState state, IEnumerable<Pod> pods) =>
         pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<NetworkPolicy>(NetworkPolicy.KindName, name)).Select(policy => policy.Metadata.Revision()).DefaultIfEmpty().Max();

@@ -39,10 +39,12 @@ sealed class ToldPods(bool takesChanges)
 
     static Pod? On(string node, Resource? resource) => resource is Pod pod && IsOn(node, pod) ? pod : null;
 
-    /// <summary>Spec and metadata, and of the status the scheduler's word. Objects are never changed, so that one and the same says the same.</summary>
+    /// <summary>Spec and metadata, and of the status the scheduler's word and the readiness gates. Objects are never changed, so that one and the same says the same.</summary>
     static bool IsSame(Pod was, Pod pod) => ReferenceEquals(was, pod)
         || (ReferenceEquals(was.Spec, pod.Spec)
             && was.Status.Conditions.Find(PodConditions.PodScheduled) == pod.Status.Conditions.Find(PodConditions.PodScheduled)
+            && pod.Spec.ReadinessGates.All(gate =>
+                was.Status.Conditions.IsTrue(gate.ConditionType) == pod.Status.Conditions.IsTrue(gate.ConditionType))
             && IsSame(was.Metadata.Unversioned(), pod.Metadata.Unversioned()));
 
     // A new status leaves the parts of the metadata the very same objects, which costs less to see.

@@ -7,7 +7,6 @@ using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
-using Orchestrator.Model.Pods;
 using Orchestrator.Model.Schema;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
@@ -92,13 +91,6 @@ public static class Apply
     public static IEnumerable<(string Path, string Message)> Fixed(Resource after, Resource live) =>
         Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "").Concat(Sealed(after, live))
             .Concat(UpdateRules.Check(after, live));
-
-    /// <summary>A pod runs as it was started. Only its gates are there to be opened.</summary>
-    public static IEnumerable<(string Path, string Message)> OfPod(Resource after, Resource live)
-    {
-        if (live is Pod running && after is Pod { Spec: var spec } && !ModelJson.EncodeDeclared(spec with { SchedulingGates = running.Spec.SchedulingGates }).AsSpan().SequenceEqual(ModelJson.EncodeDeclared(running.Spec)))
-            yield return ("spec", "of a pod can't be changed; delete the pod and apply it again, or have a Deployment make new ones");
-    }
 
     /// <summary>A claim keeps the volume that it is bound to.</summary>
     public static IEnumerable<(string Path, string Message)> OfClaim(Resource after, Resource live)

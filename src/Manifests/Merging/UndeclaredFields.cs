@@ -27,7 +27,7 @@ public static class UndeclaredFields
         {
             foreach (var (name, value) in from)
             {
-                if (Field.Find(schema, name) is { } property)
+                if (Field.Find(schema, name) is { } property && !AddedAttribute.IsOn(property))
                     CarryOver(
                         into[name],
                         value,

@@ -1,5 +1,6 @@
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Manifests.Validation;
 
@@ -12,26 +13,35 @@ namespace Orchestrator.Manifests.Validation;
 public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = false)
 {
     public IReadOnlyList<(string Path, string Message)> CheckCreate(Resource created) =>
-        ObjectValidation.Check(created, Namespaced, AsUpstream).All;
+        created is Pod { Spec.EphemeralContainers.Count: > 0 }
+            ? [.. Check(created), ("spec.ephemeralContainers", "Forbidden: can't be set on create; use kubectl debug")]
+            : Check(created);
 
     /// <summary>A rule that the stored object breaks already does not block an update: it may predate the rule.</summary>
-    public IReadOnlyList<(string Path, string Message)> CheckUpdate(Resource updated, Resource live)
+    public IReadOnlyList<(string Path, string Message)> CheckUpdate(
+        Resource updated,
+        Resource live,
+        string subresource = ""
+    )
     {
-        var broken = CheckCreate(updated);
+        var broken = Check(updated);
         return
         [
             .. Apply.Fixed(updated, live),
-            .. Apply.OfPod(updated, live),
+            .. (updated, live) is (Pod pod, Pod was) ? PodUpdateRules.Check(pod, was, subresource, AsUpstream) : [],
             .. Apply.OfClaim(updated, live),
             .. NewFinalizers(updated, live),
             .. AsUpstream ? UpdateRules.CheckUpstream(updated, live) : [],
-            .. broken.Count == 0 ? [] : broken.Except(CheckCreate(live)),
+            .. broken.Count == 0 ? [] : broken.Except(Check(live)),
         ];
     }
 
     /// <summary>Of what is unsupported, and of annotations that are meant for other ingress controllers.</summary>
     public IEnumerable<(string Path, string Message)> Warnings(Resource resource) =>
         ObjectValidation.Check(resource, Namespaced, AsUpstream).Warnings.Concat(AnnotationWarnings.Of(resource));
+
+    IReadOnlyList<(string Path, string Message)> Check(Resource resource) =>
+        ObjectValidation.Check(resource, Namespaced, AsUpstream).All;
 
     static IEnumerable<(string, string)> NewFinalizers(Resource updated, Resource live) =>
         live.Metadata.DeletionTimestamp is not null

@@ -19,16 +19,10 @@ static class PodUsersValidation
             for (var i = 0; i < context.SupplementalGroups.Count; i++) Number(findings, $"{path}.securityContext.supplementalGroups[{i}]", context.SupplementalGroups[i]);
         }
 
-        Containers(findings, $"{path}.initContainers", spec.InitContainers);
-        Containers(findings, $"{path}.containers", spec.Containers);
-    }
-
-    static void Containers(Findings findings, string path, IReadOnlyList<Container> containers)
-    {
-        for (var i = 0; i < containers.Count; i++)
+        foreach (var (at, container) in PodValidation.ContainersOf(path, spec))
         {
-            Number(findings, $"{path}[{i}].securityContext.runAsUser", containers[i].SecurityContext?.RunAsUser);
-            Number(findings, $"{path}[{i}].securityContext.runAsGroup", containers[i].SecurityContext?.RunAsGroup);
+            Number(findings, $"{at}.securityContext.runAsUser", container.SecurityContext?.RunAsUser);
+            Number(findings, $"{at}.securityContext.runAsGroup", container.SecurityContext?.RunAsGroup);
         }
     }
 

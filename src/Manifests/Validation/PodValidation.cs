@@ -10,6 +10,7 @@ static class PodValidation
     public static void Annotations(Findings findings, string path, ObjectMeta metadata)
     {
         Dependencies.Read(metadata.Annotations, problem => findings.Add($"{path}.annotations.{Dependencies.Annotation}", problem));
+        PodIsolationValidation.Annotations(findings, path, metadata);
         Bandwidth.Read(metadata.Annotations, (key, problem) => findings.Add($"{path}.annotations.{key}", problem));
     }
 
@@ -31,11 +32,16 @@ static class PodValidation
         for (var i = 0; i < spec.Volumes.Count; i++) VolumeValidation.Volume(findings, $"{path}.volumes[{i}]", spec.Volumes[i]);
         findings.Unique(spec.Volumes, volume => volume.Name, i => $"{path}.volumes[{i}].name");
 
-        var containers = spec.InitContainers.Concat(spec.Containers).ToList();
+        var containers = ContainersOf(path, spec);
         var init = spec.InitContainers.Count;
-        string PathOf(int i) => i < init ? $"{path}.initContainers[{i}]" : $"{path}.containers[{i - init}]";
-        for (var i = 0; i < containers.Count; i++) Container(findings, PathOf(i), containers[i], spec.Volumes);
-        findings.Unique(containers, container => container.Name, i => $"{PathOf(i)}.name");
+        string PathOf(int i) => containers[i].Path;
+        foreach (var (at, container) in containers) Container(findings, at, container, spec.Volumes);
+        PodIsolationValidation.Check(findings, path, spec);
+        PodResourceValidation.Check(findings, path, spec);
+        EphemeralContainerValidation.Check(findings, path, spec);
+        for (var i = 0; i < spec.ReadinessGates.Count; i++)
+            Names.LabelName(findings, $"{path}.readinessGates[{i}].conditionType", spec.ReadinessGates[i].ConditionType);
+        findings.Unique(containers, each => each.Container.Name, i => $"{PathOf(i)}.name");
         for (var i = 0; i < init; i++)
         {
             var one = spec.InitContainers[i];
@@ -45,6 +51,14 @@ static class PodValidation
                 PathOf(i), "an init container runs to its end and has no probes and no lifecycle; restartPolicy: Always makes it a sidecar, which may");
         }
     }
+
+    /// <summary>Init, regular and ephemeral containers, each with its path.</summary>
+    public static List<(string Path, Container Container)> ContainersOf(string path, PodSpec spec) =>
+    [
+        .. spec.InitContainers.Select((each, i) => ($"{path}.initContainers[{i}]", each)),
+        .. spec.Containers.Select((each, i) => ($"{path}.containers[{i}]", each)),
+        .. spec.EphemeralContainers.Select((each, i) => ($"{path}.ephemeralContainers[{i}]", each)),
+    ];
 
     static void Container(Findings findings, string path, Container container, IReadOnlyList<Volume> volumes)
     {
@@ -85,7 +99,7 @@ static class PodValidation
     static bool IsNodeAddress(string text) =>
         System.Net.IPAddress.TryParse(text, out var address) && address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork && !System.Net.IPAddress.IsLoopback(address);
 
-    static void Resources(Findings findings, string path, ResourceRequirements resources)
+    internal static void Resources(Findings findings, string path, ResourceRequirements resources)
     {
         foreach (var (name, amount) in resources.Requests)
         {
@@ -116,21 +130,9 @@ static class PodValidation
         if (spec.SecurityContext is not { } context) return;
         findings.Require(context.FsGroup is null or (>= 0 and <= int.MaxValue), $"{path}.fsGroup", "must be a group's number");
         Seccomp(findings, $"{path}.seccompProfile", context.SeccompProfile);
-        for (var i = 0; i < context.Sysctls.Count; i++)
-        {
-            var name = context.Sysctls[i].Name;
-            findings.Require(IsOwn(name, spec.HostNetwork), $"{path}.sysctls[{i}].name",
-                $"\"{name}\" is no parameter of the pod's own namespaces; those are net.* (without hostNetwork), kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*");
-        }
-
+        PodIsolationValidation.Sysctls(findings, path, spec, context.Sysctls);
         findings.Unique(context.Sysctls, sysctl => sysctl.Name, i => $"{path}.sysctls[{i}].name");
     }
-
-    // Network and IPC namespaces are the pod's own; other parameters are the node's (CVE-2022-0811 came in through one).
-    static bool IsOwn(string name, bool hostNetwork) =>
-        name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-')
-        && (name is "kernel.sem" || name.StartsWith("kernel.shm", StringComparison.Ordinal) || name.StartsWith("kernel.msg", StringComparison.Ordinal)
-            || name.StartsWith("fs.mqueue.", StringComparison.Ordinal) || (!hostNetwork && name.StartsWith("net.", StringComparison.Ordinal)));
 
     static void Seccomp(Findings findings, string path, SeccompProfile? profile)
     {

@@ -117,7 +117,7 @@ public readonly record struct Quantity : IComparable<Quantity>
     static string Plain(decimal value) => decimal.Truncate(value).ToString("0", CultureInfo.InvariantCulture);
 }
 
-sealed class QuantityConverter : JsonConverter<Quantity>
+public sealed class QuantityConverter : JsonConverter<Quantity>
 {
     public override Quantity Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {

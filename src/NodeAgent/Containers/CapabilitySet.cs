@@ -15,26 +15,30 @@ static class CapabilitySet
     static readonly string[] Defaults =
         ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"];
 
+    /// <summary>What containerd gives beyond those, but for NET_RAW: with it a pod could forge packets past NetworkPolicies.</summary>
+    static readonly string[] KubernetesDefaults = [.. Defaults, "AUDIT_WRITE", "MKNOD"];
+
     /// <summary>The names without CAP_, sorted.</summary>
     /// <exception cref="ArgumentException">A name is no capability.</exception>
-    public static IReadOnlyList<string> Of(SecurityContext? context)
+    public static IReadOnlyList<string> Of(SecurityContext? context, bool asKubernetes = false)
     {
         List<string> add = [.. (context?.Capabilities?.Add ?? []).Select(Read)], drop = [.. (context?.Capabilities?.Drop ?? []).Select(Read)];
         // What is said of all comes before what is said of one, and taking away after adding, as under containerd.
-        var begun = drop.Contains(All) ? [] : add.Contains(All) ? Available() : Defaults;
+        var begun = drop.Contains(All) ? [] : add.Contains(All) ? Available() : asKubernetes ? KubernetesDefaults : Defaults;
         var set = context?.Privileged == true ? Available() : begun.Union(add).Except([All, .. drop]);
         return [.. set.Order(StringComparer.Ordinal)];
     }
 
-    public static JsonObject Json(SecurityContext? context, uint uid)
+    public static JsonObject Json(SecurityContext? context, uint uid, bool asKubernetes = false)
     {
-        var names = Of(context).Select(name => Prefix + name);
+        var names = Of(context, asKubernetes).Select(name => Prefix + name);
         // A process that is not root has none in effect; a set-uid program may still get at the bounding set.
         return new JsonObject
         {
             ["bounding"] = OciConfig.Texts(names),
             ["effective"] = OciConfig.Texts(uid == 0 ? names : []),
-            ["permitted"] = OciConfig.Texts(uid == 0 ? names : []),
+            // The exec clears these for such a process, but without them no_new_privs would void its program's file capabilities.
+            ["permitted"] = OciConfig.Texts(uid == 0 || asKubernetes || context?.Capabilities?.Add.Count > 0 ? names : []),
             ["inheritable"] = new JsonArray(),
             ["ambient"] = new JsonArray(),
         };

@@ -1,6 +1,7 @@
-using System.Text;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Workloads;
+using Orchestrator.NodeAgent.Pods;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -11,42 +12,56 @@ static class ContainerProcess
 {
     /// <summary>Command replaces the image's entrypoint and its arguments; args alone replaces only the arguments. Variables are expanded in these two, and never in what the image says.</summary>
     /// <exception cref="InvalidOperationException">There is nothing to run.</exception>
-    public static IReadOnlyList<string> Arguments(ContainerPlace place, IReadOnlyList<KeyValuePair<string, string>> environment)
+    public static IReadOnlyList<string> Arguments(ContainerPlace place, VariableScope scope)
     {
         var container = place.Container;
         var image = place.Image.Content.Process;
-        Dictionary<string, string> known = new(environment);
-        var entrypoint = container.Command.Count > 0 ? container.Command.Select(text => Expand(text, known)) : image.Entrypoint ?? [];
-        var arguments = container.Args.Count > 0 ? container.Args.Select(text => Expand(text, known)) : container.Command.Count > 0 ? [] : image.Cmd ?? [];
+        // [""] is how a Dockerfile clears the entrypoint of its base image.
+        var entrypoint = container.Command.Count > 0 ? container.Command.Select(scope.Expand) : image.Entrypoint is null or [""] ? [] : image.Entrypoint;
+        var arguments = container.Args.Count > 0 ? container.Args.Select(scope.Expand) : container.Command.Count > 0 ? [] : image.Cmd ?? [];
         List<string> all = [.. entrypoint, .. arguments];
         return all.Count > 0 ? all : throw new InvalidOperationException($"image {place.Image.Name} names no program, and the container gives no command");
     }
 
+    /// <summary>All its variables, and those of them that $(NAME) can refer to.</summary>
     /// <exception cref="Contents.MissingContentException">A ConfigMap or Secret, or a key of one, is not there.</exception>
-    public static IReadOnlyList<KeyValuePair<string, string>> Environment(ContainerPlace place, string defaultPath)
+    public static (IReadOnlyDictionary<string, string> All, VariableScope Scope) Environment(ContainerPlace place)
     {
-        Dictionary<string, string> set = new() { ["PATH"] = defaultPath, ["HOSTNAME"] = place.Pod.Hostname() };
+        Dictionary<string, string> all = new() { ["PATH"] = OciConfig.DefaultPath, ["HOSTNAME"] = PodEtc.KernelHostname(place.Pod) };
         if (place.Container.Tty)
-            set["TERM"] = "xterm"; // as in Docker and containerd
+            all["TERM"] = "xterm"; // as in Docker and containerd
         foreach (var pair in place.Image.Content.Process.Env ?? [])
         {
             var equals = pair.IndexOf('=', StringComparison.Ordinal);
             if (equals > 0)
-                set[pair[..equals]] = pair[(equals + 1)..];
+                all[pair[..equals]] = pair[(equals + 1)..];
         }
 
-        foreach (var (name, value) in KubernetesService.Find(place.Content.Contents.Find)?.Spec.ClusterIp is { } api ? KubernetesService.Variables(api) : [])
-            set[name] = value;
+        // The kubelet does not know the image's variables. Pods of `orch apply` have always been able to refer to them.
+        var asKubelet = place.Pod.FollowsKubernetes();
+        var known = asKubelet ? [] : all;
+        VariableScope scope = new(known, asKubelet);
+        var api = KubernetesService.Find(place.Content.Contents.Find)?.Spec.ClusterIp;
+        foreach (var (name, value) in ServiceLinks.For(place.Pod, place.Container, place.Services))
+        {
+            if (place.Pod.Spec.EnableServiceLinks == true || !known.ContainsKey(name)) // unasked, it overrides nothing
+                known[name] = value;
+        }
+
+        foreach (var (name, value) in api is null ? [] : KubernetesService.Variables(api))
+            known[name] = value;
         foreach (var (name, value) in place.Content.VariablesFrom(place.Container))
-            set[name] = value;
+            known[name] = value;
         foreach (var variable in place.Container.Env)
         {
             // Only what the manifest itself says is expanded: a password may contain anything.
             if (place.Content.ValueOf(variable, place.Container) is { } value)
-                set[variable.Name] = variable.ValueFrom is null ? Expand(value, set) : value;
+                known[variable.Name] = variable.ValueFrom is null ? scope.Expand(value) : value;
         }
 
-        return [.. set];
+        foreach (var (name, value) in known.ToList())
+            all[name] = value;
+        return (all, scope);
     }
 
     /// <summary>A probe's command with the variables whose values stand in the manifest. Source: Kubernetes, pkg/kubelet/prober.</summary>
@@ -55,7 +70,7 @@ static class ContainerProcess
         Dictionary<string, string> known = [];
         foreach (var variable in container.Env.Where(variable => variable.ValueFrom is null))
             known[variable.Name] = variable.Value ?? "";
-        return [.. command.Select(text => Expand(text, known))];
+        return [.. command.Select(new VariableScope(known).Expand)];
     }
 
     public static string WorkingDirectory(ContainerPlace place)
@@ -63,31 +78,5 @@ static class ContainerProcess
         var wanted = place.Container.WorkingDir ?? place.Image.Content.Process.WorkingDir ?? "";
         // runtime-spec: must be absolute. docker takes a relative one from the root.
         return wanted.StartsWith('/') ? wanted : "/" + wanted;
-    }
-
-    /// <summary>Replaces $(NAME) where NAME is known; $$ is a dollar (Kubernetes, "dependent environment variables").</summary>
-    internal static string Expand(string text, IReadOnlyDictionary<string, string> known)
-    {
-        StringBuilder result = new();
-        for (var i = 0; i < text.Length; i++)
-        {
-            if (text[i] == '$' && i + 1 < text.Length && text[i + 1] == '$')
-            {
-                result.Append('$');
-                i++;
-            }
-            else if (text[i] == '$' && i + 1 < text.Length && text[i + 1] == '(' && text.IndexOf(')', i) is > 0 and int end
-                && known.TryGetValue(text[(i + 2)..end], out var value))
-            {
-                result.Append(value);
-                i = end;
-            }
-            else
-            {
-                result.Append(text[i]);
-            }
-        }
-
-        return result.ToString();
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -7,29 +8,50 @@ namespace Orchestrator.NodeAgent.Containers;
 /// </summary>
 static class MountList
 {
-    public static JsonArray Json(IReadOnlyList<ContainerMount> mounts, string sharedMemory, bool privileged, bool mapsIds)
+    /// <summary>The node's own, which a pod with hostIPC has.</summary>
+    public const string HostSharedMemory = "/dev/shm";
+
+    /// <param name="mounts">Each before those inside it.</param>
+    public static JsonArray Json(IReadOnlyList<ContainerMount> mounts, string sharedMemory, bool privileged, bool mapsIds, bool allowsSetuid)
     {
         var sysAccess = privileged ? "rw" : "ro";
         // Mapped, files of the node's root are those of the pod's root. A mount below is shown as it is: with owners that the pod does not have.
         string[] mapped = mapsIds ? ["idmap"] : [];
-        JsonArray list =
+        JsonObject[] defaults =
         [
             Mount("/proc", "proc", "proc", "nosuid", "noexec", "nodev"),
-            Mount("/dev", "tmpfs", "tmpfs", "nosuid", "noexec", "strictatime", "mode=755", "size=65536k"),
+            Mount("/dev", "tmpfs", "tmpfs", "nosuid", privileged ? "exec" : "noexec", "strictatime", "mode=755", "size=65536k"),
             Mount("/dev/pts", "devpts", "devpts", "nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"),
             Mount("/dev/shm", "bind", sharedMemory, ["rbind", "rprivate", "nosuid", "noexec", "nodev", .. mapped]),
             Mount("/dev/mqueue", "mqueue", "mqueue", "nosuid", "noexec", "nodev"),
             Mount("/sys", "sysfs", "sysfs", "nosuid", "noexec", "nodev", sysAccess),
-            Mount("/sys/fs/cgroup", "cgroup", "cgroup", "nosuid", "noexec", "nodev", "relatime", "ro"),
+            Mount("/sys/fs/cgroup", "cgroup", "cgroup", "nosuid", "noexec", "nodev", "relatime", sysAccess),
         ];
-        // Devices are for who is privileged, and not for a root of the pod's own: mapped, it would own what the node's root does.
-        string[] devices = privileged && !mapsIds ? [] : ["nodev"];
-        foreach (var mount in mounts)
-            list.Add(Mount(mount.Destination, "bind", mount.Source, ["rbind", "rprivate", "nosuid", .. devices, mount.ReadOnly ? "ro" : "rw", .. mapped]));
-        return list;
+        // A volume replaces the default mount at its place, and one at /dev all those below it too.
+        var taken = mounts.Select(mount => Path.GetFullPath(mount.Destination, "/").TrimEnd('/')).ToHashSet();
+        return [.. defaults.Where(mount => !IsReplaced($"{mount["destination"]}")), .. mounts.Select(Bind)];
+
+        bool IsReplaced(string path) => taken.Contains(path) || (taken.Contains("/dev") && path.StartsWith("/dev/", StringComparison.Ordinal));
+
+        JsonObject Bind(ContainerMount mount)
+        {
+            List<string> options = ["rbind", PropagationOf(mount.Propagation), mount.ReadOnly ? "ro" : "rw"];
+            if (mount.IsRecursivelyReadOnly) options.Add("rro");
+            // Neither is for a root of the pod's own: mapped, it would own what the node's root does.
+            if (mapsIds || !allowsSetuid) options.Add("nosuid");
+            if (mapsIds || !(privileged || mount.IsHostPath)) options.Add("nodev");
+            return Mount(mount.Destination, "bind", mount.Source, [.. options, .. mount.HasMappedOwners ? [] : mapped]);
+        }
     }
 
-    static JsonObject Mount(string destination, string type, string source, params string[] options) => new()
+    static string PropagationOf(MountPropagation propagation) => propagation switch
+    {
+        MountPropagation.None => "rprivate",
+        MountPropagation.HostToContainer => "rslave",
+        MountPropagation.Bidirectional => "rshared",
+    };
+
+    public static JsonObject Mount(string destination, string type, string source, params string[] options) => new()
     {
         ["destination"] = destination,
         ["type"] = type,

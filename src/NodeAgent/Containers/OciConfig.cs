@@ -17,6 +17,16 @@ sealed record ContainerPlace
     public required string CgroupsPath { get; init; }
     public required IReadOnlyList<ContainerMount> Mounts { get; init; }
 
+    /// <summary>Those of the pod's namespace.</summary>
+    public IReadOnlyList<Model.Services.Service> Services { get; init; } = [];
+
+    /// <summary>The PID namespace to join; null for one of its own, or the node's.</summary>
+    public string? PidNamespace { get; init; }
+
+    /// <summary>The AppArmor profile and the SELinux label of its processes; null for none.</summary>
+    public string? AppArmorProfile { get; init; }
+    public string? SeLinuxLabel { get; init; }
+
     /// <summary>The directory that all containers of the pod have at /dev/shm.</summary>
     public required string SharedMemory { get; init; }
 
@@ -36,7 +46,21 @@ sealed record ContainerPlace
 }
 
 /// <summary>A file or directory of the node shown inside a container.</summary>
-sealed record ContainerMount(string Source, string Destination, bool ReadOnly);
+sealed record ContainerMount(string Source, string Destination, bool ReadOnly)
+{
+    public MountPropagation Propagation { get; init; }
+
+    public bool IsRecursivelyReadOnly { get; init; }
+
+    /// <summary>A hostPath, which may be or hold devices. The device cgroup still decides which of them open.</summary>
+    public bool IsHostPath { get; init; }
+
+    /// <summary>The agent writes its files, and so can make mount points in it although it is read-only.</summary>
+    public bool IsContentDirectory { get; init; }
+
+    /// <summary>Its files have the owners of the pod's user namespace already.</summary>
+    public bool HasMappedOwners { get; init; }
+}
 
 /// <summary>
 /// Makes a container's config.json (OCI runtime-spec 1.2). What a container gets by default is what Podman gives:
@@ -44,13 +68,12 @@ sealed record ContainerMount(string Source, string Destination, bool ReadOnly);
 /// </summary>
 static class OciConfig
 {
-    const string Version = "1.0.2";
+    public const string Version = "1.0.2";
     public const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    public static byte[] Make(ContainerPlace place)
+    public static byte[] Make(ContainerPlace place, ProcessUser user)
     {
-        var user = ContainerUser.Resolve(place);
-        var environment = ContainerProcess.Environment(place, DefaultPath);
+        var (environment, scope) = ContainerProcess.Environment(place);
         var privileged = place.Container.SecurityContext?.Privileged == true;
         JsonObject config = new()
         {
@@ -59,17 +82,18 @@ static class OciConfig
             {
                 ["terminal"] = place.Container.Tty,
                 ["user"] = new JsonObject { ["uid"] = user.Uid, ["gid"] = user.Gid, ["additionalGids"] = Numbers(user.AdditionalGids) },
-                ["args"] = Texts(ContainerProcess.Arguments(place, environment)),
+                ["args"] = Texts(ContainerProcess.Arguments(place, scope)),
                 ["env"] = Texts(environment.Select(pair => $"{pair.Key}={pair.Value}")),
                 ["cwd"] = ContainerProcess.WorkingDirectory(place),
-                ["capabilities"] = CapabilitySet.Json(place.Container.SecurityContext, user.Uid),
+                ["capabilities"] = CapabilitySet.Json(place.Container.SecurityContext, user.Uid, place.Pod.FollowsKubernetes()),
                 ["oomScoreAdj"] = int.Max(
                     place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory))),
                 ["rlimits"] = ResourceLimits.OfProcess(privileged),
                 ["noNewPrivileges"] = !(privileged || (place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod))),
             },
             ["root"] = new JsonObject { ["path"] = place.Rootfs, ["readonly"] = place.Container.SecurityContext?.ReadOnlyRootFilesystem == true },
-            ["mounts"] = MountList.Json(place.Mounts, place.SharedMemory, privileged, mapsIds: place.UserNamespace is not null),
+            ["mounts"] = MountList.Json(
+                place.Mounts, place.SharedMemory, privileged, mapsIds: place.UserNamespace is not null, allowsSetuid: place.Pod.FollowsKubernetes()),
             ["annotations"] = new JsonObject
             {
                 ["orchestrator/pod"] = $"{place.Pod.Namespace}/{place.Pod.Name}",
@@ -77,6 +101,10 @@ static class OciConfig
             },
             ["linux"] = Linux(place, privileged),
         };
+        if (place.AppArmorProfile is { } profile)
+            config["process"]?["apparmorProfile"] = profile;
+        if (place.SeLinuxLabel is { } label)
+            config["process"]?["selinuxLabel"] = label;
         return System.Text.Encoding.UTF8.GetBytes(config.ToJsonString());
     }
 
@@ -84,9 +112,9 @@ static class OciConfig
 
     static JsonArray Numbers(IEnumerable<uint> values) => [.. values.Select(value => JsonValue.Create(value))];
 
-    static JsonObject Linux(ContainerPlace place, bool privileged)
+    public static JsonArray Namespaces(ContainerPlace place)
     {
-        JsonArray namespaces = place.Pod.Spec.HostPid ? [] : [Namespace("pid")];
+        JsonArray namespaces = place.Pod.Spec.HostPid && place.PidNamespace is null ? [] : [Namespace("pid", place.PidNamespace)];
         namespaces.Add(Namespace("mount"));
         namespaces.Add(Namespace("cgroup"));
         foreach (var (type, path) in (ReadOnlySpan<(string, string?)>)
@@ -96,12 +124,23 @@ static class OciConfig
                 namespaces.Add(Namespace(type, path));
         }
 
+        return namespaces;
+    }
+
+    static JsonObject Linux(ContainerPlace place, bool privileged)
+    {
         JsonObject linux = new()
         {
-            ["namespaces"] = namespaces,
+            ["namespaces"] = Namespaces(place),
             ["cgroupsPath"] = place.CgroupsPath,
             ["resources"] = ResourceLimits.Json(place.Container.Resources, privileged, ResourceLimits.CanEndWhole()),
-            ["rootfsPropagation"] = "private",
+            // With "private", runc would cut the sources of binds off from the node before it binds them.
+            ["rootfsPropagation"] = place.Mounts.Select(mount => mount.Propagation).DefaultIfEmpty().Max() switch
+            {
+                MountPropagation.None => "private",
+                MountPropagation.HostToContainer => "slave",
+                MountPropagation.Bidirectional => "shared",
+            },
         };
         if (place.Pod.Spec.SecurityContext is { Sysctls.Count: > 0 } context)
             linux["sysctl"] = new JsonObject(context.Sysctls.Select(sysctl => KeyValuePair.Create(sysctl.Name, (JsonNode?)JsonValue.Create(sysctl.Value))));
@@ -112,8 +151,12 @@ static class OciConfig
             return linux;
         }
 
-        linux["maskedPaths"] = Texts(KernelFiles.Masked);
-        linux["readonlyPaths"] = Texts(KernelFiles.ReadOnly);
+        if (place.Container.SecurityContext?.ProcMount != ProcMount.Unmasked || place.UserNamespace is null)
+        {
+            linux["maskedPaths"] = Texts(KernelFiles.Masked);
+            linux["readonlyPaths"] = Texts(KernelFiles.ReadOnly);
+        }
+
         if (SyscallFilter.Of(place) is { } filter)
             linux["seccomp"] = filter;
         return linux;

@@ -25,6 +25,18 @@ sealed class PseudoTerminal : IDisposable
         (_woken, _waker) = (new SafeFileHandle(ends[0], ownsHandle: true), new SafeFileHandle(ends[1], ownsHandle: true));
     }
 
+    /// <summary>A new terminal of the node, and the path of its far side.</summary>
+    public static (PseudoTerminal Terminal, string Path) Open()
+    {
+        const int readWrite = 2, noControllingTerminal = 0x100, nameBytes = 64;
+        var fd = Libc.Open("/dev/ptmx", readWrite | noControllingTerminal | Libc.OCloexec, 0);
+        SafeFileHandle master = new(SyscallException.Check(fd, "open", "/dev/ptmx"), ownsHandle: true);
+        var name = new byte[nameBytes];
+        SyscallException.Check(Libc.Unlockpt(master), "unlockpt", "a terminal");
+        if (Libc.PtsName(master, name, nameBytes) is not 0 and var errno) throw new SyscallException("ptsname_r", errno, "a terminal");
+        return (new PseudoTerminal(master), System.Text.Encoding.ASCII.GetString(name).TrimEnd('\0'));
+    }
+
     /// <summary>Waits for what is printed.</summary>
     /// <returns>How many bytes; 0 when nobody has the far side any more, or the end was asked for.</returns>
     public int Read(Span<byte> buffer)

@@ -12,7 +12,7 @@ static class ResourceLimits
     public const long DefaultPids = 4096;
 
     // The kernel's period is 100 ms; below 1 ms of quota it refuses (cgroup v1 cpu, sched-bwc).
-    const long PeriodMicroseconds = 100_000;
+    public const long PeriodMicroseconds = 100_000;
     const long SmallestQuota = 1_000;
     const long SharesPerCore = 1_024;
     const long SmallestShares = 2;
@@ -22,26 +22,36 @@ static class ResourceLimits
     /// <param name="endsWhole">End all of it when the kernel kills one of its processes for memory: what is left would be a container that runs by halves.</param>
     public static JsonObject Json(ResourceRequirements resources, bool privileged, bool endsWhole)
     {
-        JsonObject json = new()
-        {
-            ["pids"] = new JsonObject { ["limit"] = DefaultPids },
-            ["devices"] = privileged ? new JsonArray(Allow(null, null, null, "rwm")) : Devices(),
-        };
-        JsonObject cpu = new() { ["shares"] = Shares(resources.RequestOf(ResourceNames.Cpu).Millis) };
-        if (resources.Limits.TryGetValue(ResourceNames.Cpu, out var limit) && limit.Millis > 0)
-        {
-            cpu["quota"] = Math.Max(SmallestQuota, limit.Millis * PeriodMicroseconds / MillicoresPerCore);
-            cpu["period"] = PeriodMicroseconds;
-        }
-
-        json["cpu"] = cpu;
-        // Without swap beyond it: a container over its limit is killed, not slowed down for everyone.
-        if (resources.Limits.TryGetValue(ResourceNames.Memory, out var memory) && memory.Units > 0)
-            json["memory"] = new JsonObject { ["limit"] = memory.Units, ["swap"] = memory.Units };
+        var json = Compute(resources);
+        json["pids"] = new JsonObject { ["limit"] = DefaultPids };
+        json["devices"] = privileged ? new JsonArray(Allow(null, null, null, "rwm")) : Devices();
         if (endsWhole)
             json["unified"] = new JsonObject { ["memory.oom.group"] = "1" };
         return json;
     }
+
+    /// <summary>The settings that a resize changes.</summary>
+    public static JsonObject Compute(ResourceRequirements resources)
+    {
+        JsonObject cpu = new() { ["shares"] = Shares(resources.RequestOf(ResourceNames.Cpu).Millis) };
+        if (Quota(resources) is { } quota)
+        {
+            cpu["quota"] = quota;
+            cpu["period"] = PeriodMicroseconds;
+        }
+
+        JsonObject json = new() { ["cpu"] = cpu };
+        // Without swap beyond it: a container over its limit is killed, not slowed down for everyone.
+        if (resources.Limits.TryGetValue(ResourceNames.Memory, out var memory) && memory.Units > 0)
+            json["memory"] = new JsonObject { ["limit"] = memory.Units, ["swap"] = memory.Units };
+        return json;
+    }
+
+    /// <summary>Microseconds of each period; null without a CPU limit.</summary>
+    public static long? Quota(ResourceRequirements resources) =>
+        resources.Limits.TryGetValue(ResourceNames.Cpu, out var limit) && limit.Millis > 0
+            ? Math.Max(SmallestQuota, limit.Millis * PeriodMicroseconds / MillicoresPerCore)
+            : null;
 
     /// <summary>True where the kernel can end a cgroup as a whole: version 2, with its memory controller (the kernel's admin-guide/cgroup-v2).</summary>
     public static bool CanEndWhole()
@@ -55,15 +65,6 @@ static class ResourceLimits
     /// file has room in either. Who is privileged has the node's own.
     /// </summary>
     public static JsonArray OfProcess(bool privileged) => privileged ? [] : [new JsonObject { ["type"] = "RLIMIT_CORE", ["soft"] = 1, ["hard"] = 1 }];
-
-    /// <summary>What a pod requests of the processors: all that runs at the same time, or the largest init container, and the overhead.</summary>
-    public static long Millicores(PodSpec spec)
-    {
-        var running = spec.Containers.Concat(spec.InitContainers.Where(container => container.IsSidecar())).Sum(Of);
-        return Math.Max(running, spec.InitContainers.Select(Of).DefaultIfEmpty().Max()) + (spec.Overhead.TryGetValue(ResourceNames.Cpu, out var overhead) ? overhead.Millis : 0);
-
-        static long Of(Container container) => container.Resources.RequestOf(ResourceNames.Cpu).Millis;
-    }
 
     public static long Shares(long millicores) =>
         Math.Clamp(millicores * SharesPerCore / MillicoresPerCore, SmallestShares, LargestShares);

@@ -25,8 +25,12 @@ sealed class ShimClient(string podDirectory)
     /// <param name="terminal">True if its config says so, too.</param>
     /// <param name="stdin">True: there is something to read, from who attaches.</param>
     /// <param name="stopSignal">What a falling fence sends before SIGKILL.</param>
-    public async Task<int> CreateAsync(string id, string bundle, string log, bool terminal, bool stdin, int stopSignal, CancellationToken cancel) =>
-        (await CallAsync(new ShimRequest("create") { Id = id, Bundle = bundle, Log = log, Terminal = terminal, Stdin = stdin, Signal = stopSignal }, cancel)).Pid
+    /// <param name="runtime">The path of its OCI runtime; null for orun.</param>
+    public async Task<int> CreateAsync(string id, string bundle, string log, bool terminal, bool stdin, int stopSignal, string? runtime, CancellationToken cancel) =>
+        (await CallAsync(new ShimRequest("create")
+        {
+            Id = id, Bundle = bundle, Log = log, Terminal = terminal, Stdin = stdin, Signal = stopSignal, Runtime = runtime,
+        }, cancel)).Pid
         ?? throw new ShimException($"the shim made {id} but told no pid");
 
     public Task StartAsync(string id, CancellationToken cancel) => CallAsync(new ShimRequest("start") { Id = id }, cancel);

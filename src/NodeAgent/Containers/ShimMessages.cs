@@ -10,6 +10,9 @@ sealed record ShimRequest(string Op)
     public string? Id { get; init; }
     public string? Bundle { get; init; }
     public string? Log { get; init; }
+
+    /// <summary>The path of an OCI runtime other than orun.</summary>
+    public string? Runtime { get; init; }
     public int? Signal { get; init; }
     public bool Terminal { get; init; }
     public bool Stdin { get; init; }
@@ -35,6 +38,7 @@ sealed record ShimAnswer
 /// <summary>A container as its shim sees it; after its end also how it ended.</summary>
 sealed record ShimContainer
 {
+    public const string Running = "running";
     public const string Stopped = "stopped";
 
     public string Id { get; init; } = "";

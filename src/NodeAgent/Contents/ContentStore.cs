@@ -79,4 +79,7 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
 }
 
 /// <summary>Something that a pod refers to is not there, or not yet.</summary>
-sealed class MissingContentException(string message) : IOException(message);
+sealed class MissingContentException(string message) : ContainerConfigException(message);
+
+/// <summary>A container can't be created as its spec says. Its status shows CreateContainerConfigError.</summary>
+class ContainerConfigException(string message) : IOException(message);

@@ -61,7 +61,7 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
     {
         null => variable.Value,
         { FieldRef: { } field } => PodFields.Read(Pod, field.FieldPath, PodIps, HostIp),
-        { ResourceFieldRef: { } resource } => PodFields.Read(Named(resource.ContainerName) ?? container, resource, Allocatable),
+        { ResourceFieldRef: { } resource } => PodFields.Read(Named(resource.ContainerName) ?? container, resource, DefaultLimits()),
         { ConfigMapKeyRef: { } map } => Text(Contents.Of(Pod, ConfigMap.KindName, map.Name, map.Key, map.Optional)),
         { SecretKeyRef: { } secret } => Text(Contents.Of(Pod, Secret.KindName, secret.Name, secret.Key, secret.Optional)),
         _ => null,
@@ -88,12 +88,15 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         Encoding.UTF8.GetBytes(item switch
         {
             { FieldRef: { } field } => PodFields.Read(Pod, field.FieldPath, PodIps, HostIp) ?? "",
-            { ResourceFieldRef: { } resource } when Named(resource.ContainerName) is { } container => PodFields.Read(container, resource, Allocatable),
+            { ResourceFieldRef: { } resource } when Named(resource.ContainerName) is { } container => PodFields.Read(container, resource, DefaultLimits()),
             _ => "",
         }),
         item.Mode ?? mode));
 
-    Container? Named(string? name) => Pod.Spec.InitContainers.Concat(Pod.Spec.Containers).FirstOrDefault(container => container.Name == name);
+    Dictionary<string, Quantity> DefaultLimits() =>
+        (Pod.Spec.Resources ?? new()).Limits.UnionBy(Allocatable, each => each.Key).ToDictionary();
+
+    Container? Named(string? name) => Pod.Spec.AllContainers().FirstOrDefault(container => container.Name == name);
 
     static string? Text(byte[]? content) => content is null ? null : Encoding.UTF8.GetString(content);
 }

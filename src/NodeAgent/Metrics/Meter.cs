@@ -23,7 +23,7 @@ sealed class Meter(NodeAgentOptions options, TimeProvider time)
         foreach (var runner in pods)
         {
             PodMetrics pod = new() { Namespace = runner.Pod.Namespace, Name = runner.Pod.Name, Uid = runner.Pod.Metadata.Uid! }; // an accepted pod has one
-            foreach (var container in runner.Pod.Spec.InitContainers.Concat(runner.Pod.Spec.Containers))
+            foreach (var container in runner.Pod.Spec.AllContainers())
             {
                 var path = options.CgroupOf(pod.Uid, container.Name);
                 if (CgroupConsumption.Of(CgroupConsumption.Mount, path) is not { } consumed)

@@ -70,7 +70,9 @@ sealed partial class ControlPlaneSession(
         using var call = connection.Client.Session(cancellationToken: ending.Token);
         ending.CancelAfter(_patience.Silence);
         var promise = fences.BeginSession();
-        await call.RequestStream.WriteAsync(new AgentMessage { Hello = new Hello { Node = MachineFacts.Describe(options, promise).ToMessage(), TakesChanges = true, Starts = !_welcomed } }, ending.Token);
+        var node = MachineFacts.Describe(options, promise).ToMessage();
+        Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true };
+        await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not welcome this node");
         _welcomed = true;
@@ -172,6 +174,7 @@ sealed partial class ControlPlaneSession(
                     Then(() =>
                     {
                         services.ExpectPolicies(told.Policies);
+                        services.ExpectServices(told.Services);
                         if (told.ChangesOnly) pods.Change(wanted, told.Removed);
                         else pods.Want(wanted);
                         return Task.CompletedTask;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Names;
@@ -23,6 +24,10 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
     /// <summary>Many services take long to write, and are written the more seldom: at most this part of the time goes into it.</summary>
     const double MostOfTheTime = 0.05;
 
+    /// <summary>How long a new container waits for Services that are on their way, and how often it checks.</summary>
+    static readonly TimeSpan ServiceTimeout = TimeSpan.FromSeconds(2), ServicePoll = TimeSpan.FromMilliseconds(10);
+
+    long _revision, _expected;
     NetworkObjects _objects = NetworkObjects.Empty, _inForce = NetworkObjects.Empty;
     readonly SemaphoreSlim _turn = new(1);
     volatile bool _told;
@@ -96,6 +101,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
             // The rest of it is coming; or more is here already, and the packet filter takes all of it at once.
             if (change.Revision == 0 || reading is { IsCompletedSuccessfully: true, Result: true }) continue;
             Volatile.Write(ref _objects, next);
+            Volatile.Write(ref _revision, change.Revision);
             _told = true;
             await ProgramAsync(touched, cancel, change.Revision);
             Volatile.Write(ref _inForce, next);
@@ -106,6 +112,19 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
 
     /// <summary>Pods that begin from now on wait for the policies of this revision.</summary>
     public void ExpectPolicies(long revision) => policies.Expect(revision);
+
+    /// <summary>Containers that are created from now on wait for the Services of this revision.</summary>
+    public void ExpectServices(long revision) =>
+        Volatile.Write(ref _expected, Math.Max(revision, Volatile.Read(ref _expected)));
+
+    /// <summary>The Services of a namespace; the last known ones if no server sends the expected ones in time.</summary>
+    public async Task<IReadOnlyList<Service>> ServicesInAsync(string @namespace, CancellationToken cancel)
+    {
+        var (begun, expected) = (time.GetTimestamp(), Volatile.Read(ref _expected));
+        while (Volatile.Read(ref _revision) < expected && time.GetElapsedTime(begun) < ServiceTimeout)
+            await Task.Delay(ServicePoll, time, cancel);
+        return [.. Objects.All.Where(each => each.Key.Namespace == @namespace).Select(each => each.Value.Service).OfType<Service>()];
+    }
 
     /// <summary>Makes the maps follow what the cluster's network is by now.</summary>
     /// <exception cref="IOException">The kernel refuses it; the next change makes them anew.</exception>

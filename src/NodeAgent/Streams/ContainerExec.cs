@@ -72,7 +72,7 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
         var id = PodPlaces.IdOf(runner.Uid, container, facts.Instances - 1);
         if (start.Attach)
         {
-            var spec = runner.Pod.Spec.InitContainers.Concat(runner.Pod.Spec.Containers).First(each => each.Name == container);
+            var spec = runner.Pod.Spec.AllContainers().First(each => each.Name == container);
             var once = spec is { StdinOnce: true, Tty: false } && start.Stdin;
             AttachedContainer attached = new(await new ShimClient(places.RunOf(runner.Uid)).AttachAsync(id, once, cancel), once);
             if (start.Size is { Columns: > 0, Rows: > 0 } size)

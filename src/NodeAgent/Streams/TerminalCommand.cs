@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Streams;
 
@@ -22,6 +23,7 @@ sealed class TerminalCommand : OwnCommand
     /// <exception cref="IOException">The command can't be started; the runtime's words.</exception>
     public static async Task<TerminalCommand> StartAsync(OciRuntime runtime, string id, string bundle, ExecStart start, string directory, CancellationToken cancel)
     {
+        if (runtime.IsOther(id)) return StartInForeground(runtime, id, start);
         using ConsoleListener listener = new(directory);
         using var description = TerminalProcess.Write(directory, bundle, start);
         var process = runtime.BeginExec(id, description.Path, listener.Path);
@@ -38,6 +40,23 @@ sealed class TerminalCommand : OwnCommand
         catch
         {
             process.Dispose();
+            throw;
+        }
+    }
+
+    // runc hands out a terminal only when it detaches, and then reports no exit code. So it gets one of ours, and relays.
+    static TerminalCommand StartInForeground(OciRuntime runtime, string id, ExecStart start)
+    {
+        var (console, path) = PseudoTerminal.Open();
+        try
+        {
+            if (start.Size is { Columns: > 0, Rows: > 0 } size) console.Resize(size.Columns, size.Rows);
+            var command = runtime.Command(id, ["exec", "--tty", "--env", "TERM=xterm", id, .. start.Command]);
+            return new(ExternalProgram.Start(["setsid", "--wait", "sh", "-c", """exec "$@" <>"$0" >&0""", path, .. command]), console);
+        }
+        catch
+        {
+            console.Dispose();
             throw;
         }
     }

@@ -84,7 +84,7 @@ static class ContentDirectory
         }
 
         var mode = (UnixFileMode)file.Mode;
-        File.SetUnixFileMode(path, group is null ? mode : mode | UnixFileMode.GroupRead);
+        File.SetUnixFileMode(path, group is null ? mode : mode | UnixFileMode.UserRead | UnixFileMode.GroupRead);
     }
 
     // Whatever the umask: who may read the files has to get to them.

@@ -23,12 +23,13 @@ static class Ownership
     const int Deepest = 2048;
 
     /// <summary>Gives a directory with all that is in it, unless it is the group's already.</summary>
-    public static void Give(string directory, uint group)
+    /// <param name="always">Also when the directory itself is the group's already.</param>
+    public static void Give(string directory, uint group, bool always = false)
     {
         var fd = Libc.Open(directory, Libc.OPath | Libc.ODirectory | Libc.OCloexec, 0);
         using SafeFileHandle opened = new(SyscallException.Check(fd, "open", directory), ownsHandle: true);
         var (_, present, mode) = FileKinds.Permissions(opened);
-        if (present == group && (mode & SharedDirectory) == SharedDirectory)
+        if (!always && present == group && (mode & SharedDirectory) == SharedDirectory)
             return;
         GiveContent(opened, group, Deepest);
         // Last: an agent that is interrupted begins anew.

@@ -11,29 +11,32 @@ namespace Orchestrator.NodeAgent.Volumes;
 static partial class SubPathNames
 {
     /// <summary>The container with such parts named as its environment has them.</summary>
-    /// <exception cref="MissingContentException">A variable is not set, or what one comes from is not there.</exception>
-    /// <exception cref="IOException">It comes to no part of the volume.</exception>
+    /// <exception cref="ContainerConfigException">A variable is not set, or the result is no part of the volume.</exception>
     public static Container Read(ContainerPlace place)
     {
         var container = place.Container;
-        if (container.VolumeMounts.All(mount => mount.SubPathExpr is null))
+        if (!IsIn(container))
             return container;
-        Dictionary<string, string> known = new(ContainerProcess.Environment(place, OciConfig.DefaultPath));
-        return container with { VolumeMounts = [.. container.VolumeMounts.Select(mount => mount.SubPathExpr is { } text ? mount with { SubPath = Read(text, known) } : mount)] };
+        var scope = ContainerProcess.Environment(place).Scope;
+        return container with { VolumeMounts = [.. container.VolumeMounts.Select(mount => mount.SubPathExpr is { Length: > 0 } text ? mount with { SubPath = Read(text, scope) } : mount)] };
     }
 
-    internal static string Read(string text, IReadOnlyDictionary<string, string> known)
+    public static bool IsIn(Container container) => container.VolumeMounts.Any(mount => mount.SubPathExpr is not null);
+
+    internal static string Read(string text, VariableScope scope)
     {
         foreach (Match variable in Variable().Matches(text))
         {
-            if (variable.Groups["name"] is { Success: true, Value: var name } && !known.ContainsKey(name))
+            if (variable.Groups["name"] is { Success: true, Value: var name } && !scope.Known.ContainsKey(name))
                 throw new MissingContentException($"subPathExpr \"{text}\": there is no variable {name}");
+            if (scope.AsKubelet && scope.Known.GetValueOrDefault(variable.Groups["name"].Value) == "")
+                throw new MissingContentException($"subPathExpr \"{text}\": missing value for {variable.Groups["name"]}");
         }
 
         // What a variable says is checked as what a manifest says is. Without a name it would be all of the volume.
-        var part = ContainerProcess.Expand(text, known);
+        var part = scope.Expand(text);
         return part.Length > 0 && !part.StartsWith('/') && !part.Split('/').Contains("..")
-            ? part : throw new IOException($"subPathExpr \"{text}\" comes to \"{part}\", which is no path inside the volume");
+            ? part : throw new ContainerConfigException($"subPathExpr \"{text}\" comes to \"{part}\", which is no path inside the volume");
     }
 
     // A doubled dollar is one, and begins no variable.

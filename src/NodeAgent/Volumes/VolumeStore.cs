@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Pods;
@@ -50,40 +51,46 @@ sealed class VolumeStore(string directory, string claims)
             Show(content, volume, PathOf(podUid, volume.Name));
     }
 
-    /// <summary>The mounts of one container, each before those inside it: it would hide them.</summary>
-    /// <exception cref="IOException">A subPath is not there.</exception>
+    /// <summary>The mounts of one container's volumes, in the order of its spec.</summary>
+    /// <exception cref="IOException">A subPath is not there, or a volume can't propagate mounts.</exception>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
     public IReadOnlyList<ContainerMount> MountsOf(PodContent content, Container container, string podUid)
     {
         var pod = content.Pod;
         List<ContainerMount> mounts = [];
-        HashSet<string> shown = [];
-        foreach (var (i, mount) in container.VolumeMounts.Index().OrderBy(each => Inside(each.Item.MountPath).Count('/')))
+        foreach (var (i, mount) in container.VolumeMounts.Index())
         {
             var volume = pod.Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name)
                 ?? throw new InvalidOperationException($"container {container.Name} mounts volume {mount.Name}, which the pod does not have");
             var source = volume.PersistentVolumeClaim is { } claim ? Claimed(pod, content.Contents, claim).Path : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
             var isContent = PodContent.IsIn(volume);
-            var isReadOnly = mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true;
             if (mount.SubPath is { Length: > 0 } part)
             {
                 var place = Path.Combine(_directory, podUid, Parts, string.Create(CultureInfo.InvariantCulture, $"{container.Name}-{i}"));
-                source = SubPaths.Bind(source, part, place, canMake: !isReadOnly);
+                source = SubPaths.Bind(source, part, place, WhenMissing(pod, volume));
             }
 
-            // The runtime can't make a place in what is read-only.
-            var inside = Inside(mount.MountPath);
-            if (mounts.FindLast(outer => inside.StartsWith(Inside(outer.Destination) + "/", StringComparison.Ordinal)) is { } around && shown.Contains(around.Source))
-                ContentDirectory.MakeMountPoint(around.Source, inside[(Inside(around.Destination).Length + 1)..], Directory.Exists(source));
-            if (isContent && string.IsNullOrEmpty(mount.SubPath))
-                shown.Add(source);
-            mounts.Add(new ContainerMount(source, Path.Combine("/", mount.MountPath), isReadOnly));
+            var propagation = mount.MountPropagation ?? MountPropagation.None;
+            if (!isContent && propagation != MountPropagation.None && !MountTable.Propagates(source, bothWays: propagation == MountPropagation.Bidirectional))
+                throw new IOException($"volume {volume.Name}: {propagation} needs a shared mount; run mount --make-rshared {MountTable.Containing(source)}");
+            mounts.Add(new ContainerMount(source, Path.Combine("/", mount.MountPath), mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true)
+            {
+                Propagation = propagation,
+                IsRecursivelyReadOnly = mount.IsRecursivelyReadOnly(),
+                IsHostPath = volume.HostPath is not null,
+                IsContentDirectory = isContent && string.IsNullOrEmpty(mount.SubPath),
+            });
         }
 
         return mounts;
-
-        static string Inside(string path) => Path.GetFullPath(path, "/").TrimEnd('/');
     }
+
+    // The kubelet makes a directory in every case. For a mistyped key of a ConfigMap an error helps more, where it is allowed.
+    static MissingSubPath WhenMissing(Pod pod, Volume volume) =>
+        volume.PersistentVolumeClaim?.ReadOnly == true ? MissingSubPath.Fail
+        : !PodContent.IsIn(volume) ? MissingSubPath.Create
+        : pod.FollowsKubernetes() || volume.ConfigMap?.Optional == true || volume.Secret?.Optional == true ? MissingSubPath.ShowEmpty
+        : MissingSubPath.Fail;
 
     /// <summary>The volumes of a pod's claims.</summary>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
@@ -123,8 +130,9 @@ sealed class VolumeStore(string directory, string claims)
             HostPaths.Check(new HostPathVolume { Path = path, Type = "Directory" }, claimed.Name); // never made: its disk may not be mounted yet
         else
             MakeDirectory(path);
+        var policy = content.Pod.Spec.SecurityContext?.FsGroupChangePolicy;
         if (!claim.ReadOnly && GroupOf(content.Pod) is { } group) // who only reads must not take the files from who writes them
-            Ownership.Give(path, group);
+            Ownership.Give(path, group, always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes()));
     }
 
     static void Show(PodContent content, Volume volume, string path)

@@ -18,6 +18,7 @@ static class TemplateHash
         spec.ServiceAccountName() is not PodIdentity.DefaultAccount and var account ? account : "",
         PodIdentity.Automount(spec) is { } automount ? $"\n{automount}" : "",
         .. spec.Tokens().Select(token => $"\n{token.Path} {token.Audience} {token.ExpirationSeconds}"),
+        AddedSettings.Of(spec),
     ]));
 
     /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>

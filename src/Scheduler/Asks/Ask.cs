@@ -24,6 +24,8 @@ readonly record struct Ask(long[] Values, int[] Columns, int Devices, int Share)
         }
 
         if (spec.InitContainers.Count > 0) AddInit();
+        if (spec.Resources is not null)
+            foreach (var name in ResourceNames.Compute) Add(name, spec.PodLevelRequest(name), most: true);
 
         foreach (var (name, quantity) in spec.Overhead) Add(name, quantity, most: false);
         if (share == Amounts.Device) (devices, share) = (devices + 1, 0);

@@ -96,7 +96,7 @@ public sealed class OciConfigTests
     [InlineData("$(A", "$(A")]
     [InlineData("100$", "100$")]
     public void Variables_are_expanded_where_they_are_known(string text, string expanded) =>
-        Assert.Equal(expanded, ContainerProcess.Expand(text, new Dictionary<string, string> { ["A"] = "1" }));
+        Assert.Equal(expanded, new VariableScope(new Dictionary<string, string> { ["A"] = "1" }).Expand(text));
 
     [Fact]
     public void Variables_are_expanded_in_what_the_manifest_says_and_not_in_what_the_image_says()
@@ -116,13 +116,15 @@ public sealed class OciConfigTests
             Content = null!, // arguments have nothing to do with it
             Container = container, Image = new LocalImage(ImageName.Parse("web:1"), image, []), Rootfs = "", CgroupsPath = "", Mounts = [], SharedMemory = "",
         };
-        return ContainerProcess.Arguments(place, [new("A", "1")]);
+        return ContainerProcess.Arguments(place, new(new Dictionary<string, string> { ["A"] = "1" }));
     }
 
     [Theory]
     [InlineData("SIGQUIT", 3)]
     [InlineData("quit", 3)]
     [InlineData("37", 37)]
+    [InlineData("SIGRTMIN+3", 37)]
+    [InlineData("SIGRTMAX", 64)]
     [InlineData("65", null)]
     [InlineData("NONE", null)]
     [InlineData(null, null)]

@@ -86,6 +86,17 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         _session?.Writer.TryWrite(new ServerMessage { Peers = _peers });
     }
 
+    /// <summary>What each session is told of services when it begins.</summary>
+    public IReadOnlyList<Resource> Services { get; set; } = [];
+
+    public override async Task Network(
+        IAsyncStreamReader<NetworkApplied> requestStream, IServerStreamWriter<NetworkChange> responseStream, ServerCallContext context)
+    {
+        if (Services.Count == 0) throw new RpcException(new Status(StatusCode.Unimplemented, "there are no services"));
+        await responseStream.WriteAsync(new NetworkChange { Whole = true, Revision = 1, Put = { Services.Select(each => each.ToMessage()) } });
+        await foreach (var applied in requestStream.ReadAllAsync(context.CancellationToken)) Assert.InRange(applied.Revision, 0, 1);
+    }
+
     public void Want(Pod pod)
     {
         _pods[pod.Metadata.Uid!] = pod;
@@ -193,7 +204,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
             Orchestrator.Contracts.Contents contents = new();
             contents.Contents_.AddRange(_contents.Values.Select(content => content.ToMessage()));
             _session?.Writer.TryWrite(new ServerMessage { Contents = contents });
-            Orchestrator.Contracts.Pods all = new();
+            Orchestrator.Contracts.Pods all = new() { Services = Services.Count > 0 ? 1 : 0 };
             all.Pods_.AddRange(_pods.Values.Select(pod => pod.ToMessage()));
             _session?.Writer.TryWrite(new ServerMessage { Pods = all });
         }
