@@ -95,6 +95,6 @@ public abstract record GarbageTask
         && ReferenceEquals(before.Metadata.Finalizers, after.Metadata.Finalizers)
         && before.Metadata.DeletionTimestamp == after.Metadata.DeletionTimestamp
         && before.AwaitsFinalizers() == after.AwaitsFinalizers()
-        && ReferenceEquals((before as Namespace)?.Spec, (after as Namespace)?.Spec)
+        && (before as Namespace)?.Spec.HasForeignFinalizers() == (after as Namespace)?.Spec.HasForeignFinalizers()
         && (before as Pod)?.Spec.NodeName == (after as Pod)?.Spec.NodeName;
 }

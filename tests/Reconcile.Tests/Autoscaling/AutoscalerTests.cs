@@ -57,12 +57,14 @@ public sealed class AutoscalerTests
         var requests = new ObjectMetric
         {
             DescribedObject = new CrossVersionObjectReference { Kind = "Ingress", Name = "web" },
+            Metric = new MetricIdentifier { Name = ObjectMetric.RequestsPerSecond },
             Target = new MetricTarget { Type = MetricTargetType.Value, Value = Quantity.FromCount(100) },
         };
         var usage = Measured() with { Requests = new Dictionary<ResourceKey, decimal> { [new ResourceKey("Ingress", "default", "web")] = 30 } };
         var (pod, _) = Pods(1, null).Single();
         var starting = pod with { Status = new PodStatus { Phase = PodPhase.Running } };
-        Assert.Equal(1, MetricReading.Of(new MetricSpec { Type = MetricType.Object, Object = requests }, "default", present: 1, [starting], usage, Now).Replicas);
+        var metric = new MetricSpec { Type = MetricType.Object, Object = requests };
+        Assert.Equal(1, Read(metric, present: 1, [starting], usage));
     }
 
     [Fact]
@@ -71,7 +73,9 @@ public sealed class AutoscalerTests
         var target = new MetricTarget { Type = MetricTargetType.AverageValue, AverageValue = Quantity.FromBytes(100 << 20) };
         Pod[] pods = [.. Pods(2, null).Select(each => each.Pod)];
         var usage = new Usage { Pods = pods.ToDictionary(pod => pod.Metadata.Uid!, _ => (IReadOnlyDictionary<string, ContainerUsage>)new Dictionary<string, ContainerUsage> { ["web"] = new(0, 250 << 20) }) }; // made with one
-        Assert.Equal(5, MetricReading.Of(new MetricSpec { Type = MetricType.Resource, Resource = new ResourceMetric { Name = ResourceNames.Memory, Target = target } }, "default", present: 2, pods, usage, Now).Replicas);
+        var memory = new ResourceMetric { Name = ResourceNames.Memory, Target = target };
+        var metric = new MetricSpec { Type = MetricType.Resource, Resource = memory };
+        Assert.Equal(5, Read(metric, present: 2, pods, usage));
     }
 
     [Fact]
@@ -110,6 +114,12 @@ public sealed class AutoscalerTests
         var (present, less, more) = (drawn.Item1, Math.Min(drawn.Item2, drawn.Item3), Math.Max(drawn.Item2, drawn.Item3));
         Assert.True(Asked(present, less) <= Asked(present, more));
     });
+
+    static int? Read(MetricSpec metric, int present, IReadOnlyList<Pod> pods, Usage usage)
+    {
+        var state = State(present);
+        return MetricReading.Of(state, metric, Scale.Of(state.Find(Its(state).Target()))!, pods, usage, Now).Replicas;
+    }
 
     /// <summary>What the formula in Kubernetes' documentation says.</summary>
     static int Asked(int present, int millicores)
