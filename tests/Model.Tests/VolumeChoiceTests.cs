@@ -12,14 +12,15 @@ public sealed class VolumeChoiceTests
 
     [Theory]
     [InlineData("shop", "old", ReclaimPolicy.Retain, null)]
-    [InlineData("shop", "old", ReclaimPolicy.Delete, "volume disk is being deleted")]
-    [InlineData("bank", "old", ReclaimPolicy.Retain, "volume disk has files of namespace bank; take its claimRef away to hand them over")]
-    [InlineData("bank", null, ReclaimPolicy.Retain, "volume disk is reserved for bank/data")]
+    [InlineData("shop", "old", ReclaimPolicy.Delete, "volume pvc-disk is being deleted")]
+    [InlineData("bank", "old", ReclaimPolicy.Retain, "volume pvc-disk has files of namespace bank; take its claimRef away to hand them over")]
+    [InlineData("bank", null, ReclaimPolicy.Retain, "volume pvc-disk is reserved for bank/data")]
     [InlineData("shop", null, ReclaimPolicy.Retain, null)]
     public void A_named_volume_is_had_only_when_it_was_kept_for_the_namespace(string @namespace, string? uid, ReclaimPolicy policy, string? refusal)
     {
-        var volume = Volume("disk", new() { PersistentVolumeReclaimPolicy = policy, ClaimRef = new() { Namespace = @namespace, Name = "data", Uid = uid } });
-        Assert.Equal(refusal, VolumeChoice.Refusal(ClusterState.Empty.With(volume).With(Claim), Claim, "disk"));
+        var volume = Volume("pvc-disk", new() { PersistentVolumeReclaimPolicy = policy, ClaimRef = new() { Namespace = @namespace, Name = "data", Uid = uid } });
+        var provisioned = volume with { Spec = volume.Spec with { Local = null } };
+        Assert.Equal(refusal, VolumeChoice.Refusal(ClusterState.Empty.With(provisioned).With(Claim), Claim, "pvc-disk"));
     }
 
     [Fact]

@@ -55,6 +55,11 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
         var contents = _contents;
         if (contents.GetValueOrDefault(new ResourceKey(PersistentVolumeClaim.KindName, @namespace, name)) is not PersistentVolumeClaim claim)
             throw new MissingContentException($"persistentvolumeclaim \"{name}\" not found");
+        if (contents.GetValueOrDefault(new ResourceKey(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? ""))
+            is PersistentVolume { Spec.HostPath: not null } host && host.IsBoundTo(claim))
+            return claim.IsShared() || claim.NodeName() == node
+                ? (host.Name, claim, host)
+                : throw new MissingContentException($"persistentvolumeclaim \"{name}\" is not bound to this node");
         if (claim.NodeName() is not { } where)
             throw new MissingContentException($"persistentvolumeclaim \"{name}\" is not bound yet");
         if (where != node)

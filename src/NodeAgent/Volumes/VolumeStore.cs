@@ -92,10 +92,11 @@ sealed class VolumeStore(string directory, string claims)
         : pod.FollowsKubernetes() || volume.ConfigMap?.Optional == true || volume.Secret?.Optional == true ? MissingSubPath.ShowEmpty
         : MissingSubPath.Fail;
 
-    /// <summary>The volumes of a pod's claims.</summary>
+    /// <summary>The volumes of a pod's claims, but for hostPath ones, which are neither guarded nor measured.</summary>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
     public IReadOnlyList<ClaimedVolume> ClaimsOf(Pod pod, ContentStore contents) =>
-        [.. pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim).OfType<ClaimVolume>().Select(claim => Claimed(pod, contents, claim))];
+        [.. pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim).OfType<ClaimVolume>().Select(claim => Claimed(pod, contents, claim))
+            .Where(claimed => claimed.Volume?.Spec.HostPath is null)];
 
     /// <summary>Where a pod's own volumes are on the disk. Parts of claims and of the node are bound beside them, and are not the pod's.</summary>
     public IEnumerable<string> PlacesOf(Pod pod, string podUid) => pod.Spec.Volumes.Select(volume => PathOf(podUid, volume.Name)).Where(path => !MountTable.IsMountPoint(path));
@@ -125,6 +126,12 @@ sealed class VolumeStore(string directory, string claims)
     void MakeClaimed(PodContent content, ClaimVolume claim)
     {
         var claimed = Claimed(content.Pod, content.Contents, claim);
+        if (claimed.Volume?.Spec.HostPath is { } host)
+        {
+            HostPaths.Check(host, claimed.Name);
+            return;
+        }
+
         var path = claimed.Path;
         if (claimed.IsLocal)
             HostPaths.Check(new HostPathVolume { Path = path, Type = "Directory" }, claimed.Name); // never made: its disk may not be mounted yet
@@ -176,7 +183,8 @@ sealed class VolumeStore(string directory, string claims)
     ClaimedVolume Claimed(Pod pod, ContentStore contents, ClaimVolume wanted)
     {
         var (name, claim, volume) = contents.VolumeOf(pod.Namespace, wanted.ClaimName, pod.Spec.NodeName ?? "");
-        return new ClaimedVolume(name, volume?.Spec.Local?.Path ?? Path.Combine(_claims, name), claim, volume, wanted.ReadOnly);
+        var path = volume?.Spec.Local?.Path ?? volume?.Spec.HostPath?.Path ?? Path.Combine(_claims, name);
+        return new ClaimedVolume(name, path, claim, volume, wanted.ReadOnly);
     }
 
     string PathOf(string podUid, string volume) => Path.Combine(_directory, podUid, volume);
