@@ -47,6 +47,9 @@ sealed class ContentRevision
     /// <summary>The template of the wanted revision, which may not exist yet.</summary>
     public PodTemplate Template { get; }
 
+    /// <summary>The name of the wanted revision. One that a Kubernetes client has created may have any.</summary>
+    public string Name => _owner.FollowsKubernetes() && _kept is not null ? _kept.Name : $"{_owner.Name}-{Hash}";
+
     /// <summary>Names the wanted revision.</summary>
     public string Hash { get; }
 
@@ -124,7 +127,9 @@ sealed class ContentRevision
         ConfigUse.In(template.Spec, _owner.Namespace).Any(use => use.IsMissingIn(_state.Find(use.Source)));
 
     string? HashOf(Resource revision) => revision is ReplicaSet set ? TemplateHash.On(set)
-        : revision.Name.StartsWith($"{_owner.Name}-", StringComparison.Ordinal) ? revision.Name[(_owner.Name.Length + 1)..] : null;
+        : revision.Name.StartsWith($"{_owner.Name}-", StringComparison.Ordinal)
+            ? revision.Name[(_owner.Name.Length + 1)..]
+        : revision.Name;
 
     string FreeHash(List<Resource> revisions)
     {

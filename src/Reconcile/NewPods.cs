@@ -2,6 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile;
 
@@ -13,6 +14,10 @@ static class NewPods
         Metadata = template.Metadata with
         {
             Name = name,
+            // Webhooks derive the workload's name from it.
+            GenerateName = owner.FollowsKubernetes()
+                ? name[..(name.LastIndexOf('-') + 1)]
+                : template.Metadata.GenerateName,
             Namespace = owner.Namespace,
             Uid = ids.Uid(),
             OwnerReferences = [Owners.ReferenceTo(owner)],

@@ -15,6 +15,9 @@ static class RevisionRename
     /// <summary>Null when there is nothing to rename.</summary>
     public static Plan? Of(Resource owner, TemplateRevisions revisions, IEnumerable<Pod> pods, Ids ids)
     {
+        if (owner.FollowsKubernetes())
+            return ToCopy(revisions, pods);
+
         // The revision has to be stored as it should be first: it is copied, with its number and digest.
         if (revisions.Operations.Count > 0 || revisions.Content.HashForOlderServers() is not { } hash)
             return null;
@@ -48,6 +51,25 @@ static class RevisionRename
         }
 
         return new Plan(operations, $"renames {old.Name} to {name}, as servers of an older release expect");
+    }
+
+    /// <summary>A client's copy of the wanted revision has taken over. Its label still names the original.</summary>
+    static Plan? ToCopy(TemplateRevisions revisions, IEnumerable<Pod> pods)
+    {
+        var copy = revisions.Update;
+        if (
+            copy.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label, copy.Name) is var original
+            && original == copy.Name
+        )
+            return null;
+        var relabelling = PlanBatch.Combine(
+            pods.Where(pod => TemplateRevisions.NameOn(pod) == original)
+                .Select(pod => new Plan([new Update(Relabelled(pod, copy.Name))], $"{pod.Name} is of {copy.Name}")),
+            DateTimeOffset.MinValue
+        );
+        return relabelling.IsEmpty || !CanonicalTemplate.Same(revisions.TemplateOf(original), copy.Data.Spec.Template)
+            ? null
+            : relabelling;
     }
 
     static Pod Relabelled(Pod pod, string revision) =>

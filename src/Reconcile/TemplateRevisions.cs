@@ -19,7 +19,7 @@ sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<Control
     {
         var all = state.ControlledBy<ControllerRevision>(ControllerRevision.KindName, owner).OrderBy(each => each.Revision).ToList();
         var content = new ContentRevision(state, owner, template, all);
-        var name = $"{owner.Name}-{content.Hash}";
+        var name = content.Name;
         var highest = all.Count == 0 ? 0 : all[^1].Revision;
         var operations = new List<Operation>();
         var expired = all.Where(each => each.Name != name && !inUse.Contains(each.Name)).Reverse().Skip(historyLimit ?? DefaultHistoryLimit).ToList();

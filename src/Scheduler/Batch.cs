@@ -1,9 +1,10 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.Workloads;
 using Orchestrator.Scheduler.Asks;
+using Orchestrator.Scheduler.Evictions;
 using Orchestrator.Scheduler.Filters;
 using Orchestrator.Scheduler.Policies;
-using Orchestrator.Scheduler.Evictions;
 
 namespace Orchestrator.Scheduler;
 
@@ -11,7 +12,6 @@ namespace Orchestrator.Scheduler;
 sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
 {
     readonly Fleet _fleet = cluster.Fleet;
-    readonly Preemption _preemption = new(cluster.Fleet, cluster.Budgets);
     readonly Decision?[] _decisions = new Decision?[pods.Count];
     readonly Shape[] _shapes = new Shape[pods.Count];
     readonly Occupant?[] _occupants = new Occupant?[pods.Count];
@@ -135,7 +135,9 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
             return;
         }
 
-        if (shape.Priority <= _lowest || _preemption.Find(shape) is not { } choice) return;
+        if (shape.Priority <= _lowest) return;
+        var preemption = new Preemption(_fleet, cluster.Budgets, sparesHigher: pods[i].FollowsKubernetes());
+        if (preemption.Find(shape) is not { } choice) return;
         foreach (var victim in choice.Victims)
         {
             _fleet.Release(victim);

@@ -131,6 +131,36 @@ public sealed class OwnershipTests : ControllerScenario
         Assert.Single(Cluster.State.All<Resource>(revisions), each => each.Metadata.Controller() is not null);
     }
 
+    [Theory]
+    [InlineData("DaemonSet")]
+    [InlineData("StatefulSet")]
+    public void A_copy_of_the_revision_takes_its_place_and_replaces_no_pod(string kind)
+    {
+        Api.Apply($"{new AppManifest(kind, "app")}");
+        var (pods, original) = (Uids(), Cluster.State.All<ControllerRevision>(ControllerRevision.KindName).Single());
+        var metadata = original.Metadata.Unversioned() with { Name = "copy", Uid = "copy" };
+
+        Cluster.Write(new Create(original with { Metadata = metadata, Revision = 2 }));
+        Delete(original);
+
+        Assert.Equal(pods, Uids());
+        Assert.Equal("copy", Assert.Single(Cluster.State.All<Resource>(ControllerRevision.KindName)).Name);
+    }
+
+    [Fact]
+    public void A_StatefulSet_is_not_scaled_in_past_unready_pods()
+    {
+        Api.Apply($"{new AppManifest("StatefulSet", "app")}");
+        foreach (var pod in Cluster.Pods)
+            Api.Merge("Pod", pod.Name, """{"status":{"conditions":[{"type":"Ready","status":"False"}]}}""", "status");
+
+        Api.Merge("StatefulSet", "app", """{"spec":{"replicas":0}}""");
+        Assert.Equal(2, Cluster.Pods.Count);
+        Api.Merge("Pod", "app-0", """{"status":{"conditions":[{"type":"Ready","status":"True"}]}}""", "status");
+
+        Assert.Empty(Cluster.Pods);
+    }
+
     [Fact]
     public void A_selector_that_names_the_template_hash_releases_nothing()
     {

@@ -89,6 +89,45 @@ public sealed class PlacementFieldTests : ControllerScenario
         Assert.Equal(placed, string.Join(' ', Cluster.Ready.Select(pod => pod.Metadata.Labels["app"])));
     }
 
+    [Theory]
+    [InlineData(true, "p3 p4")]
+    [InlineData(false, "p1 p2 p4")]
+    public void Preemption_spares_the_higher_priority_or_the_most_pods(bool throughKubernetes, string survivors)
+    {
+        foreach (var (priority, cpu) in ((int, string)[])[(1, "800m"), (2, "1200m"), (3, "1600m"), (4, "2")])
+        {
+            var spec = $"priorityClassName: p{priority}, nodeSelector: {{kubernetes.io/hostname: n1}}";
+            Apply(
+                throughKubernetes,
+                $"{{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {{name: p{priority}}}, "
+                    + $"value: {priority}}}",
+                $"{new AppManifest("Pod", $"p{priority}") { Cpu = cpu, PodSpec = spec }}"
+            );
+        }
+
+        Assert.Equal(survivors, string.Join(' ', Cluster.Ready.Select(pod => pod.Name)));
+    }
+
+    [Fact]
+    public void Adding_label_keys_rolls_a_workload_of_orch_apply()
+    {
+        Cluster.Apply(App(""));
+
+        Cluster.Apply(App(", matchLabelKeys: [pod-template-hash]"));
+
+        Assert.Equal(2, Cluster.Ready.Count);
+        Assert.All(Cluster.Pods, pod =>
+            Assert.NotEmpty(pod.Spec.Affinity!.PodAntiAffinity!.Terms().Single().MatchLabelKeys)
+        );
+
+        static string App(string keys)
+        {
+            var term = $"{{topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: other}}}}{keys}}}";
+            var spec = $"affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{term}]}}}}";
+            return $"{new AppManifest("Deployment", "app") { PodSpec = spec }}";
+        }
+    }
+
     static string Pod(string name, string spec = "") =>
         $"{new AppManifest("Pod", name) { PodSpec = AppManifest.Fields(MountsData, spec) }}";
 

@@ -6,6 +6,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -17,6 +18,8 @@ static class DerivedFields
     {
         if (resource is Job { Status.StartTime: null })
             At(json, "status").Remove("ready");
+        if (resource is Job { Status.Terminating: not null } observed)
+            AddToJob(observed.Spec, At(json, "status"));
         switch (resource)
         {
             case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
@@ -46,6 +49,9 @@ static class DerivedFields
                 )
                     condition.TryAdd("message", ""); // the real CRDs require one
                 break;
+            case PersistentVolumeClaim { Status.Phase: ClaimPhase.Bound }:
+                At(json, "status").TryAdd("accessModes", json["spec"]?["accessModes"]?.DeepClone());
+                break;
             case Service service:
                 AddToService(service.Spec, At(json, "spec"));
                 break;
@@ -57,6 +63,14 @@ static class DerivedFields
                     At(json, "status").TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
                 break;
         }
+    }
+
+    static void AddToJob(JobSpec spec, JsonObject status)
+    {
+        status.TryAdd("ready", 0);
+        status.TryAdd("uncountedTerminatedPods", new JsonObject());
+        if (spec.BackoffLimitPerIndex is not null)
+            status.TryAdd("failedIndexes", "");
     }
 
     static void AddToService(ServiceSpec spec, JsonObject json)

@@ -23,7 +23,8 @@ static class NodeVolumes
             var claim = volume.Spec.ClaimRef is { } reference
                 ? $"claim {reference.Namespace}/{reference.Name}"
                 : "no claim";
-            var path = volume.Spec.Local?.Path ?? volume.Spec.HostPath?.Path
+            var path = volume.Spec.Local?.Path
+                ?? volume.Spec.HostPath?.Path
                 ?? $"agent/claims/{volume.Name} in the data directory";
             await Console.Error.WriteLineAsync($"  {volume.Name} ({volume.Status.Phase}, {claim}): {path}");
         }

@@ -16,7 +16,8 @@ static class Defaults
                 foreach (var property in schema.Properties.Where(static property => !property.IsExtensionData))
                 {
                     if (!map.ContainsKey(property.Name) && property.Said<DefaultAttribute>() is { } said
-                        && (said.Unless is null || !map.ContainsKey(said.Unless))) map[property.Name] = JsonNode.Parse(said.Json);
+                        && (said.Unless is null || !map.ContainsKey(said.Unless)))
+                            map[property.Name] = JsonNode.Parse(said.Json);
                     Fill(map[property.Name], Field.TypeOf(property));
                 }
 

@@ -22,8 +22,9 @@ static class AutoscalerValidation
         var least = spec.MinReplicas ?? 1;
         findings.Require(least >= 0, "spec.minReplicas", "must not be negative");
         findings.Require(spec.MaxReplicas >= Math.Max(1, least), "spec.maxReplicas", $"is {spec.MaxReplicas}; it must be at least {Math.Max(1, least)}");
-        findings.Require(least != 0 || spec.Metrics.Any(metric => metric.Type is MetricType.Object or MetricType.External),
-            "spec.minReplicas", "0 needs a metric of type Object or External: without pods only those can ask for one");
+        var canWake = spec.Metrics.Any(metric => metric.Type is MetricType.Object or MetricType.External);
+        findings.Require(least != 0 || canWake, "spec.minReplicas",
+            "0 needs a metric of type Object or External: without pods only those can ask for one");
         for (var i = 0; i < spec.Metrics.Count; i++) Metric(findings, $"spec.metrics[{i}]", spec.Metrics[i]);
         Rules(findings, "spec.behavior.scaleUp", spec.Behavior?.ScaleUp);
         Rules(findings, "spec.behavior.scaleDown", spec.Behavior?.ScaleDown);
@@ -45,7 +46,8 @@ static class AutoscalerValidation
 
         if (metric is { Type: MetricType.Pods, Pods: { } pods })
         {
-            findings.Require(pods.Target.Type != MetricTargetType.Value, $"{at}.pods.target.type", "must be AverageValue");
+            findings.Require(pods.Target.Type != MetricTargetType.Value, $"{at}.pods.target.type",
+                "must be AverageValue");
             Named(findings, $"{at}.pods", pods.Metric, pods.Target);
         }
 

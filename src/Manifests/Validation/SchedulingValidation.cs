@@ -88,12 +88,14 @@ static class SchedulingValidation
     {
         if (affinity is null) return;
         for (var i = 0; i < affinity.RequiredDuringSchedulingIgnoredDuringExecution.Count; i++)
-            PodTerm(findings, $"{path}.requiredDuringSchedulingIgnoredDuringExecution[{i}]", affinity.RequiredDuringSchedulingIgnoredDuringExecution[i]);
+            PodTerm(findings, $"{path}.requiredDuringSchedulingIgnoredDuringExecution[{i}]",
+                affinity.RequiredDuringSchedulingIgnoredDuringExecution[i]);
         for (var i = 0; i < affinity.PreferredDuringSchedulingIgnoredDuringExecution.Count; i++)
         {
             var each = affinity.PreferredDuringSchedulingIgnoredDuringExecution[i];
             Weight(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].weight", each.Weight);
-            PodTerm(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].podAffinityTerm", each.PodAffinityTerm);
+            PodTerm(findings, $"{path}.preferredDuringSchedulingIgnoredDuringExecution[{i}].podAffinityTerm",
+                each.PodAffinityTerm);
         }
     }
 
@@ -157,7 +159,8 @@ static class SchedulingValidation
 
         foreach (var (name, ratio) in item.MaxLimitRequestRatio) findings.Require(ratio.Value >= 1, $"{path}.maxLimitRequestRatio.{name}", $"{ratio} is less than 1");
         var boundsStorage = item.Min.ContainsKey(ResourceNames.Storage) || item.Max.ContainsKey(ResourceNames.Storage);
-        findings.Require(item.Type != LimitType.PersistentVolumeClaim || boundsStorage, path, "needs min or max storage");
+        findings.Require(item.Type != LimitType.PersistentVolumeClaim || boundsStorage, path,
+            "needs min or max storage");
         if (item.Type != LimitType.Pod) return;
         findings.Require(item.Default.Count == 0, $"{path}.default", "goes only with type: Container");
         findings.Require(item.DefaultRequest.Count == 0, $"{path}.defaultRequest", "goes only with type: Container");

@@ -57,11 +57,14 @@ static class VolumeValidation
         findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
         findings.Require(spec.Local is null || spec.HostPath is null, "spec", "has more than one source; keep one");
         if (spec.HostPath is { } host)
-            findings.Require(PodValidation.IsAbsolute(host.Path), "spec.hostPath.path", "must be an absolute path without ..");
+            findings.Require(PodValidation.IsAbsolute(host.Path), "spec.hostPath.path",
+                "must be an absolute path without ..");
         if (spec.Local is { Path: var directory })
         {
-            findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name", $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
-            findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path", "must be an absolute path, without ..");
+            findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name",
+                $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
+            findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path",
+                "must be an absolute path, without ..");
             findings.Require(spec.NodeAffinity?.Required is not null, "spec.nodeAffinity", $"is required: {OneNode}");
         }
 

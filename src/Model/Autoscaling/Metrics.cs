@@ -90,6 +90,7 @@ public sealed record MetricIdentifier : Extensible
     public string Name { get; init => field = value ?? ""; } = "";
 
     /// <summary>Chooses among the metric's series by their labels.</summary>
+    [Added]
     public LabelSelector? Selector { get; init; }
 }
 

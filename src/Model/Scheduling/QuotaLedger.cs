@@ -24,7 +24,8 @@ public sealed class QuotaLedger(ClusterState state)
                 .ToList();
             if (exceeded.Count > 0)
                 return $"exceeded quota: {quota.Name}, requested: {List(each => each.Amount)}, "
-                    + $"used: {List(each => Used(quota, each.Name))}, limited: {List(each => quota.Spec.Hard[each.Name])}";
+                    + $"used: {List(each => Used(quota, each.Name))}, "
+                    + $"limited: {List(each => quota.Spec.Hard[each.Name])}";
 
             string List(Func<(string Name, Quantity Amount), Quantity> amount) =>
                 string.Join(',', exceeded.Select(each => $"{each.Name}={Bounded(amount(each))}"));

@@ -53,9 +53,5 @@ public static class QuotaScopes
         };
 
     static bool CrossesNamespaces(PodAffinity? affinity) =>
-        affinity is not null
-        && affinity
-            .PreferredDuringSchedulingIgnoredDuringExecution.Select(each => each.PodAffinityTerm)
-            .Concat(affinity.RequiredDuringSchedulingIgnoredDuringExecution)
-            .Any(term => term.Namespaces.Count > 0 || term.NamespaceSelector is not null);
+        affinity?.Terms().Any(term => term.Namespaces.Count > 0 || term.NamespaceSelector is not null) == true;
 }

@@ -57,10 +57,10 @@ public static class QuotaUsage
     /// <summary>The containers that set no cpu or memory although the name limits it, and so would evade it.</summary>
     public static IEnumerable<string> Unspecified(Pod pod, string name) =>
         Split(name) is (ResourceNames.Cpu or ResourceNames.Memory, _) and var (resource, isLimit)
+        && !(pod.Spec.Resources is { } whole && Specifies(whole, resource, isLimit))
             ? pod
                 .Spec.InitContainers.Concat(pod.Spec.Containers)
-                .Where(each => !each.Resources.Limits.ContainsKey(resource))
-                .Where(each => isLimit || !each.Resources.Requests.ContainsKey(resource))
+                .Where(each => !Specifies(each.Resources, resource, isLimit))
                 .Select(each => each.Name)
             : [];
 
@@ -80,6 +80,9 @@ public static class QuotaUsage
 
     public static bool IsKnown(string name) =>
         IsCount(name) || IsOfPods(name) || IsOfClaims(name) || name is "services.nodeports" or "services.loadbalancers";
+
+    static bool Specifies(ResourceRequirements resources, string resource, bool isLimit) =>
+        resources.Limits.ContainsKey(resource) || (!isLimit && resources.Requests.ContainsKey(resource));
 
     static bool IsCount(string name) =>
         name.StartsWith(Count, StringComparison.Ordinal)
@@ -125,11 +128,18 @@ public static class QuotaUsage
     static Quantity OfPod(PodSpec spec, string name)
     {
         var (resource, isLimit) = Split(name);
-        return spec.SideBySide().Max(running => running.Aggregate(default(Quantity), (sum, each) => sum + Of(each)))
-            + spec.Overhead.GetValueOrDefault(resource);
-
-        Quantity Of(Container each) =>
-            isLimit ? each.Resources.Limits.GetValueOrDefault(resource) : each.Resources.RequestOf(resource);
+        if (!isLimit)
+            return spec.Reserved(resource);
+        var limit =
+            spec.Resources?.Limits.TryGetValue(resource, out var own) == true
+                ? own
+                : spec.SideBySide()
+                    .Max(running =>
+                        running.Aggregate(default(Quantity), (sum, each) =>
+                            sum + each.Resources.Limits.GetValueOrDefault(resource)
+                        )
+                    );
+        return limit + spec.Overhead.GetValueOrDefault(resource);
     }
 
     static int OfService(ServiceSpec spec, string name) =>

@@ -19,8 +19,10 @@ public sealed record ResourceQuotaSpec : Extensible
     public IReadOnlyDictionary<string, Quantity> Hard { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
 
     /// <summary>Only objects in all of these scopes count.</summary>
+    [Added]
     public IReadOnlyList<QuotaScope> Scopes { get; init => field = value ?? []; } = [];
 
+    [Added]
     public ScopeSelector? ScopeSelector { get; init; }
 
     /// <summary>Scopes and selector in one form.</summary>

@@ -14,7 +14,8 @@ static class ServiceColumns
 
     public static readonly Column ExternalIp = new("EXTERNAL-IP", static (resource, _) => resource is Service { Spec.Type: ServiceType.LoadBalancer } balanced
         ? string.Join(',', balanced.Status.Addresses.Concat(balanced.Spec.ExternalIps()).DefaultIfEmpty("<pending>"))
-        : Table.OrNone(((Service)resource).Spec.ExternalName ?? string.Join(',', ((Service)resource).Spec.ExternalIps())));
+        : Table.OrNone(((Service)resource).Spec.ExternalName
+            ?? string.Join(',', ((Service)resource).Spec.ExternalIps())));
 
     public static readonly Column Ports = new("PORT(S)", static (resource, _) =>
         Table.OrNone(string.Join(',', ((Service)resource).Spec.Ports.Select(port => port.NodePort is { } number ? $"{port.Port}:{number}/{port.Protocol}" : $"{port.Port}/{port.Protocol}"))));

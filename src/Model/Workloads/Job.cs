@@ -86,23 +86,30 @@ public sealed record JobSpec : Extensible
     public int? BackoffLimit { get; init; }
 
     /// <summary>Retries of each index. One that has used them up fails, and the others go on.</summary>
+    [Added]
     public int? BackoffLimitPerIndex { get; init; }
 
     /// <summary>With more failed indexes than this, the job fails at once.</summary>
+    [Added]
     public int? MaxFailedIndexes { get; init; }
 
     /// <summary>When an Indexed job has succeeded before all its indexes have.</summary>
+    [Added]
     public SuccessPolicy? SuccessPolicy { get; init; }
 
     /// <summary>Null is Failed with a podFailurePolicy, and otherwise TerminatingOrFailed.</summary>
+    [Added]
     public PodReplacementPolicy? PodReplacementPolicy { get; init; }
 
     /// <summary>The controller that runs the job and writes its status; null for the built-in one.</summary>
+    [Added]
     public string? ManagedBy { get; init; }
 
     /// <summary>True if <see cref="Selector"/> and the pods' labels are the user's, and not generated.</summary>
+    [Added]
     public bool ManualSelector { get; init; }
 
+    [Added]
     public LabelSelector? Selector { get; init; }
 
     /// <summary>Seconds after its start when the job has failed, whatever its pods do.</summary>

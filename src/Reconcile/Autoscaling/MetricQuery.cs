@@ -28,11 +28,13 @@ public sealed record MetricQuery(string Group, string Path)
         {
             { Type: MetricType.Pods, Pods.Metric: { } of } => new(
                 Custom,
-                $"{home}/pods/*/{Escape(of.Name)}{Query(("labelSelector", target.Selector), ("metricLabelSelector", of.Selector))}"
+                $"{home}/pods/*/{Escape(of.Name)}"
+                    + Query(("labelSelector", target.Selector), ("metricLabelSelector", of.Selector))
             ),
             { Type: MetricType.Object, Object: { Metric: var of } described } when !described.IsBuiltIn() => new(
                 Custom,
-                $"{home}/{PathOf(state, described.DescribedObject)}/{Escape(of.Name)}{Query(("metricLabelSelector", of.Selector))}"
+                $"{home}/{PathOf(state, described.DescribedObject)}/{Escape(of.Name)}"
+                    + Query(("metricLabelSelector", of.Selector))
             ),
             { Type: MetricType.External, External.Metric: { } of } => new(
                 External,

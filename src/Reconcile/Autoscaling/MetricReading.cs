@@ -45,7 +45,8 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
             ({ Type: MetricType.Object, Object: { } of }, { Values: [var only, ..] }) =>
                 OfTotal(metric, of.Target, only.Value, present, ready),
             ({ Type: MetricType.Object, Object: { } of }, _) => usage.Requests is { } rates
-                ? OfTotal(metric, of.Target, rates.GetValueOrDefault(of.Described(scale.Owner.Namespace)), present, ready)
+                ? OfTotal(metric, of.Target, rates.GetValueOrDefault(of.Described(scale.Owner.Namespace)),
+                    present, ready)
                 : Unknown(metric, "no ingress says how many requests there are"),
             _ => throw new System.Diagnostics.UnreachableException("a metric has what its type names"),
         };
@@ -81,7 +82,8 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
         return new(ReplicasFor(samples, spec.Target, wanted, present), StatusOf(metric, current));
     }
 
-    static MetricReading OfResource(MetricSpec metric, string resource, string? container, MetricTarget target, int present, List<Pod> pods, Usage usage, DateTimeOffset now)
+    static MetricReading OfResource(MetricSpec metric, string resource, string? container, MetricTarget target,
+        int present, List<Pod> pods, Usage usage, DateTimeOffset now)
     {
         if (target.Type == MetricTargetType.Utilization
             && pods.Find(pod => RequestOf(pod, resource, container) is null) is { } pod)
@@ -93,7 +95,8 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
         var measured = Measured(samples);
         if (measured.Count == 0) return Unknown(metric, $"no pod that is ready tells its {resource}");
         var wanted = target.Type == MetricTargetType.Utilization ? target.AverageUtilization!.Value / 100m : Of(target.AverageValue!.Value, resource); // checked when it was applied
-        return new(ReplicasFor(samples, target, wanted, present), StatusOf(metric, Current(measured, resource, target)));
+        return new(ReplicasFor(samples, target, wanted, present),
+            StatusOf(metric, Current(measured, resource, target)));
     }
 
     /// <param name="Used">Null if it was not measured.</param>

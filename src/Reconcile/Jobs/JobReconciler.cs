@@ -183,7 +183,8 @@ public static class JobReconciler
             _created.AddRange(indexes.Select(index => JobPods.New(state, job, index, _count, ids)));
             if (_created.Count > 0)
                 _because.Add(
-                    $"{_count.Succeeded} of {job.Spec.Completions ?? 1} done, {_count.Failed} failed: creates {_created.Count}"
+                    $"{_count.Succeeded} of {job.Spec.Completions ?? 1} done, "
+                        + $"{_count.Failed} failed: creates {_created.Count}"
                 );
         }
 
@@ -262,7 +263,7 @@ public static class JobReconciler
                 Succeeded = _count.Succeeded,
                 CompletedIndexes = JobIndexes.Write(_count.Completed, pairsAsRanges: !HasUpstreamStatus),
                 FailedIndexes = job.Spec.BackoffLimitPerIndex is null ? null : JobIndexes.Write(_count.FailedIndexes),
-                CountedPods = [.. counted.Except(expired.Select(pod => pod.Metadata.Uid ?? ""))], // they go in the same command
+                CountedPods = [.. counted.Except(expired.Select(pod => pod.Metadata.Uid ?? ""))],
                 CompletionTime = _conditions.IsTrue(JobConditions.Complete) ? now : null,
                 Conditions = _conditions,
             };

@@ -52,7 +52,8 @@ public static class NodeHealth
         {
             var fenced = IsFenced(node, lease.Lost);
             var leaving = state.PodsOn(node.Name).Where(pod => !awaited || (IsStoppedByFence(node, pod) ? fenced : IsUntouchedReplica(pod))); // what does not run is not waited for
-            operations.AddRange(Left(node, leaving.Where(pod => !WaitsForNamedNode(state, pod)), present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
+            operations.AddRange(Left(node, leaving.Where(pod => !WaitsForNamedNode(state, pod)),
+                present is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since } ? since : now, now));
             // An earlier word that the node is back may still be on its way into the log.
             if (fenced && Freed(state, node).ToList() is [_, ..] freed) operations = [new Expect(node.Key, node.Metadata.Revision()), .. operations, .. freed];
         }

@@ -124,13 +124,15 @@ public static class EndpointSliceReconciler
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
             .GroupBy(each => string.Join(',', each.Ports.Select(port => $"{port.Name}={port.Port}/{port.Protocol}")))
             .OrderBy(group => group.Key, StringComparer.Ordinal)
-            .Select(group => new EndpointGroup(group.First().Ports, [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod)))]))
+            .Select(group => new EndpointGroup(group.First().Ports,
+                [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod)))]))
             .ToList();
         return parts.Count > 0 ? parts : [new EndpointGroup([], [])];
     }
 
     static EndpointSlice Slice(
-        ClusterState state, Service service, IpFamily family, int number, EndpointGroup part, EndpointSlice? old, Ids ids) => new()
+        ClusterState state, Service service, IpFamily family, int number, EndpointGroup part,
+            EndpointSlice? old, Ids ids) => new()
     {
         Metadata = new ObjectMeta
         {
@@ -158,7 +160,8 @@ public static class EndpointSliceReconciler
         {
             if (port.TargetOn(pod) is not { } number) continue;
             var others = service.FollowsKubernetes() ? EndpointsMirror.AppProtocol(port.AppProtocol) : null;
-            ports.Add(new EndpointPort { Name = port.Name, Port = number, Protocol = port.Protocol, OtherFields = others });
+            ports.Add(new EndpointPort
+                { Name = port.Name, Port = number, Protocol = port.Protocol, OtherFields = others });
         }
 
         return ports;

@@ -49,7 +49,8 @@ public static class NodeServices
                     TargetPool pool = new(targets, sticky, HidesClient: policy == TrafficPolicy.Cluster);
                     var onlyInside = policy != spec.ExternalTrafficPolicy;
                     if (port.NodePort is { } number) yield return (new Frontend(null, port.Protocol, number, family, onlyInside), pool);
-                    foreach (var balanced in service.Status.Addresses.Where(each => spec.IsOnNodes && IpFamilies.Of(each) == family).Union(external))
+                    foreach (var balanced in service.Status.Addresses
+                        .Where(each => spec.IsOnNodes && IpFamilies.Of(each) == family).Union(external))
                         yield return (new Frontend(balanced, port.Protocol, port.Port, family, onlyInside), pool);
                 }
             }

@@ -93,6 +93,7 @@ public static class StatefulSetReconciler
 
             foreach (var pod in pods.Values.Where(pod => OrdinalOf(pod) is var ordinal && (ordinal < _start || ordinal >= end)).OrderByDescending(OrdinalOf))
             {
+                if (_ordered && set.FollowsKubernetes() && AwaitsPredecessor(pod)) return;
                 Operations.AddRange(claims.ScaledAway(pod.Name));
                 Remove(pod, "is one too many");
                 if (_ordered) return;
@@ -100,6 +101,12 @@ public static class StatefulSetReconciler
 
             if (Operations.Count == 0 && set.Spec.UpdateStrategy.Type == UpdateStrategyType.RollingUpdate) Renew(end);
         }
+
+        // An unavailable pod is scaled in only if it is the first unavailable one.
+        bool AwaitsPredecessor(Pod surplus) => !surplus.IsTerminal()
+            && !surplus.IsAvailable(set.Spec.MinReadySeconds, now)
+            && pods.Values.Any(pod => OrdinalOf(pod) < OrdinalOf(surplus) && !pod.IsTerminal()
+                && !pod.IsAvailable(set.Spec.MinReadySeconds, now));
 
         /// <summary>True when the pod of this number is there and available.</summary>
         bool Make(int ordinal)

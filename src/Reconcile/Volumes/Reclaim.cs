@@ -18,7 +18,8 @@ public static class Reclaim
     public static IReadOnlyList<ReclaimedVolume> Due(ClusterState state) =>
     [
         .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
-           where volume.Status.Phase == VolumePhase.Released && VolumeChoice.IsReclaimed(volume) && volume.IsUsable() && !volume.AwaitsFinalizers() && !IsUsed(state, volume)
+           where volume.Status.Phase == VolumePhase.Released && VolumeChoice.IsReclaimed(volume)
+               && volume.IsUsable() && !volume.AwaitsFinalizers() && !IsUsed(state, volume)
            let node = volume.NodeName()
            select new ReclaimedVolume(volume, node is not null && state.Find<Node>(Node.KindName, "", node) is not null ? node : null),
     ];

@@ -8,7 +8,8 @@ namespace Orchestrator.Scheduler.Evictions;
 /// Which pods should make way for one of higher priority: the fewest, then those of the lowest priority, then the youngest, and never more than disruption
 /// budgets allow. Whether the pod then fits is asked of the same filters.
 /// </summary>
-sealed class Preemption(Fleet fleet, Budgets budgets)
+/// <param name="sparesHigher">As in Kubernetes: the lowest priority counts before the fewest.</param>
+sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
 {
     public sealed record Choice(int Node, IReadOnlyList<Occupant> Victims);
 
@@ -22,7 +23,7 @@ sealed class Preemption(Fleet fleet, Budgets budgets)
         {
             if (best is not null && least.CompareTo(bestCost) >= 0) break;
             if (VictimsOn(shape, node) is not { } victims) continue;
-            var cost = Cost.Of(victims);
+            var cost = Cost.Of(victims) with { SparesHigher = sparesHigher };
             if (best is not null && cost.CompareTo(bestCost) >= 0) continue;
             (best, bestCost) = (new Choice(node, victims), cost);
         }
@@ -38,7 +39,10 @@ sealed class Preemption(Fleet fleet, Budgets budgets)
         {
             var lower = Lower(shape, node);
             if (lower.Count > 0 && Needed(shape, node, lower) is var needed and > 0)
-                found.Add((node, new Cost(needed, lower.Min(each => each.Shape.Priority), lower.Max(Cost.BornAt))));
+            {
+                var least = new Cost(needed, lower.Min(each => each.Shape.Priority), lower.Max(Cost.BornAt));
+                found.Add((node, least with { SparesHigher = sparesHigher }));
+            }
         }
 
         found.Sort((a, b) => a.Least.CompareTo(b.Least) is var order and not 0 ? order : a.Node.CompareTo(b.Node));
@@ -98,7 +102,7 @@ sealed class Preemption(Fleet fleet, Budgets budgets)
     /// <summary>One pod alone may do where several would go by the order of who should stay.</summary>
     List<Occupant> Fewest(Shape shape, int node, List<Occupant> victims)
     {
-        if (victims.Count < 2) return victims;
+        if (victims.Count < 2 || sparesHigher) return victims;
         foreach (var each in victims) fleet.Return(each);
         foreach (var one in Lower(shape, node).OrderBy(each => each.Shape.Priority).ThenByDescending(Cost.BornAt).ThenBy(each => each.Pod.Key))
         {
@@ -116,12 +120,15 @@ sealed class Preemption(Fleet fleet, Budgets budgets)
 
     readonly record struct Cost(int Count, int Highest, long Youngest) : IComparable<Cost>
     {
+        public bool SparesHigher { get; init; }
+
         public static Cost Of(List<Occupant> victims) => new(victims.Count, victims.Max(each => each.Shape.Priority), victims.Max(BornAt));
 
         public static long BornAt(Occupant occupant) => (occupant.Pod.Status.StartTime ?? occupant.Pod.Metadata.CreationTimestamp ?? default).UtcTicks;
 
         public int CompareTo(Cost other)
         {
+            if (SparesHigher && Highest != other.Highest) return Highest.CompareTo(other.Highest);
             var order = Count.CompareTo(other.Count);
             if (order == 0) order = Highest.CompareTo(other.Highest);
             return order != 0 ? order : other.Youngest.CompareTo(Youngest); // the later born goes first

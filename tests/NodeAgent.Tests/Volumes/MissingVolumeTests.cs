@@ -116,6 +116,44 @@ public sealed class MissingVolumeTests : IDisposable
         Assert.Null(Record.Exception(() => guard.Check(_pod, wasSetUp: true)));
     }
 
+    [Theory]
+    [InlineData("n1", AccessMode.ReadWriteOnce, true)]
+    [InlineData(null, AccessMode.ReadWriteMany, true)]
+    [InlineData("n2", AccessMode.ReadWriteOnce, false)]
+    public void A_hostPath_volume_is_created_by_its_type_on_the_nodes_of_its_claim(
+        string? node,
+        AccessMode mode,
+        bool isMounted
+    )
+    {
+        var objects = Claims.Objects(VolumeUsage.Used, Disk);
+        var (volume, claim) = ((PersistentVolume)objects[0], (PersistentVolumeClaim)objects[1]);
+        ContentStore contents = new(new PodJournal(_directory["pods"]));
+        contents.Set([
+            volume with
+            {
+                Spec = volume.Spec with
+                {
+                    Local = null,
+                    HostPath = new() { Path = Disk },
+                },
+            },
+            (claim with { Spec = claim.Spec with { AccessModes = [mode] } }).On(volume.Name, node),
+        ]);
+        VolumeStore volumes = new(_directory["volumes"], _directory["claims"]);
+
+        var pod = _pod with { Spec = _pod.Spec with { NodeName = "n1" } };
+
+        var failure = Record.Exception(() =>
+        {
+            new VolumeGuard(_directory["used"], volumes, contents, NullLogger.Instance).Check(pod, wasSetUp: false);
+            volumes.Make(new PodContent(pod, [], "192.0.2.1", contents, ResourceNames.None), "uid");
+        });
+
+        Assert.Equal((isMounted, isMounted), (failure is null, Directory.Exists(Disk)));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_directory["claims"]));
+    }
+
     void MountDisk() => VolumeStore.MountMemory(Directory.CreateDirectory(Disk).FullName, "size=1m");
 
     string Problem(VolumeGuard guard) =>
