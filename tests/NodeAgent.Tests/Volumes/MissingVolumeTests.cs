@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Syscalls;
@@ -147,7 +148,7 @@ public sealed class MissingVolumeTests : IDisposable
         var failure = Record.Exception(() =>
         {
             new VolumeGuard(_directory["used"], volumes, contents, NullLogger.Instance).Check(pod, wasSetUp: false);
-            volumes.Make(new PodContent(pod, [], "192.0.2.1", contents, ResourceNames.None), "uid");
+            volumes.Make(new PodContent(pod, [], "192.0.2.1", contents, new Dictionary<string, Quantity>()), "uid");
         });
 
         Assert.Equal((isMounted, isMounted), (failure is null, Directory.Exists(Disk)));
