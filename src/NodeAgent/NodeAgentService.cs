@@ -45,7 +45,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"), runtimes.OfContainer);
         using PolicyFilter policies = new(home, time, log);
         UnansweredConnections unanswered = new(home, time, log);
-        using HostPorts ports = new(home, unanswered, () => network.NameServer);
+        using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
         DnsRecordsWriter records = new(options.RunDirectory, () => network.Pods is { } all ? new DnsNetwork(network.OwnRange, all, network.Ipv6) : null, log);
         using ServiceFollower services = new(options.NodeName, new ServiceMaps(home, options.NodeName, () => network.Pods, () => network.Ipv6, unanswered, log), policies, records, journal, time, log);
         Withdrawals withdrawals = new(network.Node, time, log);

@@ -70,7 +70,7 @@ static class PodValidation
             var port = container.Ports[i];
             Names.Port(findings, $"{path}.ports[{i}].containerPort", port.Port);
             if (port.HostPort is { } host) Names.Port(findings, $"{path}.ports[{i}].hostPort", host);
-            if (port.HostIP is { } own && !IsNodeAddress(own)) findings.Add($"{path}.ports[{i}].hostIP", $"is \"{own}\", but must be an IPv4 address of the node, and none of its loopback");
+            if (port.HostIP is { Length: > 0 } own) HostAddress(findings, $"{path}.ports[{i}].hostIP", own);
             if (port.Name is { } name) Names.PortName(findings, $"{path}.ports[{i}].name", name);
         }
 
@@ -96,8 +96,13 @@ static class PodValidation
         Probe(findings, $"{path}.livenessProbe", container.LivenessProbe, mustSucceedOnce: true);
     }
 
-    static bool IsNodeAddress(string text) =>
-        System.Net.IPAddress.TryParse(text, out var address) && address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork && !System.Net.IPAddress.IsLoopback(address);
+    static void HostAddress(Findings findings, string path, string text)
+    {
+        if (!System.Net.IPAddress.TryParse(text, out var address))
+            findings.Supported(false, path, $"is \"{text}\", but must be an address of the node", "is no address, so the port is not opened");
+        else if (address.Equals(System.Net.IPAddress.IPv6Loopback))
+            findings.Warnings.Add((path, "no host port is opened on ::1; use 127.0.0.1"));
+    }
 
     internal static void Resources(Findings findings, string path, ResourceRequirements resources)
     {

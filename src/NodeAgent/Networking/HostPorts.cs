@@ -6,16 +6,18 @@ using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
+using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
 
 /// <summary>
-/// Leads connections to ports of the node to the pods that asked for them (<c>hostPort</c>), from other machines, from pods and from the node itself, though not by 127.0.0.1. Pods see their clients.
+/// Leads connections to ports of the node to the pods that asked for them (<c>hostPort</c>), from other machines, from pods and from the node itself, by 127.0.0.1 only where that is the <c>hostIP</c>. Pods see their clients.
 /// A table of its own, before that of the services, to which it leaves the addresses that those have on the nodes' link; it changes in one transaction.
 /// </summary>
 /// <param name="unanswered">Hears of pods that connections are led to.</param>
 /// <param name="nameServer">Where the node answers its pods' questions for names, which no pod may take; null while it does not.</param>
-sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, Func<IPAddress?> nameServer) : IDisposable
+/// <param name="bridge">The interface to the pods.</param>
+sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, Func<IPAddress?> nameServer, string bridge) : IDisposable
 {
     const string Table = "orch_hostports";
 
@@ -79,7 +81,9 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
             if (!change() && _settled) return;
             _settled = false; // until it is known that the kernel has taken it: whoever tries again finds no change of its own
             _hasIpv6 |= _pods.Values.Any(static pod => pod.Ipv6 is not null);
+            if (!HasLoopbackPorts()) RouteLoopback(false);
             await Nft.RunAsync(home, Rules(NftFamily.Ipv4) + (_hasIpv6 ? Rules(NftFamily.Ipv6) : ""), cancel);
+            if (HasLoopbackPorts()) RouteLoopback(true);
             _settled = true;
         }
         finally
@@ -87,6 +91,25 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
             _turn.Release();
         }
     }
+
+    bool HasLoopbackPorts() => _pods.Values.SelectMany(Of).Any(static port =>
+        IPAddress.TryParse(port.HostIP, out var own) && IPAddress.IsLoopback(own) && IpFamilies.Of(port.HostIP) == IpFamily.IPv4);
+
+    // On only while a port needs it and the table guards it: it would let pods reach the node's loopback (CVE-2020-8558).
+    void RouteLoopback(bool isOn) => home.Run(() =>
+    {
+        var setting = $"/proc/sys/net/ipv4/conf/{bridge}/route_localnet";
+        if (File.Exists(setting)) KernelSetting.Write(setting, isOn ? "1" : "0");
+    });
+
+    string LoopbackChains(NftFamily family) => family.Family != IpFamily.IPv4 || !HasLoopbackPorts() ? "" : $$"""
+        chain guard {
+            type filter hook prerouting priority raw;
+            iifname "{{bridge}}" ip daddr {{family.Loopback}} drop
+            iifname "{{bridge}}" ip saddr {{family.Loopback}} drop
+        }
+        chain from_loopback { type nat hook postrouting priority srcnat; oifname "{{bridge}}" ip saddr {{family.Loopback}} masquerade; }
+        """;
 
     // Of two pods that ask for the same port the scheduler has let only one in; of two that overlap for a moment the first by uid has it.
     string Rules(NftFamily family)
@@ -100,6 +123,7 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
             {
                 var key = string.Create(CultureInfo.InvariantCulture, $"{port.Protocol.ToString().ToLowerInvariant()} . {port.HostPort}");
                 var target = string.Create(CultureInfo.InvariantCulture, $"{address} . {port.Port}");
+                if (IPAddress.TryParse(port.HostIP, out var given) && given.Equals(IPAddress.IPv6Loopback)) continue; // the kernel can't route it
                 if (string.IsNullOrEmpty(port.HostIP) || (IPAddress.TryParse(port.HostIP, out var any) && (any.Equals(IPAddress.Any) || any.Equals(IPAddress.IPv6Any)) && IpFamilies.Of(port.HostIP) == family.Family)) everywhere.TryAdd(key, target);
                 else if (IPAddress.TryParse(port.HostIP, out var own) && IpFamilies.Of(port.HostIP) == family.Family) single.TryAdd($"{own} . {key}", target); // rules are text: nothing gets into them but what was understood
             }
@@ -117,7 +141,8 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
                     dnat {{ip}} to {{ip}} daddr . meta l4proto . th dport map @ports_at
                     {{ip}} daddr != {{family.Loopback}} fib daddr type local dnat {{ip}} to meta l4proto . th dport map @ports
                 }
-                chain from_outside { type nat hook prerouting priority dstnat - 1; jump lead; }
+                chain from_outside { type nat hook prerouting priority dstnat - 1; {{ip}} daddr != {{family.Loopback}} jump lead; }
+                {{LoopbackChains(family)}}
                 chain from_here { type nat hook output priority -101; jump lead; }
             }
 

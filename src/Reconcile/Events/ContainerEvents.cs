@@ -14,7 +14,14 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
     public static IEnumerable<Occurrence> Of(Pod before, Pod pod, ClusterState state)
     {
         var containers = Pair("initContainers", before.Status.InitContainerStatuses, pod.Status.InitContainerStatuses)
-            .Concat(Pair("containers", before.Status.ContainerStatuses, pod.Status.ContainerStatuses));
+            .Concat(Pair("containers", before.Status.ContainerStatuses, pod.Status.ContainerStatuses))
+            .Concat(
+                Pair(
+                    "ephemeralContainers",
+                    before.Status.EphemeralContainerStatuses,
+                    pod.Status.EphemeralContainerStatuses
+                )
+            );
         return containers.SelectMany(each =>
             each.Pull(before, state).Concat(each.Run()).Concat(each.Wait()).Concat(each.Serve(before))
         );
@@ -53,7 +60,11 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
 
     static bool LacksImage(Pod pod, ContainerStatus? status) =>
         pod.Status.StartTime is not null
-        && status is { ImageId: null, State.Waiting: { Reason: "ContainerCreating", Message: null } };
+        && status is { ImageId: null, State.Waiting: { Message: null } waiting }
+        && waiting.Reason
+            == (
+                pod.Spec.InitContainers.Any(each => each.Name == status.Name) ? "PodInitializing" : "ContainerCreating"
+            );
 
     // Init containers take turns, and those behind the first wait for it and not for an image.
     bool IsNext() =>

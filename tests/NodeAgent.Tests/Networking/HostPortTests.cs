@@ -50,6 +50,22 @@ public sealed class HostPortTests : MachineTests
     }
 
     [Fact]
+    public async Task A_port_of_the_loopback_address_is_open_for_the_node_alone()
+    {
+        var (node, outside, ports) = await MakeAsync();
+        var web = node.Pod("web");
+        ContainerPort port = new() { Port = 8080, HostPort = 8081, HostIP = "127.0.0.1" };
+        await ports.OpenAsync(new LocalPod(Asking("web", port), web.Address), CancellationToken.None);
+
+        Assert.StartsWith("web sees ", PodServer.Ask(node.Host.Path, "127.0.0.1", 8081), StringComparison.Ordinal);
+        Assert.Equal("ConnectionRefused", PodServer.Ask(outside.Path, NodeAddress, 8081));
+        Assert.Contains("ip daddr 127.0.0.0/8 drop", await node.Host.RunAsync("nft", "list", "ruleset"), StringComparison.Ordinal);
+
+        await ports.CloseAsync("web", CancellationToken.None);
+        Assert.Equal("0", await node.Host.RunAsync("cat", "/proc/sys/net/ipv4/conf/orch0/route_localnet"));
+    }
+
+    [Fact]
     public async Task No_pod_takes_the_port_where_the_node_answers_names()
     {
         var (node, outside, ports) = await MakeAsync();
@@ -86,7 +102,7 @@ public sealed class HostPortTests : MachineTests
         await ports.OpenAsync(standing, CancellationToken.None);
         await ports.OpenAsync(new LocalPod(Asking("went", new ContainerPort { Port = 8080, HostPort = 8082 }), went.Address), CancellationToken.None);
 
-        using HostPorts again = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer);
+        using HostPorts again = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer, "orch0");
         await again.RestoreAsync([standing], CancellationToken.None);
         Assert.Equal("stays sees 192.0.2.2", PodServer.Ask(outside.Path, NodeAddress, 8081));
         Assert.Equal("ConnectionRefused", PodServer.Ask(outside.Path, NodeAddress, 8082));
@@ -111,7 +127,7 @@ public sealed class HostPortTests : MachineTests
         Host outside = new(_directory, "outside");
         _made.Add(outside);
         await Host.JoinAsync(node.Host, $"{NodeAddress}/24", outside, "192.0.2.2/24");
-        HostPorts ports = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer);
+        HostPorts ports = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer, "orch0");
         _made.Add(ports);
         return (node, outside, ports);
     }
