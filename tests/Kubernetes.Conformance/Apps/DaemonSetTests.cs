@@ -1,0 +1,90 @@
+namespace Orchestrator.Kubernetes.Conformance.Apps;
+
+public sealed class DaemonSetTests : ConformanceTest
+{
+    [NodeTest("DaemonSet-Creation", "DaemonSet-FailedPodCreation", "DaemonSet-RollingUpdate")]
+    public async Task Each_node_has_a_pod_that_is_replaced_and_updated()
+    {
+        var nodes = (await NodesAsync()).Names();
+        var daemons = await CreateWorkloadAsync(Kind.DaemonSet, 0);
+        var pods = await ReadyPodsAsync(nodes.Length);
+        Assert.Equal(nodes, pods.Select(pod => pod.Text("spec.nodeName")).Order(StringComparer.Ordinal));
+
+        var deleted = Ref(Kind.Pod, pods[0]);
+        await deleted.DeleteAsync();
+        await deleted.GoneAsync();
+        var failed = Ref(Kind.Pod, (await ReadyPodsAsync(nodes.Length))[0]);
+        await failed.Status.UpdateAsync("status.phase: Failed");
+        await failed.GoneAsync();
+        await ReadyPodsAsync(nodes.Length);
+
+        await daemons.UpdateAsync("spec.template.spec.containers.0.image: $0", OtherImage);
+        await ReadyPodsAsync(nodes.Length, "spec.containers.0.image: $0", OtherImage);
+        await daemons.UntilAsync("status: {updatedNumberScheduled: $0, numberAvailable: $0}", nodes.Length);
+        await daemons.DeleteAsync();
+        await UntilCountAsync(Kind.Pod, 0);
+    }
+
+    [NodeTest("DaemonSet-NodeSelection")]
+    public async Task Pods_follow_the_labels_of_nodes()
+    {
+        var daemons = await CreateWorkloadAsync(Kind.DaemonSet, 0, "template.spec.nodeSelector: {$0: blue}", Namespace);
+        await daemons.UntilAsync("status: {observedGeneration: 1, desiredNumberScheduled: 0}");
+        Assert.Empty(await ListAsync(Kind.Pod));
+        var node = Ref(Kind.Node, (await NodesAsync())[0]);
+        await node.PatchAsync("metadata.labels: {$0: blue}", Namespace);
+        await ReadyPodsAsync(1, "spec.nodeName: $0", node.Name);
+        await node.PatchAsync("metadata.labels: {$0: null}", Namespace);
+        await UntilCountAsync(Kind.Pod, 0);
+    }
+
+    [NodeTest("DaemonSet-Rollback")]
+    public async Task A_rollback_keeps_the_pods_that_were_not_updated()
+    {
+        const string Probe = "spec.template.spec.containers.0.readinessProbe";
+        var count = (await NodesAsync()).Count;
+        var daemons = await CreateWorkloadAsync(Kind.DaemonSet, 0);
+        await ReadyPodsAsync(count);
+        await daemons.UpdateAsync($"{Probe}: {{tcpSocket.port: 1, periodSeconds: 60}}");
+        var kept = await RetryAsync(async () =>
+        {
+            var pods = await ListAsync(Kind.Pod);
+            Assert.Contains(pods, pod => pod.At("spec.containers.0.readinessProbe") is not null);
+            return pods.Where(pod =>
+                    pod.Has("spec.containers.0.readinessProbe: null, metadata.deletionTimestamp: null")
+                )
+                .Names();
+        });
+        Assert.NotEmpty(kept);
+        await daemons.UpdateAsync($"{Probe}: null");
+        Assert.Subset(
+            (await ReadyPodsAsync(count, "status.containerStatuses.0.restartCount: 0")).Names().ToHashSet(),
+            kept.ToHashSet()
+        );
+    }
+
+    [ApiTest("ControllerRevision, resource lifecycle")]
+    public async Task Revisions_are_listed_written_and_numbered()
+    {
+        const string Selector = "labelSelector=app=web";
+        var daemons = await CreateWorkloadAsync(Kind.DaemonSet, 0, $"template.spec.{Unschedulable}");
+        var first = Ref(Kind.ControllerRevision, (await UntilCountAsync(Kind.ControllerRevision, 1, Selector))[0]);
+        await first.PatchAsync("metadata.labels.patched: 'yes'");
+        var second = await CreateAsync(
+            Kind.ControllerRevision,
+            "web-second",
+            "metadata: {labels: $0, ownerReferences: $1}, data: $2, revision: 2",
+            first.Created.Node("metadata.labels"),
+            first.Created.Node("metadata.ownerReferences"),
+            first.Created["data"]
+        );
+        await UntilCountAsync(Kind.ControllerRevision, 2, Selector);
+        await first.DeleteAsync();
+        await UntilCountAsync(Kind.ControllerRevision, 1, Selector);
+        await second.UpdateAsync("metadata.labels.updated: 'yes'");
+        await daemons.PatchAsync("spec.template.spec.terminationGracePeriodSeconds: 2");
+        await UntilCountAsync(Kind.ControllerRevision, 2, Selector);
+        await DeleteCollectionAsync(Kind.ControllerRevision, "labelSelector=updated=yes");
+        (await UntilCountAsync(Kind.ControllerRevision, 1, Selector))[0].Shows("revision: 3");
+    }
+}

@@ -1,0 +1,160 @@
+namespace Orchestrator.Kubernetes.Conformance.Machinery;
+
+public sealed class ListAndWatchTests : ConformanceTest
+{
+    const int Templates = 100,
+        PageSize = 17;
+
+    [ApiTest("API Chunking, server should return chunks of results for list calls")]
+    public async Task Pages_are_of_one_version_and_count_what_remains()
+    {
+        await CreateTemplatesAsync();
+        var first = (await PageAsync("")).Accepted();
+        await CreateAsync(Kind.PodTemplate, "written-meanwhile", "template: $0", Template("web"));
+        await AssertPagesAsync(first, 0);
+        Assert.Equal(
+            Templates + 1,
+            (await Api.GetAsync(Kind.PodTemplate.PathIn(Namespace))).Shows("metadata.continue: null").Items().Count
+        );
+    }
+
+    /// <summary>A server forgets old versions after some minutes or after some thousands of writes, so both are supplied.</summary>
+    [ApiTest(
+        "API Chunking, server should support continue listing from the last key even if the original version has been compacted away",
+        Serial = true
+    )]
+    [Trait("Run", "full")]
+    public async Task An_expired_list_continues_from_its_last_key()
+    {
+        const int WritesPerPoll = 400,
+            MaxWrites = 20_000;
+        await CreateTemplatesAsync();
+        var first = (await PageAsync("")).Accepted().Shows("metadata.remainingItemCount: $0", Templates - PageSize);
+        var (counter, writes) = (await CreateAsync(Kind.ConfigMap, "counter"), 0);
+        var token = await RetryAsync(
+            async () =>
+            {
+                for (var i = 0; i < WritesPerPoll && writes < MaxWrites; i++)
+                    await counter.PatchAsync("data.count: $0", $"{++writes}");
+                var response = await PageAsync(first.Text("metadata.continue"));
+                Assert.Equal(410, response.Code);
+                return response.Body.Text("metadata.continue");
+            },
+            extraSeconds: 600
+        );
+        var second = (await PageAsync(token)).Accepted();
+        Assert.NotEqual(first.Version(), second.Version());
+        await AssertPagesAsync(second, PageSize);
+    }
+
+    [ApiTest("watch-configmaps-closed-and-restarted", "watch-configmaps-from-resource-version")]
+    public async Task A_watch_resumes_from_a_version()
+    {
+        string version;
+        var settings = Ref(Kind.ConfigMap, "settings");
+        using (var first = await WatchAsync(Kind.ConfigMap, Mine))
+        {
+            await CreateAsync(Kind.ConfigMap, "settings");
+            await settings.UpdateAsync("data.step: one");
+            await first.ExpectAsync("ADDED");
+            version = (await first.ExpectAsync("MODIFIED", "data.step: one")).Version();
+        }
+
+        await settings.UpdateAsync("data.step: two");
+        await settings.DeleteAsync();
+        using var second = await WatchAsync(Kind.ConfigMap, Mine, version);
+        await second.ExpectAsync("MODIFIED", "data.step: two");
+        await second.ExpectAsync("DELETED");
+    }
+
+    [ApiTest("watch-configmaps-with-multiple-watchers")]
+    public async Task Each_watcher_sees_what_its_selector_matches()
+    {
+        using var a = await WatchAsync(Kind.ConfigMap, "labelSelector=team=a");
+        using var b = await WatchAsync(Kind.ConfigMap, "labelSelector=team=b");
+        using var both = await WatchAsync(Kind.ConfigMap, "labelSelector=team in (a,b)");
+        foreach (var (team, own) in new[] { ("a", a), ("b", b), ("a", a) })
+        {
+            var settings = await CreateAsync(Kind.ConfigMap, team, "metadata.labels.team: $0", team);
+            await settings.UpdateAsync("data.step: one");
+            await settings.DeleteAsync();
+            foreach (var watch in new[] { own, both })
+            foreach (var type in new[] { "ADDED", "MODIFIED", "DELETED" })
+                await watch.ExpectAsync(type, "metadata.name: $0", team);
+        }
+    }
+
+    [ApiTest("watch-configmaps-label-changed")]
+    public async Task An_object_leaves_and_reenters_a_selector()
+    {
+        using var watch = await WatchAsync(Kind.ConfigMap, "labelSelector=team=a");
+        var settings = await CreateAsync(Kind.ConfigMap, "settings", "metadata.labels.team: a");
+        await settings.UpdateAsync("metadata.labels.team: b");
+        await settings.UpdateAsync("data.step: unseen");
+        await settings.UpdateAsync("metadata.labels.team: a");
+        await watch.ExpectAsync("ADDED");
+        await watch.ExpectAsync("DELETED");
+        await watch.ExpectAsync("ADDED", "data.step: unseen");
+    }
+
+    [ApiTest("watch-consistency")]
+    public async Task Watches_that_start_at_each_event_agree_on_the_order()
+    {
+        const int Objects = 10,
+            Events = 3 * Objects;
+        var watches = new List<ApiWatch> { await WatchAsync(Kind.ConfigMap, Mine) };
+        var writing = Task.WhenAll(
+            Enumerable
+                .Range(0, Objects)
+                .Select(async i =>
+                {
+                    var settings = await CreateAsync(Kind.ConfigMap, $"settings-{i}");
+                    await settings.PatchAsync("data.step: one");
+                    await settings.DeleteAsync();
+                })
+        );
+        for (var i = 0; i < Events; i++)
+        {
+            var next = await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
+            var version = Assert.Single(next.Select(each => each.Object.Version()).Distinct());
+            watches.Add(await WatchAsync(Kind.ConfigMap, Mine, version));
+        }
+
+        await writing;
+        watches.ForEach(watch => watch.Dispose());
+    }
+
+    static string NameOf(int number) => $"template-{number:000}";
+
+    async Task CreateTemplatesAsync()
+    {
+        for (var i = 0; i < Templates; i++)
+            await CreateAsync(Kind.PodTemplate, NameOf(i), "template: $0", Template("web"));
+    }
+
+    Task<ApiResponse> PageAsync(string token) =>
+        Api.SendAsync(
+            "GET",
+            $"{Kind.PodTemplate.PathIn(Namespace)}?limit={PageSize}&continue={Uri.EscapeDataString(token)}"
+        );
+
+    async Task AssertPagesAsync(JsonObject page, int seen)
+    {
+        var version = page.Version();
+        while (true)
+        {
+            Assert.InRange(page.Items().Count, 1, PageSize);
+            Assert.Equal(
+                Enumerable.Range(seen, page.Items().Count).Select(NameOf),
+                page.Items().Select(each => each.Name())
+            );
+            seen += page.Items().Count;
+            page.Shows("metadata: {resourceVersion: $0, remainingItemCount: $1}", version, Templates - seen);
+            if (page.At("metadata.continue") is not { Length: > 0 } token)
+                break;
+            page = (await PageAsync(token)).Accepted();
+        }
+
+        Assert.Equal(Templates, seen);
+    }
+}

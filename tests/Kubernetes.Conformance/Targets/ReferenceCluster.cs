@@ -1,0 +1,112 @@
+using System.Net;
+using System.Security.Cryptography;
+using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Kubernetes.Conformance.Targets;
+
+/// <summary>Upstream's API server, controller manager and scheduler, without nodes, in a network namespace.</summary>
+static class ReferenceCluster
+{
+    const string Etcd = "http://127.0.0.1:2379";
+
+    /// <summary>Not a loopback address, which the Endpoints of the Service "kubernetes" may not have.</summary>
+    const string Address = "10.88.1.1";
+
+    public static async Task StartAsync(Target target)
+    {
+        var network = await NetworkNamespace.MakeAsync($"reference-{RandomNumberGenerator.GetHexString(8)}");
+        target.OnStop(async () => await network.DeleteAsync());
+        await network.RunAsync("ip", "address", "add", $"{Address}/32", "dev", "lo");
+        (target.Network, target.CallbackAddress) = (network, IPAddress.Parse(Address));
+
+        var token = RandomNumberGenerator.GetHexString(32);
+        using var serving = CallbackServer.SelfSigned(target.CallbackAddress);
+        var certificate = Write("tls.crt", serving.ExportCertificatePem());
+        var key = Write(
+            "tls.key",
+            System
+                .Security.Cryptography.X509Certificates.RSACertificateExtensions.GetRSAPrivateKey(serving)!
+                .ExportRSAPrivateKeyPem()
+        ); // it was made with one
+        var kubeconfig = Write(
+            "kubeconfig",
+            Yaml(
+                    """
+                    apiVersion: v1, kind: Config, current-context: it, contexts: [{name: it, context: {cluster: it, user: it}}],
+                    clusters: [{name: it, cluster: {server: $0, certificate-authority: $1}}], users: [{name: it, user: {token: $2}}]
+                    """,
+                    $"https://{Address}:6443",
+                    certificate,
+                    token
+                )
+                .ToJsonString()
+        );
+        target.Connect(kubeconfig);
+
+        Launch(
+            "etcd",
+            $"--data-dir={target.Directory}/etcd",
+            $"--listen-client-urls={Etcd}",
+            $"--advertise-client-urls={Etcd}"
+        );
+        Launch(
+            ReferenceApiServer.Program,
+            $"--etcd-servers={Etcd}",
+            "--etcd-compaction-interval=1m", // a test waits for a continue token to expire
+            $"--advertise-address={Address}",
+            "--service-cluster-ip-range=10.96.0.0/16",
+            $"--tls-cert-file={certificate}",
+            $"--tls-private-key-file={key}",
+            $"--token-auth-file={Write("tokens.csv", $"{token},admin,admin,system:masters\n")}",
+            "--authorization-mode=RBAC",
+            "--watch-cache=false", // with etcd 3.4 the cache rejects sendInitialEvents
+            "--service-account-issuer=https://kubernetes.default.svc",
+            $"--service-account-key-file={key}",
+            $"--service-account-signing-key-file={key}"
+        );
+        await ServedAsync("/readyz", ReferenceApiServer.Program);
+        string[] common =
+        [
+            $"--kubeconfig={kubeconfig}",
+            "--secure-port=0",
+            "--leader-elect=false",
+            "--kube-api-qps=200",
+        ];
+        Launch("kube-scheduler", common);
+        Launch(
+            "kube-controller-manager",
+            [.. common, $"--root-ca-file={certificate}", $"--flex-volume-plugin-dir={target.Directory}/flex"]
+        );
+        await ServedAsync("/api/v1/namespaces/default/serviceaccounts/default", "kube-controller-manager");
+
+        string Write(string name, string text)
+        {
+            File.WriteAllText(Path.Combine(target.Directory, name), text);
+            return Path.Combine(target.Directory, name);
+        }
+
+        void Launch(string program, params string[] arguments) =>
+            target.OnStop(
+                RunningProgram
+                    .StartLogged(
+                        $"{target.Directory}/{program}.log",
+                        network.Enter([CondaPrograms.PathOf(program), .. arguments])
+                    )
+                    .DisposeAsync
+            );
+
+        Task ServedAsync(string path, string program) =>
+            RetryAsync(async () =>
+            {
+                using var client = target.Connection.NewClient("conformance");
+                var failure = await Record.ExceptionAsync(async () =>
+                    (await client.Http.GetAsync(path)).EnsureSuccessStatusCode()
+                );
+                if (failure is not null)
+                    Assert.Fail(
+                        $"{failure.Message}\n{await File.ReadAllTextAsync($"{target.Directory}/{program}.log")}"
+                    );
+            });
+    }
+}
