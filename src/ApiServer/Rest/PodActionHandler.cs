@@ -21,6 +21,7 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
 
     public async Task HandleAsync(RestRequest request)
     {
+        MediaRange.RequireNoTable(request.Http.Request);
         var isEviction = request.Subresource == "eviction";
         var schema = isEviction ? UpstreamSchemas.Find("policy/v1", "Eviction") : UpstreamSchemas.Find("v1", "Binding");
         var body = ObjectDecoder.Decode((await RequestBody.ReadAsync(request)).AsObject(), schema!); // both are built in

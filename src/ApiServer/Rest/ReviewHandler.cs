@@ -18,6 +18,7 @@ sealed class ReviewHandler(ClusterStore store, RequestAuthentication authenticat
 
     public async Task HandleAsync(RestRequest request)
     {
+        MediaRange.RequireNoTable(request.Http.Request);
         var review = ObjectDecoder.Decode((await RequestBody.ReadAsync(request)).AsObject(), request.Kind.Schema);
         var spec = JsonElement.Parse(review["spec"]?.ToJsonString() ?? "{}");
         (review["apiVersion"], review["kind"]) = (request.Kind.ApiVersion, request.Kind.Kind);

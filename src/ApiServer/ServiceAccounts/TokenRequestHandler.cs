@@ -26,6 +26,7 @@ sealed class TokenRequestHandler(ClusterStore store, ServiceAccountTokens tokens
 
     public async Task HandleAsync(RestRequest request)
     {
+        MediaRange.RequireNoTable(request.Http.Request);
         var body = ObjectDecoder.Decode(
             (await RequestBody.ReadAsync(request)).AsObject(),
             UpstreamSchemas.Find($"{Group}/v1", Kind)!

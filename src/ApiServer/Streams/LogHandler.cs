@@ -37,7 +37,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         await using var call = await nodes.StartAsync(node, new Call { Logs = options }, request.Token);
         try
         {
-            await CopyAsync(call, request, options.Follow, limit);
+            await RespondAsync(call, request, options.Follow, limit);
         }
         catch (RpcException failure)
             when (failure.StatusCode == StatusCode.FailedPrecondition && WhyNoLog(pod, options) is { } why)
@@ -46,21 +46,45 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         }
     }
 
-    async Task CopyAsync(NodeCall call, RestRequest request, bool follows, long limit)
+    async Task RespondAsync(NodeCall call, RestRequest request, bool follows, long limit)
     {
-        var (response, token) = (request.Http.Response, request.Token);
-        request.Http.AllowSlowClient();
-        response.ContentType = "text/plain";
-        var next = call.ReceiveAsync(token).AsTask();
-        if (follows && await Task.WhenAny(next, Task.Delay(ConfirmationTimeout, clock, token)) != next)
-            await response.BodyWriter.FlushAsync(token);
-        for (var data = await next; data is not null; data = await call.ReceiveAsync(token))
+        var (http, token) = (request.Http, request.Token);
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
+        var protocol = http.WantsWebSocket() ? http.WebSocketProtocol(LogSocket.Binary, LogSocket.Base64) : null;
+        var first = call.ReceiveAsync(reading.Token).AsTask();
+        if (!follows || await Task.WhenAny(first, Task.Delay(ConfirmationTimeout, clock, token)) == first)
+            await first; // an error still gets its status code
+
+        if (protocol is null)
         {
-            var text = data.Memory[..(int)Math.Min(data.Length, limit)];
-            // Over HTTP/2 an empty write would not send the headers.
-            await (text.IsEmpty ? response.BodyWriter.FlushAsync(token) : response.BodyWriter.WriteAsync(text, token));
-            if ((limit -= text.Length) == 0)
-                return;
+            var body = http.Response.BodyWriter;
+            http.AllowSlowClient();
+            http.Response.ContentType = "text/plain";
+            if (follows)
+                await body.FlushAsync(token);
+            await CopyAsync(async text => await body.WriteAsync(text, token));
+            return;
+        }
+
+        using var socket = await http.AcceptWebSocketAsync(protocol);
+        using var connection = new LogSocket(socket, protocol, token);
+        await using var onClose = connection.Closed.Register(reading.Cancel);
+        await connection.RunAsync(async () =>
+        {
+            await connection.SendAsync(default); // as upstream, an empty message says that the log is open
+            await CopyAsync(connection.SendAsync);
+        });
+
+        async Task CopyAsync(Func<ReadOnlyMemory<byte>, Task> write)
+        {
+            for (var data = await first; data is not null; data = await call.ReceiveAsync(reading.Token))
+            {
+                var text = data.Memory[..(int)Math.Min(data.Length, limit)];
+                if (!text.IsEmpty)
+                    await write(text);
+                if ((limit -= text.Length) == 0)
+                    return;
+            }
         }
     }
 

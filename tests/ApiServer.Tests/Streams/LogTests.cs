@@ -23,6 +23,20 @@ public sealed class LogTests : RunningPod
     }
 
     [Theory]
+    [InlineData("binary.k8s.io", "late\n")]
+    [InlineData("base64.binary.k8s.io", "bGF0ZQo=")]
+    public async Task A_log_is_followed_over_a_websocket_until_the_client_closes(string protocol, string message)
+    {
+        using var socket = await ConnectAsync($"{Web}/log?follow=true", protocol);
+        Assert.Equal([], await ReceiveAsync(socket));
+        Node.Log.Writer.TryWrite("late\n");
+        Assert.Equal(System.Text.Encoding.ASCII.GetBytes(message), await ReceiveAsync(socket));
+
+        await socket.CloseOutputAsync(System.Net.WebSockets.WebSocketCloseStatus.NormalClosure, null, default);
+        await OpenCallsAsync(0);
+    }
+
+    [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
     public async Task A_followed_log_sends_its_headers_first_and_ends_with_the_client(string http)
