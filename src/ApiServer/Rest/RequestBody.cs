@@ -66,7 +66,7 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
         && text.StartsWith("{"u8)
         && text[1..].TrimStart(" \t\r\n"u8).StartsWith("\""u8)
             ? FromJson(bytes)
-            : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes)), []);
+            : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes), out var duplicates), duplicates);
 
     static string MediaTypeOf(RestRequest request) =>
         (request.Http.Request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();

@@ -85,6 +85,7 @@ public sealed class ScriptedTests(ReferenceServer reference)
             ("POST", Maps, ConfigMap("b"), "text/plain"),
             ("POST", $"{Maps}?fieldValidation=Strict", """{"metadata":{"name":"b"},"dta":{}}""", Json),
             ("POST", $"{Maps}?fieldValidation=Strict", """{"metadata":{"name":"b","name":"b"}}""", Json),
+            ("POST", $"{Maps}?fieldValidation=Strict", "metadata: {name: b, name: b}", "application/yaml"),
             ("POST", $"{Maps}?fieldValidation=Maybe", ConfigMap("b"), Json),
             ("POST", $"{Maps}?dryRun=Some", ConfigMap("b"), Json),
             ("POST", "/api/v1/~/pods", """{"metadata":{"name":"b"},"spec":{"containers":[{"name":"c"}]}}""", Json),

@@ -9,11 +9,16 @@ public sealed class KubectlTests : ConformanceTest
 {
     const string Program = "kubectl";
 
-    [ApiTest("Kubectl, check version v1", "Kubectl, cluster info", "Kubectl, version", Program = Program)]
+    [ApiTest("Kubectl, check version v1", "Kubectl, cluster info", Program = Program)]
     public async Task The_cluster_is_described()
     {
         Assert.Contains("v1", Lines(await KubectlAsync("api-versions")));
         Assert.Matches("Kubernetes control plane.* is running at", await KubectlAsync("cluster-info"));
+    }
+
+    [ApiTest("Kubectl, version", Program = Program)]
+    public async Task The_versions_are_complete()
+    {
         var version = Parse(await KubectlAsync("version -o json"));
         foreach (var side in new[] { "clientVersion", "serverVersion" })
         foreach (var field in new[] { "major", "minor", "gitVersion", "gitCommit", "platform" })

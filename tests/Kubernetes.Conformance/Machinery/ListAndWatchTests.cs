@@ -26,16 +26,20 @@ public sealed class ListAndWatchTests : ConformanceTest
     [Trait("Run", "full")]
     public async Task An_expired_list_continues_from_its_last_key()
     {
-        const int WritesPerPoll = 400,
-            MaxWrites = 20_000;
+        const int Writers = 12,
+            WritesPerPoll = 200,
+            MaxPollsWithWrites = 8;
         await CreateTemplatesAsync();
         var first = (await PageAsync("")).Accepted().Shows("metadata.remainingItemCount: $0", Templates - PageSize);
-        var (counter, writes) = (await CreateAsync(Kind.ConfigMap, "counter"), 0);
+        var counters = await Task.WhenAll(
+            Enumerable.Range(0, Writers).Select(i => CreateAsync(Kind.ConfigMap, $"counter-{i}"))
+        );
+        var polls = 0;
         var token = await RetryAsync(
             async () =>
             {
-                for (var i = 0; i < WritesPerPoll && writes < MaxWrites; i++)
-                    await counter.PatchAsync("data.count: $0", $"{++writes}");
+                if (polls++ < MaxPollsWithWrites)
+                    await Task.WhenAll(counters.Select(WriteAsync));
                 var response = await PageAsync(first.Text("metadata.continue"));
                 Assert.Equal(410, response.Code);
                 return response.Body.Text("metadata.continue");
@@ -45,6 +49,12 @@ public sealed class ListAndWatchTests : ConformanceTest
         var second = (await PageAsync(token)).Accepted();
         Assert.NotEqual(first.Version(), second.Version());
         await AssertPagesAsync(second, PageSize);
+
+        static async Task WriteAsync(Resource counter)
+        {
+            for (var i = 0; i < WritesPerPoll; i++)
+                await counter.PatchAsync("data.count: $0", $"{i}");
+        }
     }
 
     [ApiTest("watch-configmaps-closed-and-restarted", "watch-configmaps-from-resource-version")]
