@@ -39,5 +39,27 @@ public sealed class PodActionTests
         );
     }
 
+    [Theory]
+    [InlineData("Background")]
+    [InlineData("Foreground")]
+    public async Task An_evicted_pod_is_a_disruption_target(string propagation)
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync("/api/v1/nodes", """{"metadata":{"name":"n1"}}""");
+        await server.Api.PostAsync(Pods, Pod("a"));
+        await server.Api.PostAsync($"{Pods}/a/binding", Binding("a"));
+
+        await server.Api.PostAsync(
+            $"{Pods}/a/eviction",
+            $$$"""{"metadata":{"name":"a"},"deleteOptions":{"propagationPolicy":"{{{propagation}}}"}}"""
+        );
+
+        var pod = await server.Api.GetAsync($"{Pods}/a");
+        Assert.NotNull(pod["metadata"]?["deletionTimestamp"]);
+        Assert.Contains(pod["status"]?["conditions"]?.AsArray() ?? [], each =>
+            $"{each?["type"]} {each?["reason"]}" == "DisruptionTarget EvictionByEvictionAPI"
+        );
+    }
+
     static string Binding(string pod) => $$$"""{"metadata":{"name":"{{{pod}}}"},"target":{"name":"n1"}}""";
 }

@@ -38,7 +38,12 @@ public static class Deletions
             .ToList();
         if (had.ToHashSet().SetEquals(finalizers))
             return step;
-        var updated = live with { Metadata = live.Metadata with { Finalizers = finalizers } };
+        // An eviction has written the pod's status in this command, and checked its version then.
+        var version = step.Before.Any(each => each is UpdateStatus) ? null : live.Metadata.ResourceVersion;
+        var updated = live with
+        {
+            Metadata = live.Metadata with { Finalizers = finalizers, ResourceVersion = version },
+        };
         return Deletion.IsFinalized(draft.State, live, updated)
             ? step with
             {

@@ -39,7 +39,7 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
                     draft.State.Find(key) as Pod
                     ?? throw ApiException.NotFound(draft.Registry.FindByStorageName(Pod.KindName)!, name); // it is built in
                 draft.Steps.Add(
-                    isEviction ? Evict(draft.State, pod, options.StepFor(request, pod)) : Bind(request, pod, body)
+                    isEviction ? Evict(draft, pod, options.StepFor(request, pod)) : Bind(request, pod, body)
                 );
             },
             options.DryRun
@@ -50,10 +50,14 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
         await request.Http.Response.WriteJsonAsync(status, 201);
     }
 
-    static WriteStep Evict(ClusterState state, Pod pod, WriteStep delete)
+    static WriteStep Evict(Draft draft, Pod pod, WriteStep delete)
     {
-        var budgets = Budgets.Of(state);
-        if (pod.IsTerminal() || pod.IsBeingDeleted() || !budgets.Cover(pod))
+        if (pod.IsTerminal() || pod.IsBeingDeleted())
+            return delete;
+        var mark = Disruption.Mark(pod, "EvictionByEvictionAPI", "evicted through the Eviction API", draft.Now);
+        delete = delete with { Before = [.. delete.Before, mark] };
+        var (state, budgets) = (draft.State, Budgets.Of(draft.State));
+        if (!budgets.Cover(pod))
             return delete;
         if (!budgets.Allow([pod]))
             throw new ApiException(
