@@ -42,8 +42,11 @@ public static class CanonicalTemplate
             },
         };
 
-    /// <summary>Whether a field is one of the API server's notes, which no Kubernetes field is named like.</summary>
-    internal static bool IsNote(string name) => name is "$omitted" or "$restored";
+    /// <summary>
+    /// Whether a field is one of the API server's notes, or the directive in a ControllerRevision that a client wrote.
+    /// No Kubernetes field is named like them.
+    /// </summary>
+    internal static bool IsNote(string name) => name is "$omitted" or "$restored" or "$patch";
 
     internal static bool IsZero(JsonElement value) =>
         value.ValueKind switch

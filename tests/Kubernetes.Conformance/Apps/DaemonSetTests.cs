@@ -2,7 +2,7 @@ namespace Orchestrator.Kubernetes.Conformance.Apps;
 
 public sealed class DaemonSetTests : ConformanceTest
 {
-    [NodeTest("DaemonSet-Creation", "DaemonSet-FailedPodCreation", "DaemonSet-RollingUpdate")]
+    [NodeTest("DaemonSet-Creation", "DaemonSet-RollingUpdate")]
     public async Task Each_node_has_a_pod_that_is_replaced_and_updated()
     {
         var nodes = (await NodesAsync()).Names();
@@ -13,9 +13,6 @@ public sealed class DaemonSetTests : ConformanceTest
         var deleted = Ref(Kind.Pod, pods[0]);
         await deleted.DeleteAsync();
         await deleted.GoneAsync();
-        var failed = Ref(Kind.Pod, (await ReadyPodsAsync(nodes.Length))[0]);
-        await failed.Status.UpdateAsync("status.phase: Failed");
-        await failed.GoneAsync();
         await ReadyPodsAsync(nodes.Length);
 
         await daemons.UpdateAsync("spec.template.spec.containers.0.image: $0", OtherImage);
@@ -23,6 +20,19 @@ public sealed class DaemonSetTests : ConformanceTest
         await daemons.UntilAsync("status: {updatedNumberScheduled: $0, numberAvailable: $0}", nodes.Length);
         await daemons.DeleteAsync();
         await UntilCountAsync(Kind.Pod, 0);
+    }
+
+    /// <summary>A controller may back off for a minute.</summary>
+    [NodeTest("DaemonSet-FailedPodCreation")]
+    [Trait("Run", "full")]
+    public async Task A_failed_pod_is_replaced()
+    {
+        var count = (await NodesAsync()).Count;
+        await CreateWorkloadAsync(Kind.DaemonSet, 0);
+        var failed = Ref(Kind.Pod, (await ReadyPodsAsync(count))[0]);
+        await failed.Status.UpdateAsync("status.phase: Failed");
+        await failed.GoneAsync();
+        await ReadyPodsAsync(count);
     }
 
     [NodeTest("DaemonSet-NodeSelection")]
