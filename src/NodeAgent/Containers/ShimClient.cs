@@ -22,16 +22,8 @@ sealed class ShimClient(string podDirectory)
     readonly string _socket = Path.Combine(podDirectory, "shim.sock");
 
     /// <summary>Makes a container from its bundle; its program is not started. Hands back the pid of its first process.</summary>
-    /// <param name="terminal">True if its config says so, too.</param>
-    /// <param name="stdin">True: there is something to read, from who attaches.</param>
-    /// <param name="stopSignal">What a falling fence sends before SIGKILL.</param>
-    /// <param name="runtime">The path of its OCI runtime; null for orun.</param>
-    public async Task<int> CreateAsync(string id, string bundle, string log, bool terminal, bool stdin, int stopSignal, string? runtime, CancellationToken cancel) =>
-        (await CallAsync(new ShimRequest("create")
-        {
-            Id = id, Bundle = bundle, Log = log, Terminal = terminal, Stdin = stdin, Signal = stopSignal, Runtime = runtime,
-        }, cancel)).Pid
-        ?? throw new ShimException($"the shim made {id} but told no pid");
+    public async Task<int> CreateAsync(ShimRequest create, CancellationToken cancel) =>
+        (await CallAsync(create, cancel)).Pid ?? throw new ShimException($"the shim made {create.Id} but told no pid");
 
     public Task StartAsync(string id, CancellationToken cancel) => CallAsync(new ShimRequest("start") { Id = id }, cancel);
 

@@ -13,6 +13,11 @@ sealed record ShimRequest(string Op)
 
     /// <summary>The path of an OCI runtime other than orun.</summary>
     public string? Runtime { get; init; }
+
+    /// <summary>A last line without a newline stays without one. Older shims add one.</summary>
+    public bool ExactLogEnd { get; init; }
+
+    /// <summary>Of a new container: what a falling fence sends before SIGKILL.</summary>
     public int? Signal { get; init; }
     public bool Terminal { get; init; }
     public bool Stdin { get; init; }

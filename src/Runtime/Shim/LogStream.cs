@@ -26,13 +26,16 @@ sealed class LogStream : IDisposable
     byte[] _rest = [];
     int _restLength;
 
-    public LogStream(Fd pipe, ReadOnlySpan<byte> name, LogFile log)
+    public LogStream(Fd pipe, ReadOnlySpan<byte> name, LogFile log, bool exactEnd)
     {
-        (Pipe, _log) = (pipe, log);
+        (Pipe, _log, ExactEnd) = (pipe, log, exactEnd);
         _name = name.ToArray();
     }
 
     public Fd Pipe { get; }
+
+    /// <summary>A last line without a newline is logged as partial, as by containerd. Otherwise it gets one.</summary>
+    public bool ExactEnd { get; }
 
     public bool IsOpen => Pipe.IsOpen;
 
@@ -49,7 +52,7 @@ sealed class LogStream : IDisposable
             if (count < 0) return;
             if (count == 0)
             {
-                if (_restLength > 0) Emit(_rest.AsSpan(0, _restLength), [], full: true);
+                if (_restLength > 0) Emit(_rest.AsSpan(0, _restLength), [], full: !ExactEnd);
                 _restLength = 0;
                 Pipe.Dispose();
                 return;

@@ -18,6 +18,9 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
     /// <summary>Of a new container: the path of another OCI runtime; empty for orun.</summary>
     public string Runtime { get; private init; } = "";
 
+    /// <summary>Of a new container: see <see cref="LogStream.ExactEnd"/>.</summary>
+    public bool ExactLogEnd { get; private init; }
+
     const long LeastLogBytes = 4096;
     const int MostLogFiles = 100;
     const int LastSignal = 64;
@@ -39,6 +42,7 @@ sealed record Request(string Op, string Id, string Bundle, string Log, int Signa
                 case "log": request = request with { Log = walk.String() }; break;
                 case "signal": request = request with { Signal = (int)InRange(ref walk, 1, LastSignal) }; break;
                 case "terminal": request = request with { Terminal = walk.Bool() }; break;
+                case "exactLogEnd": request = request with { ExactLogEnd = walk.Bool() }; break;
                 case "stdin": request = request with { Stdin = walk.Bool() }; break;
                 case "milliseconds": request = request with { Milliseconds = (int)InRange(ref walk, 0, LongestFence) }; break;
                 case "graceMilliseconds": request = request with { GraceMilliseconds = (int)InRange(ref walk, 0, LongestFence) }; break;

@@ -63,7 +63,8 @@ sealed partial class ShimServer
         if (_containers.ContainsKey(request.Id)) throw new ContainerException($"container {request.Id} exists already");
         var log = new LogFile(request.Log, request.LogMaxBytes, request.LogMaxFiles, Trouble);
         using var pipes = new StandardPipes(withInput: request is { Stdin: true, Terminal: false });
-        var container = new PodContainer(request.Id, log, new LogStream(pipes.NearOutput, "stdout"u8, log), new LogStream(pipes.NearErrors, "stderr"u8, log))
+        var container = new PodContainer(request.Id, log,
+            new LogStream(pipes.NearOutput, "stdout"u8, log, request.ExactLogEnd), new LogStream(pipes.NearErrors, "stderr"u8, log, request.ExactLogEnd))
         {
             Input = pipes.NearInput is { } near ? new ContainerInput(near) : null,
             StopSignal = request.Signal == 0 ? Terminate : request.Signal,

@@ -9,6 +9,40 @@ namespace Orchestrator.ControlPlane.Tests.Nodes;
 
 public sealed class PodFeedTests
 {
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task A_pod_and_its_runtime_class_are_sent_only_to_an_agent_that_knows_classes(bool knows, int sent)
+    {
+        await using var store = await ScriptedLog.OpenStoreAsync();
+        var runtime = Model.ModelJson.DecodeResource(
+            """{"apiVersion":"node.k8s.io/v1","kind":"RuntimeClass","metadata":{"name":"r"},"handler":"runsc"}"""u8
+        );
+        var pod = new Pod
+        {
+            Metadata = new()
+            {
+                Name = "p",
+                Namespace = "default",
+                Uid = "u",
+            },
+            Spec = new() { NodeName = "n1", RuntimeClassName = "r" },
+        };
+        await store.WriteAsync(
+            new Command("r", DateTimeOffset.UnixEpoch, "test") { Operations = [new Create(runtime), new Create(pod)] }
+        );
+        var messages = Channel.CreateUnbounded<ServerMessage>();
+        PodTokens tokens = new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System);
+        using var feed = new PodFeed(store, tokens, "n1", takesChanges: true, messages.Writer, TimeProvider.System)
+        {
+            KnowsRuntimeClasses = knows,
+        };
+
+        await feed.TellUpToAsync(store.Current.Revision, CancellationToken.None);
+        Assert.Equal(sent, (await messages.Reader.ReadAsync()).Contents.Contents_.Count);
+        Assert.Equal(sent, (await messages.Reader.ReadAsync()).Pods.Pods_.Count);
+    }
+
     [Fact]
     public async Task A_pod_that_only_its_finalizers_keep_is_gone_for_its_agent_also_in_a_new_session()
     {
