@@ -1,7 +1,5 @@
 using Orchestrator.Model.Autoscaling;
-using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Manifests.Validation;
