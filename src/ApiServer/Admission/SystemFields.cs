@@ -5,7 +5,6 @@ using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
