@@ -52,6 +52,10 @@ static class DerivedFields
             case PersistentVolumeClaim { Status.Phase: ClaimPhase.Bound }:
                 At(json, "status").TryAdd("accessModes", json["spec"]?["accessModes"]?.DeepClone());
                 break;
+            case PersistentVolume { Spec.ClaimRef.Uid: not null }:
+                At(json, "spec", "claimRef").TryAdd("apiVersion", "v1");
+                At(json, "spec", "claimRef").TryAdd("kind", PersistentVolumeClaim.KindName);
+                break;
             case Service service:
                 AddToService(service.Spec, At(json, "spec"));
                 break;

@@ -15,6 +15,7 @@ static class RemovedPods
     [
         Deployment.KindName,
         ReplicaSet.KindName,
+        ReplicationController.KindName,
         StatefulSet.KindName,
         DaemonSet.KindName,
         Job.KindName,
