@@ -1,5 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Apps;
 
+[Trait("Run", "full")]
 public sealed class DeploymentTests : ConformanceTest
 {
     const string NewImage = "spec.template.spec.containers.0.image: $0";
@@ -67,7 +68,6 @@ public sealed class DeploymentTests : ConformanceTest
     }
 
     [NodeTest("Deployment Proportional Scaling")]
-    [Trait("Run", "full")]
     public async Task Scaling_during_a_rollout_is_proportional()
     {
         var deployment = await CreateWorkloadAsync(

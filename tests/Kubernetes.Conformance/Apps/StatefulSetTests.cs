@@ -1,5 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Apps;
 
+[Trait("Run", "full")]
 public sealed class StatefulSetTests : ConformanceTest
 {
     const string Probed =

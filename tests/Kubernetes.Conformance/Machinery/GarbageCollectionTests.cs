@@ -1,5 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
+[Trait("Run", "full")]
 public sealed class GarbageCollectionTests : ConformanceTest
 {
     const int Replicas = 10;

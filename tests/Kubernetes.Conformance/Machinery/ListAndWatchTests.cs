@@ -1,5 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
+[Trait("Run", "full")]
 public sealed class ListAndWatchTests : ConformanceTest
 {
     const int Templates = 100,
@@ -23,7 +24,6 @@ public sealed class ListAndWatchTests : ConformanceTest
         "API Chunking, server should support continue listing from the last key even if the original version has been compacted away",
         Serial = true
     )]
-    [Trait("Run", "full")]
     public async Task An_expired_list_continues_from_its_last_key()
     {
         const int Writers = 12,

@@ -1,6 +1,7 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
 /// <summary>The configurations select only objects of their own test. A server applies them a moment after they are stored.</summary>
+[Trait("Run", "full")]
 public sealed class WebhookTests : ConformanceTest
 {
     const string Denial = "denied by the test";
@@ -145,7 +146,6 @@ public sealed class WebhookTests : ConformanceTest
     }
 
     [ApiTest("Admission webhook, honor timeout")]
-    [Trait("Run", "full")]
     public async Task Timeouts_follow_the_failure_policy()
     {
         var hook = await SlowHookAsync(Kind.ConfigMap, 5, _ => Yaml("allowed: true, warnings: [waited]"));

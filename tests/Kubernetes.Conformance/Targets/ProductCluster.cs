@@ -14,9 +14,6 @@ static class ProductCluster
         target.OnStop(lan.DisposeAsync);
         (target.Network, target.CallbackAddress) = (lan.Outer, IPAddress.Parse(Lan.OuterAddress));
 
-        // The daemons inherit it. They live too briefly in a quick run for recompiling to pay.
-        if (!Cases.Full)
-            Environment.SetEnvironmentVariable("DOTNET_TC_CallCounting", "0");
         var (joined, server, agent) = (new Joined(lan), lan.Hosts[0], lan.Hosts[1]);
         server.Start("server", "--agent", "--name", server.Name, "--advertise", server.Address, "--node-lease", "60");
         await joined.FollowAsync(server);
