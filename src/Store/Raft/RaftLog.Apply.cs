@@ -98,7 +98,6 @@ sealed partial class RaftLog
     {
         try
         {
-            Compact(Applied); // a crash may have come between a snapshot and this
             do
             {
                 while (Applied < Committed) await ApplyNextAsync();

@@ -38,6 +38,9 @@ sealed partial class RaftLog : IAsyncDisposable
         Vote = new VoteFile(directory.Vote, Fail);
         _committed = long.Max(_applied, _entries.NotedCommitted);
         machine.Published = Compact;
+
+        // A crash may have come between a snapshot and its compaction. Not in the background: this sets ErasedIndex.
+        Compact(_applied);
         _flushing = Task.Factory.StartNew(FlushAlways, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _applying = Task.Run(ApplyAlwaysAsync);
     }
