@@ -23,6 +23,15 @@ need() { # PACKAGE...
   return "$status"
 }
 
+# Extracts a Debian package into artifacts/PACKAGE, for a service that must not start when this machine boots.
+unpack() { # PACKAGE
+  local target=$PWD/artifacts/$1
+  [ ! -d "$target" ] || return 0
+  rm -rf "$target.new" && mkdir -p "$target.new" &&
+    (cd "$target.new" && { apt-get download -qq "$1" || { apt-get update -qq && apt-get download -qq "$1"; }; } 2>/dev/null && dpkg -x ./*.deb .) &&
+    mv "$target.new" "$target"
+}
+
 need_dotnet() {
   command -v dotnet >/dev/null && dotnet --list-sdks | grep -q '^10\.' && return 0
   echo "the .NET 10 SDK is missing; install it as https://learn.microsoft.com/dotnet/core/install/linux-debian describes" >&2

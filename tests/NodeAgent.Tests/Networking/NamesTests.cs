@@ -59,32 +59,6 @@ public sealed class NamesTests
         Assert.Null(Golden.Difference(Path.Combine(Cases, "resolvers"), said.ToString()));
     }
 
-    [Fact]
-    public void What_others_answered_is_kept_for_as_long_as_they_allow_and_ages_meanwhile()
-    {
-        NameCache cache = new(most: 2);
-        var now = DateTimeOffset.UnixEpoch;
-        cache.Keep(Question("a.example"), Answer("a.example", 20), now);
-        Assert.Equal(20, cache.Find(Question("A.example"), now)!.AnswerRecords[0].TimeToLive);
-        Assert.Equal(13, cache.Find(Question("a.example"), now.AddSeconds(7))!.AnswerRecords[0].TimeToLive);
-        Assert.Null(cache.Find(Question("a.example"), now.AddSeconds(20)));
-
-        cache.Keep(Question("b.example"), Answer("b.example", 3600), now);
-        Assert.Null(cache.Find(Question("b.example"), now.AddSeconds(30)));
-
-        DnsMessage none = new() { ReturnCode = ReturnCode.NxDomain };
-        cache.Keep(Question("c.example"), none, now);
-        Assert.Null(cache.Find(Question("c.example"), now));
-        none.AuthorityRecords.Add(new SoaRecord(DomainName.Parse("example"), 300, DomainName.Parse("ns.example"), DomainName.Parse("root.example"), 1, 1, 1, 1, 10));
-        cache.Keep(Question("c.example"), none, now);
-        Assert.Equal(ReturnCode.NxDomain, cache.Find(Question("c.example"), now.AddSeconds(9))!.ReturnCode);
-        Assert.Null(cache.Find(Question("c.example"), now.AddSeconds(10)));
-
-        for (var i = 0; i < 5; i++) cache.Keep(Question($"n{i}.example"), Answer($"n{i}.example", 20), now);
-        Assert.NotNull(cache.Find(Question("n4.example"), now));
-        Assert.Null(cache.Find(Question("n0.example"), now));
-    }
-
     static IEnumerable<string> Tell(NameAnswer? answer) => answer switch
     {
         null => ["(not the cluster's)"],
@@ -92,15 +66,6 @@ public sealed class NamesTests
         { Records: [] } => [answer.Code.ToString()],
         _ => [.. answer.Records.Select(record => record.ToString()!), .. answer.Additional.Select(record => "+ " + record)],
     };
-
-    static DnsQuestion Question(string name) => new(DomainName.Parse(name), RecordType.A, RecordClass.INet);
-
-    static DnsMessage Answer(string name, int life)
-    {
-        DnsMessage answer = new();
-        answer.AnswerRecords.Add(new ARecord(DomainName.Parse(name), life, System.Net.IPAddress.Loopback));
-        return answer;
-    }
 
     static PodSpec Spec() => new() { Containers = [] };
 

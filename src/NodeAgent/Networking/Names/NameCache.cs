@@ -1,84 +1,57 @@
+using System.Buffers.Binary;
 using ARSoft.Tools.Net.Dns;
 
 namespace Orchestrator.NodeAgent.Networking.Names;
 
 /// <summary>
-/// What others have answered, for as long as they allow, and at the most half a minute: a name that was just made is not missing for long. Sources: RFC 1035 3.2.1,
-/// RFC 2308 5 (there is none).
+/// Caches upstream responses for their TTL, and at most half a minute, so that a new name is not missing for long.
+/// Sources: RFC 1035, section 3.2.1; RFC 2308, section 5.
 /// </summary>
 sealed class NameCache(int most = 10_000)
 {
-    static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    const int MaxSeconds = 30;
+
+    /// <summary>RFC 9520, section 3.2: clients that retry a failure must not multiply the load on a server.</summary>
+    const int FailureSeconds = 1;
 
     readonly Lock _lock = new();
-    readonly Dictionary<(string Name, RecordType Type), (DnsMessage Answer, DateTimeOffset Since, DateTimeOffset Until)> _kept = [];
+    readonly Dictionary<UpstreamQuery, (UpstreamResponse Response, DateTimeOffset Since, DateTimeOffset Until)> _kept =
+    [];
 
-    /// <returns>The answer, with what is left of its life; null for none.</returns>
-    public DnsMessage? Find(DnsQuestion question, DateTimeOffset now)
+    /// <returns>The response with its remaining TTLs; null if there is none.</returns>
+    public UpstreamResponse? Find(UpstreamQuery query, DateTimeOffset now)
     {
         lock (_lock)
-        {
-            if (!_kept.TryGetValue(KeyOf(question), out var found)) return null;
-            if (now < found.Until) return Aged(found.Answer, (int)(now - found.Since).TotalSeconds);
-            _kept.Remove(KeyOf(question));
-            return null;
-        }
+            return _kept.TryGetValue(query, out var found) && now < found.Until
+                ? found.Response.AgedBy((int)(now - found.Since).TotalSeconds)
+                : null;
     }
 
-    public void Keep(DnsQuestion question, DnsMessage answer, DateTimeOffset now)
+    public void Keep(UpstreamQuery query, UpstreamResponse response, DateTimeOffset now)
     {
-        if (LifeOf(answer) is not { } life || life <= TimeSpan.Zero || Aged(answer, 0) is null) return;
+        if (SecondsOf(response) is not (> 0 and var seconds))
+            return;
         lock (_lock)
         {
-            if (_kept.Count >= most) Clear(now);
-            _kept[KeyOf(question)] = (answer, now, now + (life < Longest ? life : Longest));
+            if (_kept.Count >= most)
+                Evict(now);
+            _kept[query] = (response, now, now.AddSeconds(Math.Min(seconds, MaxSeconds)));
         }
     }
 
-    static (string, RecordType) KeyOf(DnsQuestion question) => (question.Name.ToString().ToLowerInvariant(), question.RecordType);
-
-    void Clear(DateTimeOffset now)
+    void Evict(DateTimeOffset now)
     {
-        foreach (var (key, _) in _kept.Where(each => each.Value.Until <= now).ToList()) _kept.Remove(key);
-        if (_kept.Count >= most) _kept.Clear();
+        foreach (var (key, _) in _kept.Where(each => each.Value.Until <= now).ToList())
+            _kept.Remove(key);
+        if (_kept.Count >= most)
+            _kept.Clear();
     }
 
-    // A failure is asked for again; so is what was cut off.
-    static TimeSpan? LifeOf(DnsMessage answer)
-    {
-        if (answer.IsTruncated || answer.ReturnCode is not (ReturnCode.NoError or ReturnCode.NxDomain)) return null;
-        if (answer.AnswerRecords.Count > 0) return TimeSpan.FromSeconds(answer.AnswerRecords.Min(record => record.TimeToLive));
-        return answer.AuthorityRecords.OfType<SoaRecord>().FirstOrDefault() is { } none ? TimeSpan.FromSeconds(Math.Min(none.TimeToLive, none.NegativeCachingTTL)) : null;
-    }
-
-    /// <returns>Null when there is a record that can't be told with another life. Those of every day can.</returns>
-    static DnsMessage? Aged(DnsMessage answer, int seconds)
-    {
-        DnsMessage aged = new() { ReturnCode = answer.ReturnCode };
-        foreach (var record in answer.AnswerRecords)
-        {
-            if (Aged(record, seconds) is not { } younger) return null;
-            aged.AnswerRecords.Add(younger);
-        }
-
-        aged.AuthorityRecords.AddRange(answer.AuthorityRecords.Select(record => Aged(record, seconds)).OfType<DnsRecordBase>());
-        return aged;
-    }
-
-    static DnsRecordBase? Aged(DnsRecordBase record, int seconds)
-    {
-        var rest = Math.Max(0, record.TimeToLive - seconds);
-        return record switch
-        {
-            ARecord a => new ARecord(a.Name, rest, a.Address),
-            AaaaRecord a => new AaaaRecord(a.Name, rest, a.Address),
-            CNameRecord c => new CNameRecord(c.Name, rest, c.CanonicalName),
-            PtrRecord p => new PtrRecord(p.Name, rest, p.PointerDomainName),
-            SrvRecord s => new SrvRecord(s.Name, rest, s.Priority, s.Weight, s.Port, s.Target),
-            MxRecord m => new MxRecord(m.Name, rest, m.Preference, m.ExchangeDomainName),
-            TxtRecord t => new TxtRecord(t.Name, rest, t.TextParts),
-            SoaRecord s => new SoaRecord(s.Name, rest, s.MasterName, s.ResponsibleName, s.SerialNumber, s.RefreshInterval, s.RetryInterval, s.ExpireInterval, s.NegativeCachingTTL),
-            _ => null,
-        };
-    }
+    static int SecondsOf(UpstreamResponse response) =>
+        !response.IsUsable ? FailureSeconds
+        : response.Answers.Count > 0 ? response.Answers.Min(record => record.TimeToLive)
+        : response.Authority.FirstOrDefault(record => record.RecordType == RecordType.Soa)
+            is { RecordData.Length: >= 4 } soa
+            ? Math.Min(soa.TimeToLive, BinaryPrimitives.ReadInt32BigEndian(soa.RecordData.AsSpan(^4)))
+        : 0;
 }

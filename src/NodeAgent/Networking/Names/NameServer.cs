@@ -84,6 +84,13 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         if (asked is not DnsMessage query) return null;
         var response = query.CreateResponseInstance();
         response.IsRecursionAllowed = true;
+        if (query.EDnsOptions is { Version: > 0 })
+        {
+            response.EDnsOptions!.Version = 0; // RFC 6891, section 6.1.3; the response has the query's options
+            response.ReturnCode = ReturnCode.BadVersion;
+            return response;
+        }
+
         if (query.Questions is not [{ RecordClass: RecordClass.INet } question])
         {
             response.ReturnCode = query.Questions.Count == 1 ? ReturnCode.Refused : ReturnCode.FormatError;
@@ -97,7 +104,7 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         }
 
         if (names.Answer(question.Name, question.RecordType) is { } ours) await TellAsync(response, question, ours, names, own);
-        else Pass(response, await upstream.AskAsync(question, own));
+        else await ForwardAsync(query, response, own);
         return response;
     }
 
@@ -118,9 +125,9 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
             var inside = names.Answer(next.Name, next.RecordType);
             if (inside is null)
             {
-                var outside = await upstream.AskAsync(next, own);
-                response.ReturnCode = outside?.ReturnCode ?? ReturnCode.ServerFailure; // of the last name; without an answer the resolver is to ask again, not to believe that there is no address
-                response.AnswerRecords.AddRange(outside?.AnswerRecords ?? []);
+                var outside = await upstream.AskAsync(new(DnsWire.NameOf(next.Name), next.RecordType), own);
+                response.ReturnCode = outside.Code; // of the last name; without an answer the resolver is to ask again, not to believe that there is no address
+                response.AnswerRecords.AddRange(outside.Answers);
                 return;
             }
 
@@ -129,13 +136,15 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         }
     }
 
-    static void Pass(DnsMessage response, DnsMessage? answer)
+    async Task ForwardAsync(DnsMessage query, DnsMessage response, IPAddress own)
     {
-        response.ReturnCode = answer?.ReturnCode ?? ReturnCode.ServerFailure;
-        if (answer is null) return;
-        response.AnswerRecords.AddRange(answer.AnswerRecords);
-        response.AuthorityRecords.AddRange(answer.AuthorityRecords);
-        response.AdditionalRecords.AddRange(answer.AdditionalRecords.Where(record => record is not OptRecord));
+        var (name, type) = (DnsWire.NameOf(query.Questions[0].Name), query.Questions[0].RecordType);
+        var forwarded = await upstream.AskAsync(new(name, type, query.IsDnsSecOk, query.IsCheckingDisabled), own);
+        response.ReturnCode = forwarded.Code;
+        response.IsAuthenticData = forwarded.IsAuthenticated && (query.IsDnsSecOk || query.IsAuthenticData);
+        response.AnswerRecords.AddRange(forwarded.Answers);
+        response.AuthorityRecords.AddRange(forwarded.Authority);
+        response.AdditionalRecords.AddRange(forwarded.Additional);
     }
 
     ClusterNames? Names(AddressRange allPods)
@@ -150,12 +159,12 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
 
     sealed record Known(NetworkObjects Services, Ipv6Plan? Ipv6, ClusterNames Names);
 
-    [LoggerMessage(170, LogLevel.Information, "answers names on {Address}")]
+    [LoggerMessage(170, LogLevel.Information, "DNS server listening on {Address}")]
     private static partial void LogListening(ILogger log, IPEndPoint address);
 
-    [LoggerMessage(171, LogLevel.Error, "pods get no answers to names, because {Address} can't be listened on, which is tried again: {Problem}. Another name server that listens on all addresses has to leave this one out")]
+    [LoggerMessage(171, LogLevel.Error, "cluster DNS is unavailable: failed to listen on {Address}, retrying: {Problem}. If another DNS server listens on all addresses, make it exclude this one")]
     private static partial void LogTaken(ILogger log, IPEndPoint address, string problem);
 
-    [LoggerMessage(172, LogLevel.Debug, "a question for a name ended badly: {Problem}")]
+    [LoggerMessage(172, LogLevel.Debug, "DNS query failed: {Problem}")]
     private static partial void LogQuestion(ILogger log, string problem);
 }

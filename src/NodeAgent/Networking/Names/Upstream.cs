@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ARSoft.Tools.Net.Dns;
 
 namespace Orchestrator.NodeAgent.Networking.Names;
 
@@ -10,8 +9,8 @@ namespace Orchestrator.NodeAgent.Networking.Names;
 /// <param name="file">The machine's resolv.conf, looked at again for every question that goes out.</param>
 sealed class Upstream(string file, TimeProvider time)
 {
-    /// <summary>Of one server, in milliseconds; a stub resolver itself gives up after five seconds.</summary>
-    const int Timeout = 2000;
+    /// <summary>How long a server that did not respond is tried last.</summary>
+    static readonly TimeSpan Demotion = TimeSpan.FromSeconds(30);
 
     /// <summary>Where systemd-resolved keeps what it asks itself, when the file only names it.</summary>
     const string ResolvedFile = "/run/systemd/resolve/resolv.conf";
@@ -19,7 +18,8 @@ sealed class Upstream(string file, TimeProvider time)
     static readonly string[] None = [];
 
     readonly NameCache _cache = new();
-    readonly ConcurrentDictionary<DnsQuestion, Lazy<Task<DnsMessage?>>> _asked = new();
+    readonly ConcurrentDictionary<UpstreamQuery, Lazy<Task<UpstreamResponse>>> _asked = new();
+    readonly ConcurrentDictionary<IPAddress, DateTimeOffset> _demotedUntil = new();
 
     /// <summary>What pods on the machine's own network use, and what the others' questions go to.</summary>
     public ResolvConf Machine()
@@ -28,11 +28,11 @@ sealed class Upstream(string file, TimeProvider time)
         return own.Nameservers.Count > 0 && own.Nameservers.All(IsLoopback) && Read(ResolvedFile) is { Nameservers.Count: > 0 } behind ? behind : own;
     }
 
-    /// <returns>Null when nobody answers.</returns>
-    public async Task<DnsMessage?> AskAsync(DnsQuestion question, IPAddress self)
+    /// <returns>SERVFAIL when no server responds.</returns>
+    public async Task<UpstreamResponse> AskAsync(UpstreamQuery question, IPAddress self)
     {
         if (_cache.Find(question, time.GetUtcNow()) is { } known) return known;
-        var asking = _asked.GetOrAdd(question, _ => new Lazy<Task<DnsMessage?>>(() => SendAsync(question, self)));
+        var asking = _asked.GetOrAdd(question, _ => new Lazy<Task<UpstreamResponse>>(() => SendAsync(question, self)));
         try
         {
             return await asking.Value;
@@ -43,22 +43,22 @@ sealed class Upstream(string file, TimeProvider time)
         }
     }
 
-    async Task<DnsMessage?> SendAsync(DnsQuestion question, IPAddress self)
+    async Task<UpstreamResponse> SendAsync(UpstreamQuery question, IPAddress self)
     {
         IPAddress[] servers = [.. Machine().Nameservers.Select(server => IPAddress.TryParse(server, out var address) ? address : null).OfType<IPAddress>().Where(server => !server.Equals(self))];
-        DnsMessage? answer = null;
-        foreach (var server in servers)
+        var (response, now) = (UpstreamResponse.Failure, time.GetUtcNow());
+
+        // One at a time and in the file's order, as the machine's own resolver does: later ones may know less.
+        foreach (var server in servers.OrderBy(server => _demotedUntil.GetValueOrDefault(server) > now))
         {
-            // One at a time and in the file's order, as the machine's own resolver has it: the library would ask those of IPv6 first, which may know less.
-            using DnsClient client = new([server], Timeout);
-            DnsMessage query = new() { IsRecursionDesired = true, IsEDnsEnabled = true };
-            query.Questions.Add(question);
-            answer = await client.SendMessageAsync(query, CancellationToken.None) ?? answer;
-            if (answer is { ReturnCode: not (ReturnCode.ServerFailure or ReturnCode.Refused or ReturnCode.NotImplemented) }) break;
+            var received = await DnsExchange.SendAsync(new(server, NameServer.Port), question, time);
+            _demotedUntil[server] = received is null ? time.GetUtcNow() + Demotion : default;
+            response = received ?? response;
+            if (response.IsUsable) break;
         }
 
-        if (answer is not null) _cache.Keep(question, answer, time.GetUtcNow());
-        return answer;
+        _cache.Keep(question, response, time.GetUtcNow());
+        return response;
     }
 
     static ResolvConf Read(string path) => ResolvConf.Parse(string.Join('\n', File.Exists(path) ? File.ReadAllLines(path) : None));
