@@ -50,6 +50,8 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     AddressRange? _ipv6;
     bool _hasGrouped;
 
+    public Firewalld Firewalld { get; init; } = new(home);
+
     /// <summary>
     /// Makes bridge, routes, forwarding and masquerading what they should be. Hands back a sentence for each route that
     /// the kernel refuses, because one node's bad address must not cost the others theirs.
@@ -107,6 +109,16 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         }
 
         await HostFirewall.PassAsync(home, network, bridgeName, cancel);
+        try
+        {
+            AddressRange[] ipv6 = network.Ipv6 is { } plan ? [new(plan.Prefix)] : [];
+            await Firewalld.TrustAsync([network.ClusterRange, .. ipv6], cancel);
+        }
+        catch (IOException e) when (anew) // the periodic resync reports exceptions only
+        {
+            problems.Add(e.Message);
+        }
+
         return problems;
     }
 
@@ -190,18 +202,24 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// <summary>Takes down everything this made, forwarding excepted: others may rely on it by now.</summary>
     public async Task CleanUpAsync(CancellationToken cancel)
     {
+        List<AddressRange> routed = []; // the pod ranges are among them
         home.Run(() =>
         {
             using NetlinkSocket socket = new();
             Routes routes = new(socket);
             foreach (var route in routes.List())
+            {
+                routed.Add(route.To);
                 routes.Delete(route);
+            }
+
             new Links(socket).Delete(_tunnel.Name);
             new Links(socket).Delete(bridgeName);
         });
         await Masquerade.RemoveAsync(home, cancel);
         await HostFirewall.RemoveAsync(home, cancel);
         await PodLinks.RemoveAsync(home, cancel);
+        await Firewalld.DistrustAsync(routed, cancel);
     }
 
     /// <summary>The name of a pod's interface on the node: at most 15 characters, so a hash of its uid.</summary>
