@@ -13,6 +13,7 @@ static class CommandTree
             AgentCommand.Create(),
             IngressCommand.Create(),
             DevCommand.Create(),
+            CheckCommand.Create(),
             ResetCommand.Create(),
             StopEdgeCommand.Create(),
         };

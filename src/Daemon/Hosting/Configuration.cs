@@ -31,7 +31,7 @@ static class Configuration
         var parsed = root.Parse(words);
         var command = parsed.CommandResult.Command;
         var open = command.Options.Where(option => IsSetting(option) && parsed.GetResult(option) is null or { Implicit: true }).ToList();
-        if (open.Count == 0 || command.Name == "check") return words;
+        if (open.Count == 0) return words;
         var file = FileOf(parsed, environment);
         var (settings, mistakes) = file is null ? ([], []) : Read(file, Known(root));
         if (mistakes.Count > 0) throw new StartException(string.Join("\norchd: ", mistakes));

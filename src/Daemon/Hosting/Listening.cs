@@ -10,21 +10,14 @@ static class Listening
     /// <exception cref="StartException">A port can't be listened on.</exception>
     public static void Check(ServerSettings settings)
     {
-        CheckAddress(settings.Advertise);
-        foreach (var (endpoint, what, option) in Wanted(settings))
-        {
-            try
-            {
-                using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                socket.Bind(endpoint);
-                socket.Listen();
-            }
-            catch (SocketException refused)
-            {
-                throw new StartException(Explanation(refused, endpoint, what, option));
-            }
-        }
+        if (Problems(settings).FirstOrDefault() is { } problem) throw new StartException(problem);
     }
+
+    /// <summary>Each with its remedy.</summary>
+    public static IEnumerable<string> Problems(ServerSettings settings) =>
+        Try((new IPEndPoint(settings.Advertise, 0), "the others", "--advertise")) is { } noAddress
+            ? [noAddress]
+            : Wanted(settings).Select(Try).OfType<string>();
 
     /// <exception cref="StartException">The port can't be listened on.</exception>
     public static Socket OpenIngress(IPEndPoint endpoint, bool isTls, Func<Socket> open)
@@ -43,16 +36,18 @@ static class Listening
     static (IPEndPoint Endpoint, string What, string Option) Ingress(IPEndPoint endpoint, bool isTls) =>
         isTls ? (endpoint, "the ingress's TLS", "--ingress-tls-port") : (endpoint, "the ingress", "--ingress-port");
 
-    static void CheckAddress(IPAddress address)
+    static string? Try((IPEndPoint Endpoint, string What, string Option) port)
     {
         try
         {
-            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(address, 0));
+            using var socket = new Socket(port.Endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(port.Endpoint);
+            socket.Listen();
+            return null;
         }
         catch (SocketException refused)
         {
-            throw new StartException(Explanation(refused, new IPEndPoint(address, 0), "the others", "--advertise"));
+            return Explanation(refused, port.Endpoint, port.What, port.Option);
         }
     }
 

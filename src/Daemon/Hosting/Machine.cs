@@ -29,17 +29,28 @@ static class Machine
     public static void CheckForContainers()
     {
         CheckRoot();
+        if (KernelProblems().Concat(CgroupProblems()).FirstOrDefault() is { } problem) throw new StartException(problem);
+    }
+
+    /// <summary>Each with its remedy.</summary>
+    public static IEnumerable<string> KernelProblems()
+    {
         var known = Filesystems();
         foreach (var name in NeededFilesystems.Where(name => !known.Contains(name))) TryLoad(name);
         known = Filesystems();
         foreach (var name in NeededFilesystems.Where(name => !known.Contains(name)))
-            throw new StartException($"the kernel has no {name} filesystem; load it with `modprobe {name}` or use a kernel that has it");
+            yield return $"the kernel has no {name} filesystem; load it with `modprobe {name}` or use a kernel that has it";
         foreach (var name in NeededNamespaces.Where(name => !File.Exists($"/proc/self/ns/{name}")))
-            throw new StartException($"the kernel has no {name} namespaces; use one built with CONFIG_NAMESPACES");
-        if (!known.Contains("cgroup") && !known.Contains("cgroup2"))
-            throw new StartException("the kernel has no cgroups; use one built with CONFIG_CGROUPS");
-        if (NeededControllers.Where(name => !HasController(name)).ToList() is { Count: > 0 } missing)
-            throw new StartException($"the cgroup controllers {string.Join(", ", missing)} are not to be had below {Cgroups}; mount them, or boot with `{string.Join(' ', missing.Select(name => $"cgroup_enable={name}"))}`");
+            yield return $"the kernel has no {name} namespaces; use one built with CONFIG_NAMESPACES";
+    }
+
+    /// <inheritdoc cref="KernelProblems"/>
+    public static IEnumerable<string> CgroupProblems()
+    {
+        if (!Filesystems().Overlaps(["cgroup", "cgroup2"]))
+            yield return "the kernel has no cgroups; use one built with CONFIG_CGROUPS";
+        else if (NeededControllers.Where(name => !HasController(name)).ToList() is { Count: > 0 } missing)
+            yield return $"the cgroup controllers {string.Join(", ", missing)} are not to be had below {Cgroups}; mount them, or boot with `{string.Join(' ', missing.Select(name => $"cgroup_enable={name}"))}`";
     }
 
     static HashSet<string> Filesystems() => File.ReadAllLines("/proc/filesystems").Select(line => line.Split('\t')[^1]).ToHashSet(StringComparer.Ordinal);

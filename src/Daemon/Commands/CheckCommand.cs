@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Preflight;
+using Orchestrator.NodeAgent.Networking;
+
+namespace Orchestrator.Daemon.Commands;
+
+/// <summary><c>orchd check</c>: tests a machine before it starts or joins a cluster.</summary>
+static class CheckCommand
+{
+    static readonly string[] Roles = ["server", "agent", "ingress"];
+
+    public static Command Create()
+    {
+        var shared = new SharedOptions();
+        var roles = new Argument<string[]>("roles")
+        {
+            Description = "what this machine will run; all three if omitted",
+            DefaultValueFactory = _ => Roles,
+        };
+        roles.AcceptOnlyFromAmong(Roles);
+        var command = new Command(
+            "check",
+            "Test this machine's kernel, cgroups, ports, firewall, clock and disk, and say how to fix each problem. "
+                + "Exits with 1 if a test fails. Example: orchd check agent --join 10.0.0.1"
+        )
+        {
+            roles,
+        };
+        shared.AddTo(command);
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                var wanted = parsed.GetRequiredValue(roles);
+                var settings = shared.Read(parsed) with
+                {
+                    Server = wanted.Contains("server"),
+                    Agent = wanted.Contains("agent"),
+                };
+                var results = await RunAsync(
+                    wanted.Contains("ingress") ? shared.WithIngress(parsed, settings) : settings,
+                    token
+                );
+                results.ForEach(Console.WriteLine);
+                var count = results.ToLookup(result => result.Status);
+                Console.WriteLine(
+                    $"{count[CheckStatus.Fail].Count()} failed, {count[CheckStatus.Warn].Count()} warnings"
+                );
+                return count[CheckStatus.Fail].Any() ? 1 : 0;
+            }
+        );
+        return command;
+    }
+
+    static async Task<List<CheckResult>> RunAsync(ServerSettings settings, CancellationToken token)
+    {
+        List<CheckResult> results = [];
+        if (settings.Agent && !Environment.IsPrivilegedProcess)
+            results.Add(CheckResult.Fail("user", "running containers needs root; run the check with sudo"));
+        else if (settings.Agent)
+        {
+            results.AddRange(CheckResult.From("kernel", Machine.KernelProblems(), "has overlayfs and all namespaces"));
+            results.AddRange(CheckResult.From("cgroups", Machine.CgroupProblems(), "cpu, memory and pids are enabled"));
+            var network = (await NetworkProbe.TryPodNetworkAsync(token)).Select(problem =>
+                $"{problem}; install nftables and util-linux, and run `modprobe -a bridge veth vxlan nf_tables nft_masq`"
+            );
+            results.AddRange(CheckResult.From("network", network, "bridge, veth, VXLAN and nftables NAT work"));
+        }
+
+        results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.Advertise}"));
+        results.AddRange(await FirewallCheck.RunAsync(settings, token));
+        results.AddRange(DiskCheck.Run(settings));
+        results.Add(ClockCheck.Synchronization());
+        foreach (var compared in await Task.WhenAll(settings.Join.Select(each => ClockCheck.CompareAsync(each, token))))
+            results.AddRange(compared);
+        return results;
+    }
+}

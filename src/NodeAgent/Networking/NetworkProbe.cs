@@ -1,0 +1,51 @@
+using System.Net;
+
+namespace Orchestrator.NodeAgent.Networking;
+
+/// <summary>Tests a machine for the pod network without changing it.</summary>
+public static class NetworkProbe
+{
+    /// <summary>
+    /// Builds a node's network with one pod and a tunnel inside a throwaway network namespace, which loads the kernel
+    /// modules that it needs. Returns what failed.
+    /// </summary>
+    public static async Task<IReadOnlyList<string>> TryPodNetworkAsync(CancellationToken cancel)
+    {
+        var directory = Directory.CreateTempSubdirectory("orchd-check-").FullName;
+        PodNamespaces node = new(Path.Combine(directory, "node")),
+            pod = new(Path.Combine(directory, "pod"));
+        try
+        {
+            node.Make("node", hostNetwork: false);
+            pod.Make("pod", hostNetwork: false);
+            var own = AddressRange.Parse("10.244.0.0/24");
+            NetworkPeer[] peers =
+            [
+                new("node", own.At(1), own),
+                new("peer", IPAddress.Parse("192.0.2.1"), AddressRange.Parse("10.244.1.0/24")),
+            ];
+            NodeNetwork network = new(new(node.Network), new(Path.Combine(directory, "addresses")), "orch0");
+            var problems = await network.ConfigureAsync(
+                new(AddressRange.Parse("10.244.0.0/16"), own, peers, TunnelsAll: true),
+                cancel
+            );
+            network.Attach("pod", pod, own);
+            return problems;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return [failure.Message];
+        }
+        finally
+        {
+            pod.Remove();
+            node.Remove();
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    /// <summary>The machine's nftables chains, without their rules.</summary>
+    /// <exception cref="IOException">nft is missing or fails.</exception>
+    public static Task<string> ListChainsAsync(CancellationToken cancel) =>
+        Nft.TextAsync(new(null), ["list", "chains"], null, cancel);
+}
