@@ -47,7 +47,7 @@ for shell in bash:usr/share/bash-completion/completions/orch zsh:usr/share/zsh/v
   "$bin/orch" completion "${shell%%:*}" >"$root/${shell#*:}"
 done
 man orch 1 "work with a cluster of the orchestrator" "$root"
-pack orch "$root" "libc6 (>= 2.34)" "container orchestrator: the command line" "Applies manifests, shows what runs and why, drains, plans, looks after the servers."
+pack orch "$root" "libc6 (>= 2.34), libssl3 | libssl3t64" "container orchestrator: the command line" "Applies manifests, shows what runs and why, drains, plans, looks after the servers."
 
 root=$work/orun
 install -Dm755 "$bin/orun" "$root/usr/bin/orun"
@@ -65,7 +65,7 @@ install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
 install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 install -Dm644 -t "$root/DEBIAN" deploy/debian/conffiles
-pack orchd "$root" "libc6, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, orun (= $version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd."
+pack orchd "$root" "libc6, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd."
 
 archive=orchestrator-$version-linux-x64
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"

@@ -16,7 +16,7 @@ mirror=$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -
 suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
 kernel=$(basename "$out"/vmlinuz-*)
 echo "making a root file system of Debian $suite with the kernel ${kernel#vmlinuz-}"
-packages=systemd,systemd-sysv,dbus,udev,kmod,initramfs-tools,zstd,iproute2,nftables,openssh-server,curl,procps,libssl3,zlib1g,libgcc-s1,libstdc++6,ca-certificates
+packages=systemd,systemd-sysv,dbus,udev,kmod,initramfs-tools,zstd,iproute2,nftables,openssh-server,curl,procps,libssl3,zlib1g,libgcc-s1,libstdc++6,ca-certificates,tzdata
 debootstrap --variant=minbase --include="$packages" "$suite" "$work/root" "$mirror" >"$out/debootstrap.log"
 
 # The modules of the very kernel that boots it.
