@@ -19,7 +19,8 @@ await using var cluster = await LoadedCluster.StartAsync(chosen.Options);
 using var running = new CancellationTokenSource();
 using var loading = new CancellationTokenSource();
 var meanwhile = Task.CompletedTask;
-var scenario = Scenario.Create(chosen.Name, async context => Of(await chosen.StepAsync(cluster, context.InvocationNumber, context.ScenarioCancellationToken)))
+var counted = new CountedSteps((number, cancel) => chosen.StepAsync(cluster, number, cancel), TimeProvider.System);
+var scenario = Scenario.Create(chosen.Name, async context => Of(await counted.RunAsync(context.ScenarioCancellationToken)))
     .WithInit(async _ =>
     {
         await chosen.PrepareAsync(cluster, running.Token);
@@ -27,24 +28,28 @@ var scenario = Scenario.Create(chosen.Name, async context => Of(await chosen.Ste
     })
     .WithClean(async _ =>
     {
+        // NBomber's schedule is fixed in advance, so requests beyond it are in the verdict but not in its report.
+        await counted.RunStagesAsync(chosen.Overtime(), loading.Token);
         await loading.CancelAsync();
         await meanwhile;
         await running.CancelAsync();
+        counted.Recording.Findings = chosen.Findings(cluster);
         await chosen.CleanAsync();
     })
     .WithoutWarmUp()
-    .WithLoadSimulations([.. chosen.Stages.Select(Simulated)])
-    .WithThresholds(
-        Threshold.Create(stats => stats.Fail.Request.Percent <= chosen.Threshold.FailedShare * 100),
-        Threshold.Create(stats => stats.Ok.Latency.Percent99 <= chosen.Threshold.P99));
-var run = NBomberRunner.RegisterScenarios(scenario)
+    .WithLoadSimulations([.. chosen.Stages.Select(Simulated)]);
+NBomberRunner.RegisterScenarios(scenario)
     .WithTestSuite("orchestrator")
     .WithTestName(chosen.Name)
     .WithReportFolder(Path.Combine("artifacts", "load", "nbomber", chosen.Name))
     .WithReportFormats(ReportFormat.Html, ReportFormat.Txt)
     .Run();
-var figures = run.ScenarioStats.Get(chosen.Name);
-return figures.Fail.Request.Percent <= chosen.Threshold.FailedShare * 100 && figures.Ok.Latency.Percent99 <= chosen.Threshold.P99 ? 0 : 1;
+
+// NBomber's own figures round the share of failures to whole percent, and know nothing of findings.
+var recording = counted.Recording;
+Console.WriteLine($"{recording.Failed} of {recording.Count} requests failed; p99 {recording.Percentile(99):0.0} ms");
+foreach (var finding in recording.Findings) Console.WriteLine(finding);
+return chosen.Threshold.IsMet(recording) ? 0 : 1;
 
 static IResponse Of(Outcome outcome) => outcome.Ok ? Response.Ok(statusCode: outcome.Status) : Response.Fail(statusCode: outcome.Status);
 

@@ -48,7 +48,7 @@ public static class OpenLoop
         }
     }
 
-    static string Word(Exception failure) => failure switch
+    internal static string Word(Exception failure) => failure switch
     {
         Grpc.Core.RpcException refused => $"{refused.StatusCode}: {refused.Status.Detail}",
         OperationCanceledException => "no answer in time",

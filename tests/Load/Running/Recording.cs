@@ -41,7 +41,7 @@ public sealed class Recording
     /// <summary>In milliseconds.</summary>
     public double Longest => Count == 0 ? 0 : _all.GetMaxValue() / 1000.0;
 
-    public IReadOnlyList<Finding> Findings { get; internal set; } = [];
+    public IReadOnlyList<Finding> Findings { get; set; } = [];
 
     /// <summary>What the hosts complained of meanwhile, and who led, in the order of time; empty when nothing went wrong.</summary>
     public IReadOnlyList<string> Complaints { get; internal set; } = [];
