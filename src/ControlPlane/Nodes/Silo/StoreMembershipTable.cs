@@ -26,10 +26,14 @@ sealed class StoreMembershipTable(ClusterStore store, TimeProvider clock, IOptio
         if (tryInitTableVersion) await WriteAsync([new Create(ARecord(VersionName, "0"))]); // an earlier one stays
     }
 
-    public Task DeleteMembershipTableEntries(string clusterId) => DeleteAsync(_ => true);
+    public Task DeleteMembershipTableEntries(string clusterId) =>
+        clusterId == cluster.Value.ClusterId ? DeleteAsync(_ => true) : Task.CompletedTask;
 
     public Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate) =>
-        DeleteAsync(row => row.Status == SiloStatus.Dead && row.IAmAliveTime < beforeDate.UtcDateTime);
+        DeleteAsync(row => row.Status == SiloStatus.Dead && LastUpdate(row) < beforeDate.UtcDateTime);
+
+    static DateTime LastUpdate(MembershipEntry row) =>
+        (row.SuspectTimes ?? []).Select(vote => vote.Item2).Append(row.StartTime).Append(row.IAmAliveTime).Max();
 
     public async Task<MembershipTableData> ReadRow(SiloAddress key) => Table(await store.ReadAsync(life.Token), address => address.Equals(key));
 
@@ -59,7 +63,7 @@ sealed class StoreMembershipTable(ClusterStore store, TimeProvider clock, IOptio
     async Task DeleteAsync(Func<MembershipEntry, bool> which)
     {
         var state = await store.ReadAsync(life.Token);
-        var doomed = Rows(state).Select(row => Decode(row.Data)).Where(which).Select(row => row.SiloAddress);
+        var doomed = Rows(state).Select(row => Entry(state, row)).Where(which).Select(row => row.SiloAddress);
         foreach (var address in doomed)
         {
             var names = new[] { RowName(address), AliveName(address) };
