@@ -40,8 +40,7 @@ public sealed partial class ManifestReader
     static IEnumerable<MappingNode> ObjectsIn(Node document) =>
         document switch
         {
-            MappingNode list when TextOf(list, "kind") == "List" && list.Find("items") is SequenceNode items =>
-                items.Items.SelectMany(ObjectsIn),
+            MappingNode list when ObjectLists.ItemsOf(list) is { } items => items.SelectMany(ObjectsIn),
             MappingNode single => [single],
             _ => [],
         };
@@ -60,22 +59,8 @@ public sealed partial class ManifestReader
             each.Key is "apiVersion" or "kind" or "metadata" || (each.Key == "status" && version.HasStatus)
         );
         var json = check.CheckDocument(mapping with { Entries = [.. isCommon[true]] }, path);
-        ReportRepeated(mapping with { Entries = [.. isCommon[false]] }, path);
         foreach (var entry in isCommon[false])
             json?[entry.Key] = NodeJson.From(entry.Value);
         return json;
-    }
-
-    void ReportRepeated(Node node, string path)
-    {
-        foreach (var (i, item) in ((node as SequenceNode)?.Items ?? []).Index())
-            ReportRepeated(item, $"{path}[{i}]");
-        HashSet<string> seen = [];
-        foreach (var entry in (node as MappingNode)?.Entries ?? [])
-        {
-            if (!seen.Add(entry.Key))
-                _problems.Add(new Problem(entry.Place, Field.Below(path, entry.Key), "is given twice; keep one"));
-            ReportRepeated(entry.Value, Field.Below(path, entry.Key));
-        }
     }
 }

@@ -20,7 +20,6 @@ public sealed partial class ManifestReader
     readonly List<ManifestObject> _objects = [];
     readonly List<Problem> _problems = [];
     readonly List<Problem> _warnings = [];
-    readonly List<(ResourceKey Key, Place Place)> _named = [];
 
     ManifestReader(string @namespace, ResourceRegistry? registry) => (_namespace, _registry) = (@namespace, registry ?? BuiltInResources.Registry);
 
@@ -29,18 +28,32 @@ public sealed partial class ManifestReader
     /// <param name="discover">Gets the cluster's kinds, or null if it serves no custom ones. Called only if an object is not of a built-in group.</param>
     public static ManifestSet Read(IReadOnlyList<ManifestFile> files, string @namespace = Namespace.Default, Func<ResourceRegistry?>? discover = null)
     {
-        var reader = new ManifestReader(@namespace, null);
-        List<Node> all = [];
-        foreach (var file in files)
-        {
-            var before = reader._problems.Count;
-            var documents = YamlText.Read(file.Name, file.Text, reader._problems);
-            if (documents.Count == 0 && reader._problems.Count == before)
-                reader._problems.Add(new Problem(new Place(file.Name, 0, 0), "", "holds no object; a manifest starts with apiVersion and kind"));
-            all.AddRange(documents);
-        }
+        var kinds = discover is null ? null : new Lazy<ResourceRegistry?>(discover);
+        var read = ReadFiles(files, @namespace, kinds);
+        var failed = read.Problems.Select(each => each.Place.File).ToHashSet();
+        var cleaned = files.Select(file => failed.Contains(file.Name) ? PastedText.Clean(file) : (file.Text, Causes: [])).ToList();
+        if (cleaned.TrueForAll(each => each.Causes.Count == 0)) return read;
 
-        if (discover is not null) reader.AddCustomKinds(all, discover);
+        // The same characters are harmless inside a value, so they are named only if removing them helps.
+        var again = ReadFiles([.. files.Zip(cleaned, (file, clean) => file with { Text = clean.Text })], @namespace, kinds);
+        var cured = read.Problems.ExceptBy(again.Problems.Select(Line), Line).Select(each => each.Place.File).ToHashSet();
+        var causes = cleaned.SelectMany(each => each.Causes).Where(each => cured.Contains(each.Place.File));
+        return cured.Count == 0 ? read : again with { Objects = [], Problems = [.. causes.Concat(again.Problems).Order(ByPlace.Instance)] };
+
+        static (string, int) Line(Problem problem) => (problem.Place.File, problem.Place.Line);
+    }
+
+    static ManifestSet ReadFiles(IReadOnlyList<ManifestFile> files, string @namespace, Lazy<ResourceRegistry?>? kinds)
+    {
+        var reader = new ManifestReader(@namespace, null);
+        var all = files.SelectMany(file => YamlText.Read(file.Name, file.Text, reader._problems)).ToList()
+            .ConvertAll(document => RepeatedKeys.Remove(document, "", reader._warnings));
+
+        // Among others, an empty file is normal: a chart's template that is turned off.
+        foreach (var file in all.Count == 0 && reader._problems.Count == 0 ? files : [])
+            reader._problems.Add(new Problem(new Place(file.Name, 0, 0), "", "holds no object; a manifest starts with apiVersion and kind"));
+
+        if (kinds is not null) reader.AddCustomKinds(all, () => kinds.Value);
         foreach (var document in all) reader.Document(document, "");
 
         return reader.Result();
@@ -53,7 +66,7 @@ public sealed partial class ManifestReader
         var reader = new ManifestReader(@namespace, registry);
         try
         {
-            reader.Document(JsonText.Read(name, json), "");
+            reader.Document(RepeatedKeys.Remove(JsonText.Read(name, json), "", reader._warnings), "");
         }
         catch (JsonException failure)
         {
@@ -67,13 +80,16 @@ public sealed partial class ManifestReader
 
     ManifestSet Result()
     {
-        foreach (var twice in _named.GroupBy(each => each.Key).Where(group => group.Count() > 1))
+        // kubectl applies one after the other, so the last one wins.
+        List<ManifestObject> objects = [];
+        foreach (var same in _objects.GroupBy(each => each.Resource.Key))
         {
-            foreach (var again in twice.Skip(1))
-                _problems.Add(new Problem(again.Place, "metadata.name", $"{twice.Key} is in the manifest already, at {twice.First().Place}"));
+            objects.Add(same.Last());
+            foreach (var replaced in same.SkipLast(1))
+                _warnings.Add(new Problem(replaced.Place, "metadata.name", $"duplicate {same.Key}; the one at {same.Last().Place} is applied"));
         }
 
-        return new ManifestSet(_problems.Count == 0 ? _objects : [], [.. _problems.Order(ByPlace.Instance)], [.. _warnings.Order(ByPlace.Instance)]);
+        return new ManifestSet(_problems.Count == 0 ? objects : [], [.. _problems.Order(ByPlace.Instance)], [.. _warnings.Order(ByPlace.Instance)]);
     }
 
     void Document(Node document, string path)
@@ -84,28 +100,21 @@ public sealed partial class ManifestReader
             return;
         }
 
+        if (ObjectLists.ItemsOf(mapping) is { } items)
+        {
+            for (var i = 0; i < items.Count; i++) Document(items[i], Field.Below(path, $"items[{i}]"));
+            return;
+        }
+
         if (AutoscalerV1.Convert(mapping, path, _problems) is not { } converted) return;
         mapping = converted;
         var before = _problems.Count;
         if (KindOf(mapping, path) is not { } kind) return;
-        if (kind.Items is { } items)
-        {
-            for (var i = 0; i < items.Items.Count; i++) Document(items.Items[i], Field.Below(path, $"items[{i}]"));
-            return;
-        }
-
-        var check = new SchemaCheck(_problems, _warnings, kind.Kind!); // a document is a list or of a kind
-        var json = kind.Kind is { Custom: { } custom } ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
-        if (json is not null) Name(mapping, json, kind.Kind!);
-        if (json is null || _problems.Count > before) Findings(mapping, path, json, kind.Kind!, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
-        else Accept(mapping, path, json, kind.Kind!);
-    }
-
-    /// <summary>Remembers what the object is called, also when it has problems, so that names that stand twice are told at once.</summary>
-    void Name(MappingNode mapping, JsonObject json, ResourceDefinition kind)
-    {
-        if (json["metadata"] is not JsonObject metadata || (string?)metadata["name"] is not { Length: > 0 } name) return;
-        _named.Add((new ResourceKey(kind.StorageName, kind.Namespaced ? (string?)metadata["namespace"] ?? _namespace : "", name), mapping.Place));
+        var check = new SchemaCheck(_problems, _warnings, kind);
+        var json = kind.Custom is { } custom ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
+        if (json?["metadata"] is JsonObject metadata && !kind.Namespaced) metadata.Remove("namespace"); // charts set it everywhere
+        if (json is null || _problems.Count > before) Findings(mapping, path, json, kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
+        else Accept(mapping, path, json, kind);
     }
 
     void Accept(MappingNode mapping, string path, JsonObject json, ResourceDefinition kind)
@@ -132,9 +141,13 @@ public sealed partial class ManifestReader
 
     bool Report(MappingNode mapping, string path, Resource resource, ResourceDefinition kind)
     {
-        var findings = ObjectValidation.Check(resource, kind.Namespaced).All;
-        foreach (var (below, message) in findings) _problems.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
-        return findings.Count == 0;
+        var findings = ObjectValidation.Check(resource, kind.Namespaced);
+        _problems.AddRange(findings.All.Select(Placed));
+        _warnings.AddRange(findings.Warnings.Select(Placed));
+        return findings.All.Count == 0;
+
+        Problem Placed((string Path, string Message) found) =>
+            new(Places.Nearest(mapping, found.Path), Field.Below(path, found.Path), found.Message);
     }
 
     static Resource? Decoded(JsonObject json, ResourceDefinition kind)
@@ -144,14 +157,13 @@ public sealed partial class ManifestReader
         return (Resource?)filled.Deserialize(kind.RecordOf());
     }
 
-    /// <summary>The kind of an object, or the items of a list; null when it is neither, with a problem noted, or a warning where it is left out.</summary>
-    (ResourceDefinition? Kind, SequenceNode? Items)? KindOf(MappingNode mapping, string path)
+    /// <summary>The kind of an object; null when it has none, with a problem noted, or a warning where it is left out.</summary>
+    ResourceDefinition? KindOf(MappingNode mapping, string path)
     {
         var version = Said("apiVersion");
         var name = Said("kind");
         if (version is null || name is null) return null;
-        if (_registry.FindByKind(version.Text, name.Text) is { Custom: not null } custom) return (custom, null);
-        if (name.Text == "List" && mapping.Find("items") is SequenceNode items) return (null, items);
+        if (_registry.FindByKind(version.Text, name.Text) is { Custom: not null } custom) return custom;
         var stored = _registry.All.Where(each => each.Kind == name.Text && _registry.FindByStorageName(each.StorageName) == each).ToList();
         var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();
         if (kind is null && KindNames.IsLeftOut(name.Text))
@@ -176,7 +188,7 @@ public sealed partial class ManifestReader
             _problems.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}"));
         else if (kind.NoEffectWarning is { } warning)
             _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), warning));
-        return (kind, null);
+        return kind;
 
         ScalarNode? Said(string field)
         {

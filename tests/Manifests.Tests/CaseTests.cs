@@ -23,8 +23,17 @@ public sealed class CaseTests
     [Fact]
     public void A_document_of_two_megabytes_is_refused_by_its_size()
     {
-        var read = ManifestReader.Read([new ManifestFile("big.yaml", "# " + new string('x', 2_000_000))]);
-        Assert.Contains("1,500,000 is the most", Assert.Single(read.Problems).ToString(), StringComparison.Ordinal);
+        var read = ManifestReader.Read([new ManifestFile("big.yaml", "a: " + new string('x', 2_000_000))]);
+        Assert.Contains("longer than 1,500,000 characters", Assert.Single(read.Problems).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_file_may_be_larger_than_a_document_and_may_be_empty_beside_others()
+    {
+        var large = Enumerable.Range(0, 4).Select(i =>
+            $"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: c{i}}}, data: {{a: {new string('x', 500_000)}}}}}");
+        var read = ManifestReader.Read([new("off.yaml", "# disabled\n"), new("a.yaml", string.Join("\n---\n", large))]);
+        Assert.Equal((0, 4), (read.Problems.Count, read.Objects.Count));
     }
 
     [Fact]

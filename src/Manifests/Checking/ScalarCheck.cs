@@ -26,7 +26,7 @@ static class ScalarCheck
             return null;
         }
 
-        JsonNode? Text(ScalarNode text) => text.Kind == ScalarKind.Text
+        JsonNode? Text(ScalarNode text) => Scalars.CanBeString(text)
             ? JsonValue.Create(text.Text)
             : Refuse($"expected a text, found {text.Described}; write \"{text.Text}\" in quotes");
 
@@ -36,26 +36,24 @@ static class ScalarCheck
 
         JsonNode? Number(ScalarNode text, long least, long most)
         {
-            if (text.Kind != ScalarKind.Integer) return Refuse($"expected a whole number, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Integer ? "; take the quotes off" : "")}");
-            var number = Scalars.IntegerOf(text.Text);
+            if (Scalars.WholeNumberOf(text) is not { } number) return Refuse($"expected a whole number, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Integer ? "; take the quotes off" : "")}");
             return number < least || number > most ? Refuse($"expected a number from {least} to {most}, found {number}") : JsonValue.Create(number);
         }
 
         JsonNode? Amount(ScalarNode text)
         {
-            if (Quantity.TryParse(text.Text, out var quantity) && text.Kind is ScalarKind.Text or ScalarKind.Integer or ScalarKind.Float) return JsonValue.Create(quantity.ToString());
+            var amount = Scalars.WholeNumberOf(text)?.ToString(CultureInfo.InvariantCulture) ?? text.Text.Trim();
+            if (Quantity.TryParse(amount, out var quantity) && text.Kind is ScalarKind.Text or ScalarKind.Integer or ScalarKind.Float) return JsonValue.Create(quantity.ToString());
             var near = QuantityGuess.For(text.Text);
             return Refuse(near.Count > 0
                 ? $"\"{text.Text}\" is not a quantity; did you mean {string.Join(" or ", near)}?"
                 : $"expected a quantity such as 500m, 2 or 64Mi, found {text.Described}");
         }
 
-        JsonNode? CountOrText(ScalarNode text) => text.Kind switch
-        {
-            ScalarKind.Integer when int.TryParse(text.Text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) => JsonValue.Create(number),
-            ScalarKind.Text => JsonValue.Create(text.Text),
-            ScalarKind.Integer or ScalarKind.Null or ScalarKind.Boolean or ScalarKind.Float => Refuse($"expected a whole number or a text, found {text.Described}"),
-        };
+        JsonNode? CountOrText(ScalarNode text) =>
+            Scalars.WholeNumberOf(text) is { } number and >= int.MinValue and <= int.MaxValue ? JsonValue.Create(number)
+            : Scalars.CanBeString(text) ? JsonValue.Create(text.Text)
+            : Refuse($"expected a whole number or a text, found {text.Described}");
 
         JsonNode? Time(ScalarNode text) =>
             DateTimeOffset.TryParse(text.Text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var time)

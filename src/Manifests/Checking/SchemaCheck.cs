@@ -60,19 +60,13 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         }
 
         var json = new JsonObject();
-        var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var entry in mapping.Entries)
         {
             var below = Field.Below(path, entry.Key);
-            if (!seen.Add(entry.Key))
-            {
-                problems.Add(new Problem(entry.Place, below, "is given twice; keep one"));
-                continue;
-            }
-
             var property = Field.Find(schema, entry.Key);
             if (!TakesSystemFields && (property?.Said<SystemWrittenAttribute>() is not null || (schema.Type == typeof(Unstructured) && entry.Key == "status")))
             {
+                if (ZeroValues.IsEmpty(entry.Value)) continue; // as generators write `status: {}`
                 warnings.Add(new Problem(entry.Place, below, "is written by the cluster; what the manifest says of it is left out"));
                 continue;
             }
@@ -84,6 +78,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             }
 
             if (entry.Value is ScalarNode { Kind: ScalarKind.Null }) continue; // says nothing, as if it were not there
+            if (IsUnset(entry, property)) continue;
             _fields.Add(entry.Key);
             if (Check(entry.Value, Field.TypeOf(property), below) is { } value) json[entry.Key] = value;
             _fields.RemoveAt(_fields.Count - 1);
@@ -98,6 +93,14 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
 
         return json;
     }
+
+    bool IsUnset(MappingEntry entry, JsonPropertyInfo property) =>
+        !TakesSystemFields // a whole object was decoded and defaulted before
+        && ZeroValues.IsZero(entry.Value)
+        && ZeroValues.MeansUnset(
+            property,
+            UndeclaredField.SchemaAt(kind.Schema, _fields)?.Fields.GetValueOrDefault(entry.Key),
+            isString: entry.Value is ScalarNode { Kind: ScalarKind.Text });
 
     /// <summary>Whether a field that the record does not declare is stored all the same.</summary>
     bool IsKept(MappingEntry entry, JsonTypeInfo schema, string path)
@@ -136,6 +139,8 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             return wrong.Count == 0;
         }
 
+        if (wrong.Count == 0 && entry.Value is not MappingNode && ZeroValues.IsEmpty(entry.Value)) return true;
+
         // Released manifests may have any value in such a field.
         var dropped = wrong.Count == 0 ? "" : $", and is left out: {wrong[0].Path}: {wrong[0].Message}";
         warnings.Add(new Problem(entry.Place, below, $"is a Kubernetes field that has no effect here yet{dropped}"));
@@ -153,7 +158,8 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         var json = new JsonArray();
         for (var i = 0; i < sequence.Items.Count; i++)
         {
-            json.Add(Check(sequence.Items[i], schema.ElementType!, $"{path}[{i}]") ?? StandIn.For(schema.ElementType!)); // a list's schema has an element type
+            var type = schema.ElementType!; // a list's schema has an element type
+            json.Add(Check(ZeroValues.InPlaceOfNull(sequence.Items[i], type), type, $"{path}[{i}]") ?? StandIn.For(type));
         }
 
         return json;
@@ -170,9 +176,8 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         var json = new JsonObject();
         foreach (var entry in mapping.Entries)
         {
-            var below = Field.Below(path, entry.Key);
-            if (json.ContainsKey(entry.Key)) problems.Add(new Problem(entry.Place, below, "is given twice; keep one"));
-            else if (Check(entry.Value, schema.ElementType!, below) is { } value) json[entry.Key] = value; // a map's schema has an element type
+            var (type, below) = (schema.ElementType!, Field.Below(path, entry.Key)); // a map's schema has an element type
+            if (Check(ZeroValues.InPlaceOfNull(entry.Value, type), type, below) is { } value) json[entry.Key] = value;
         }
 
         return json;

@@ -12,7 +12,7 @@ static class JsonText
     /// <param name="place">Given to every node.</param>
     public static Node Read(Place place, ReadOnlyMemory<byte> json)
     {
-        using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = YamlText.MaxDepth });
+        using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = DocumentBuilder.MaxDepth });
         return ToNode(place, document.RootElement);
     }
 

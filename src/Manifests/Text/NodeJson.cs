@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 
 namespace Orchestrator.Manifests.Text;
@@ -13,11 +12,11 @@ static class NodeJson
             MappingNode mapping => From(mapping),
             SequenceNode sequence => new JsonArray([.. sequence.Items.Select(From)]),
             ScalarNode { Kind: ScalarKind.Null } => null,
-            ScalarNode { Kind: ScalarKind.Boolean } scalar => Scalars.BooleanOf(scalar.Text),
-            ScalarNode { Kind: ScalarKind.Integer } scalar => Scalars.IntegerOf(scalar.Text),
-            ScalarNode { Kind: ScalarKind.Float } scalar
-                when double.Parse(scalar.Text, CultureInfo.InvariantCulture) is var number && double.IsFinite(number) =>
-                number,
+            ScalarNode { Kind: ScalarKind.Boolean } scalar when !Scalars.CanBeString(scalar) => Scalars.BooleanOf(
+                scalar.Text
+            ),
+            ScalarNode scalar when Scalars.WholeNumberOf(scalar) is { } whole => whole,
+            ScalarNode { Kind: ScalarKind.Float } scalar => Scalars.FloatOf(scalar.Text),
             _ => ((ScalarNode)node).Text,
         };
 

@@ -1,165 +1,119 @@
-using YamlDotNet.Core;
-using YamlDotNet.Core.Events;
+using System.Text;
+using System.Text.Json;
 
 namespace Orchestrator.Manifests.Text;
 
-/// <summary>Reads YAML (and so JSON) into documents of nodes, each with its place. Bounded: hostile text costs no more than its length.</summary>
-sealed class YamlText
+/// <summary>Reads YAML (and so JSON) into documents of nodes, each with its place.</summary>
+static class YamlText
 {
-    /// <summary>The largest document, in characters: what the store takes as one object.</summary>
-    public const int MaxDocumentLength = 1_500_000;
-
-    /// <summary>How deep mappings and lists may nest.</summary>
-    public const int MaxDepth = 100;
-
-    /// <summary>How many nodes a document may have after its aliases are followed, so that a few lines can't grow without end.</summary>
-    public const int MaxNodes = 1_000_000;
-
-    readonly string _file;
-    readonly List<Problem> _problems;
-    readonly Dictionary<AnchorName, Node> _anchors = [];
-    int _nodes;
-
-    YamlText(string file, List<Problem> problems) => (_file, _problems) = (file, problems);
+    /// <summary>In characters. Several times what one apply may hold, since comments and indentation are not sent.</summary>
+    const int MaxFileLength = 50_000_000;
 
     /// <summary>The documents of a text; what can't be read is a problem, and what stands before it is still returned.</summary>
     public static List<Node> Read(string file, string text, List<Problem> problems)
     {
-        if (text.Length > MaxDocumentLength)
+        if (text.Length > MaxFileLength)
         {
-            problems.Add(new Problem(new Place(file, 0, 0), "", $"is {text.Length:N0} characters long; {MaxDocumentLength:N0} is the most: split it into several files"));
+            var message = $"has {text.Length:N0} characters, and the limit is {MaxFileLength:N0}: split it";
+            problems.Add(new(new(file, 0, 0), "", message));
             return [];
         }
 
-        List<Problem> own = [];
-        var documents = new YamlText(file, own).Documents(text);
-        for (var repairs = 0; repairs < BlankFirstLines.MaxRepairs && own.Count > 0 && BlankFirstLines.Repair(text, own[^1]) is { } repaired; repairs++)
-            documents = new YamlText(file, own = []).Documents(text = repaired);
-        // In a text block a tab is as good as anything; where it stands for an indent, the parser says so, but not where.
-        var tabs = own.Count > 0 && own[0].Message.Contains("tab", StringComparison.Ordinal) ? Tabs(file, text) : [];
-        problems.AddRange(tabs.Count > 0 ? tabs : own);
-        return documents;
+        // Neither parser accepts all that the other does. The strict one decides first, and explains errors better.
+        var read = Parse(StrictYaml.Parse(text), new(file, 1, 1));
+        if (read.Failure is not null)
+        {
+            var lenient = Parse(LenientYaml.Parse(text), new(file, 1, 1));
+            if (lenient.Failure is null || lenient.Documents.Count > read.Documents.Count)
+                read = lenient;
+        }
+
+        if (read.Failure is not { } failure)
+            return read.Documents;
+        var isJson = text.AsSpan().TrimStart() is ['{' or '[', ..];
+        if (isJson && JsonStream(file, text) is { } objects)
+            return objects;
+
+        // Where a tab stands for an indent, the parser says so, but not where.
+        var tabs = !isJson && failure.Message.Contains("tab", StringComparison.Ordinal) ? Tabs(file, text) : [];
+        var place = new Place(file, failure.Line, failure.Column);
+        problems.AddRange(
+            tabs.Count > 0 ? tabs : [new(place, "", $"is not {(isJson ? "JSON" : "YAML")}: {failure.Message}")]
+        );
+        return read.Documents;
     }
 
-    const string Json = "JSON";
+    /// <param name="origin">Where the parsed text starts in its file.</param>
+    static (List<Node> Documents, YamlSyntaxException? Failure) Parse(IEnumerable<YamlEvent> parsed, Place origin)
+    {
+        List<Node> documents = [];
+        using var events = parsed.GetEnumerator();
+        try
+        {
+            for (var more = events.MoveNext(); more; )
+            {
+                var node = new DocumentBuilder(events, PlaceOf).Build();
+                more = events.MoveNext(); // a document counts once its end is known to be well-formed
+                if (node is not ScalarNode { Kind: ScalarKind.Null })
+                    documents.Add(node);
+            }
 
-    static string Language(string text) => text.AsSpan().TrimStart() is ['{' or '[', ..] ? Json : "YAML";
+            return (documents, null);
+        }
+        catch (YamlSyntaxException failure)
+        {
+            return (documents, failure);
+        }
+
+        Place PlaceOf(int line, int column) =>
+            new(origin.File, origin.Line + line - 1, line == 1 ? origin.Column + column - 1 : column);
+    }
+
+    /// <summary>JSON values one after the other, as <c>jq</c> prints them; null if the text is anything else.</summary>
+    static List<Node>? JsonStream(string file, string text)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        var reader = new Utf8JsonReader(
+            bytes,
+            new() { AllowMultipleValues = true, MaxDepth = DocumentBuilder.MaxDepth }
+        );
+        List<Node> documents = [];
+        var (origin, start) = (new Place(file, 1, 1), 0);
+        try
+        {
+            while (reader.Read())
+            {
+                reader.Skip();
+                var value = Encoding.UTF8.GetString(bytes.AsSpan(start..(int)reader.BytesConsumed));
+                var read = Parse(StrictYaml.Parse(value), origin);
+                if (read.Failure is not null)
+                    return null;
+                documents.AddRange(read.Documents);
+                var (lines, last) = (value.AsSpan().Count('\n'), value.Length - value.LastIndexOf('\n'));
+                origin = new(file, origin.Line + lines, lines > 0 ? last : origin.Column + value.Length);
+                start = (int)reader.BytesConsumed;
+            }
+        }
+        catch (JsonException)
+        {
+            return null; // the caller has the YAML parser's error, with its place
+        }
+
+        return documents;
+    }
 
     static List<Problem> Tabs(string file, string text)
     {
         List<Problem> found = [];
-        if (Language(text) == Json) return found; // which may be indented with tabs
         var number = 0;
         foreach (var line in text.AsSpan().EnumerateLines())
         {
             number++;
             var indent = line[..(line.Length - line.TrimStart(" \t").Length)];
             if (indent.IndexOf('\t') is var tab and >= 0 && line.Length > indent.Length)
-                found.Add(new Problem(new Place(file, number, tab + 1), "", "is indented with a tab; YAML allows spaces only"));
+                found.Add(new(new(file, number, tab + 1), "", "is indented with a tab; YAML allows spaces only"));
         }
 
         return found;
     }
-
-    List<Node> Documents(string text)
-    {
-        var documents = new List<Node>();
-        var scanner = new Scanner(new StringReader(text));
-        var parser = new Parser(scanner);
-        try
-        {
-            parser.Consume<StreamStart>();
-            while (!parser.Accept<StreamEnd>(out _))
-            {
-                parser.Consume<DocumentStart>();
-                _anchors.Clear();
-                _nodes = 0;
-                var node = Node(parser, depth: 0);
-                parser.Consume<DocumentEnd>();
-                if (node is not ScalarNode { Kind: ScalarKind.Null }) documents.Add(node);
-            }
-        }
-        catch (YamlException failure)
-        {
-            _problems.Add(new Problem(PlaceOf(failure.Start), "", $"is not {Language(text)}: {YamlWords.Of(failure.InnerException?.Message ?? failure.Message)}"));
-        }
-        catch (Exception failure) when (failure is InvalidOperationException or ArgumentException)
-        {
-            // The scanner answers some malformed texts, such as an unclosed mapping, with these instead of its own exception.
-            _problems.Add(new Problem(PlaceOf(scanner.CurrentPosition), "", $"is not {Language(text)}: the text ends or breaks off inside a mapping or list; is a }} or ] missing?"));
-        }
-
-        return documents;
-    }
-
-    Node Node(Parser parser, int depth)
-    {
-        if (parser.TryConsume<AnchorAlias>(out var alias))
-        {
-            var target = _anchors.GetValueOrDefault(alias.Value) ?? throw new YamlException(alias.Start, alias.End, $"there is no anchor {alias.Value} above this, in the same document");
-            Count(SizeOf(target), alias);
-            return target;
-        }
-
-        var start = parser.Current ?? throw new YamlException("the text ends too early");
-        if (depth > MaxDepth) throw new YamlException(start.Start, start.End, $"nests deeper than {MaxDepth} levels");
-        Count(1, start);
-        var anchor = (start as NodeEvent)?.Anchor ?? AnchorName.Empty;
-        var node = Read(parser, depth);
-        if (!anchor.IsEmpty) _anchors[anchor] = node;
-        return node;
-    }
-
-    Node Read(Parser parser, int depth)
-    {
-        if (parser.TryConsume<MappingStart>(out var mapping))
-        {
-            var (entries, merged) = (new List<MappingEntry>(), new List<MappingEntry>());
-            while (!parser.TryConsume<MappingEnd>(out _))
-            {
-                var key = parser.Consume<Scalar>();
-                var value = Node(parser, depth + 1);
-                if (key is { Value: "<<", Style: ScalarStyle.Plain }) merged.AddRange(Merged(value, key));
-                else entries.Add(new MappingEntry(PlaceOf(key.Start), key.Value, value));
-            }
-
-            var own = entries.Select(entry => entry.Key).ToHashSet(StringComparer.Ordinal);
-            entries.AddRange(merged.Where(entry => own.Add(entry.Key)));
-            return new MappingNode(PlaceOf(mapping.Start), entries);
-        }
-
-        if (parser.TryConsume<SequenceStart>(out var sequence))
-        {
-            var items = new List<Node>();
-            while (!parser.TryConsume<SequenceEnd>(out _)) items.Add(Node(parser, depth + 1));
-            return new SequenceNode(PlaceOf(sequence.Start), items);
-        }
-
-        var scalar = parser.Consume<Scalar>();
-        var kind = scalar.Style == ScalarStyle.Plain ? Scalars.KindOf(scalar.Value) : ScalarKind.Text;
-        return new ScalarNode(PlaceOf(scalar.Start), scalar.Value, kind);
-    }
-
-    /// <summary>The fields that <c>&lt;&lt;</c> brings in; what stands beside it, or earlier in its list, comes first. Source: YAML 1.1, "Merge Key".</summary>
-    static IEnumerable<MappingEntry> Merged(Node value, Scalar key) => value switch
-    {
-        MappingNode mapping => mapping.Entries,
-        SequenceNode sequence => sequence.Items.SelectMany(item => Merged(item, key)),
-        _ => throw new YamlException(key.Start, key.End, $"<< takes a mapping or a list of them, not {value.Described}"),
-    };
-
-    void Count(int nodes, ParsingEvent at)
-    {
-        _nodes += nodes;
-        if (_nodes > MaxNodes) throw new YamlException(at.Start, at.End, $"has more than {MaxNodes:N0} nodes once its aliases are followed");
-    }
-
-    static int SizeOf(Node node) => node switch
-    {
-        MappingNode mapping => 1 + mapping.Entries.Sum(entry => SizeOf(entry.Value)),
-        SequenceNode sequence => 1 + sequence.Items.Sum(SizeOf),
-        _ => 1,
-    };
-
-    Place PlaceOf(Mark mark) => new(_file, (int)mark.Line, (int)mark.Column);
 }

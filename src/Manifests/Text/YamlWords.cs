@@ -17,7 +17,6 @@ static class YamlWords
         ("quoted scalar, found unexpected document indicator", "a quote that is opened here is not closed"),
         ("found unknown escape character", "a \\ in double quotes starts no escape that is known; write \\\\ or use single quotes"),
         ("found character that cannot start any token", "a value can't start with this character; put the value in quotes"),
-        ("Expected 'Scalar', got", "a field's name must be a plain word; a template such as {{ .name }} has to be filled in first"),
     ];
 
     public static string Of(string said)

@@ -1,5 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Manifests;
+using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
@@ -83,6 +87,62 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
         Assert.True(failures.Count == 0, string.Join('\n', failures));
     }
 
+    [Fact]
+    public async Task Orch_applies_each_file()
+    {
+        List<string> failures = [];
+        foreach (var batch in Batches())
+        {
+            await using var server = await TestApiServer.StartAsync();
+            foreach (var (file, _) in batch)
+            {
+                var read = ManifestReader.Read([new(file, await File.ReadAllTextAsync(file))]);
+                failures.AddRange(read.Problems.Select(problem => problem.ToString()));
+                foreach (var name in read.Objects.Select(each => each.Resource.Namespace).Distinct())
+                    await server.Api.SendAsync(
+                        "POST",
+                        "/api/v1/namespaces",
+                        $$$"""{"metadata":{"name":"{{{name}}}"}}"""
+                    );
+                try
+                {
+                    await server.OrchApplyAsync([.. read.Objects.Select(each => each.Written.ToJsonString())]);
+                }
+                catch (RejectedException rejected)
+                {
+                    failures.Add($"{file}: {rejected.Message}");
+                }
+            }
+        }
+
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+    }
+
+    [CondaFact(ReferenceApiServer.Program)]
+    public async Task Zero_values_and_nulls_mean_not_set_to_orch_as_they_do_upstream()
+    {
+        var upstream = new OrchInput(await reference.HttpAsync());
+        var minimal = BuiltInResources.Registry.All.Where(kind => kind.IsBuiltIn && KindNames.IsUserWritten(kind));
+        var objects = Manifests
+            .Value.SelectMany(each => each.Objects)
+            .Concat(OrchInput.Unusual)
+            .Concat(minimal.Select(kind => MinimalObjects.Of(kind)));
+        foreach (var manifest in objects)
+            await upstream.CompareZeroValuesAsync(manifest);
+
+        upstream.AssertSame();
+    }
+
+    [CondaFact(ReferenceApiServer.Program)]
+    public async Task Orch_accepts_unusual_objects_that_upstream_accepts()
+    {
+        var upstream = new OrchInput(await reference.HttpAsync());
+        foreach (var manifest in OrchInput.Unusual)
+            await upstream.CompareAsync(manifest);
+
+        upstream.AssertSame();
+    }
+
     /// <summary>Files that can be in one cluster, so that few kubectl processes are needed.</summary>
     static List<List<(string File, List<JsonObject> Objects)>> Batches()
     {
@@ -108,7 +168,7 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
             .. NodePort().Matches(manifest.ToJsonString()).Select(match => match.Value),
         ];
 
-    static List<JsonObject> ObjectsIn(string yaml) =>
+    internal static List<JsonObject> ObjectsIn(string yaml) =>
         [
             .. from document in Separator().Split(yaml)
             where Content().IsMatch(document)

@@ -1,0 +1,10 @@
+```yaml
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings}
+data:
+  readme: |
+    ```
+    inside a value
+    ```
+```
