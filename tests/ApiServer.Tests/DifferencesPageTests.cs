@@ -1,0 +1,90 @@
+using System.Text;
+using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Manifests;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
+using Orchestrator.Testing;
+
+namespace Orchestrator.ApiServer.Tests;
+
+/// <summary>Generates the end of docs/differences.md from the schemas.</summary>
+public sealed class DifferencesPageTests
+{
+    const string Marker = "<!-- Generated from here on by ./test.sh --golden ApiServer.Tests -->\n";
+
+    /// <summary>Why fields have no effect, as <c>Type.field</c>, or as <c>field</c> for any type.</summary>
+    static readonly (string Reason, string Fields)[] Reasons =
+    [
+        ("Windows", "windowsOptions"),
+        (
+            "removed, deprecated or cloud volume plugin",
+            "awsElasticBlockStore azureDisk azureFile cephfs cinder flexVolume flocker gcePersistentDisk gitRepo "
+                + "glusterfs photonPersistentDisk portworxVolume quobyte rbd scaleIO storageos vsphereVolume"
+        ),
+        ("dynamic resource allocation", "PodSpec.resourceClaims ResourceRequirements.claims"),
+        (
+            "behind a feature gate that is off in 1.34",
+            "restartPolicyRules fileKeyRef tolerance stopSignal hostnameOverride maxUnavailable Volume.image "
+                + "clusterTrustBundle podCertificate"
+        ),
+        (
+            "also without effect upstream",
+            "deprecatedTopology configSource externalID selfLink ObjectReference.fieldPath "
+                + "ObjectReference.resourceVersion VolumeResourceRequirements.limits"
+        ),
+        (
+            "needs CSI, network or block storage",
+            "csi nfs fc iscsi ephemeral volumeDevices fsType dataSource dataSourceRef volumeAttributesClassName "
+                + "mountOptions allowVolumeExpansion parameters seLinuxChangePolicy"
+        ),
+        ("needs another ingress or load balancer", "IngressBackend.resource healthCheckNodePort"),
+    ];
+
+    [Fact]
+    public void The_page_lists_every_kind_and_field_without_effect_with_its_reason()
+    {
+        var kinds = BuiltInResources.Registry.All.Where(kind => kind is { IsBuiltIn: true, StoredAs: null }).ToList();
+        var fields = kinds
+            .Where(kind => kind.RecordOf().Type != typeof(Unstructured))
+            .SelectMany(kind => Undeclared(kind.Schema, kind.RecordOf()))
+            .Distinct()
+            .Order()
+            .ToLookup(ReasonFor);
+        Assert.True(
+            !fields[null].Any(),
+            $"no effect and no reason: {string.Join(' ', fields[null].Select(each => $"{each.Type}.{each.Field}"))}"
+        );
+
+        var page = new StringBuilder("\n## Fields without effect\n\n| why | type | fields |\n|---|---|---|\n");
+        foreach (var (reason, _) in Reasons)
+        foreach (var type in fields[reason].GroupBy(each => each.Type, each => $"`{each.Field}`"))
+            page.Append($"| {reason} | {type.Key} | {string.Join(", ", type)} |\n");
+        page.Append("\n## Kinds without effect\n\n");
+        foreach (var warning in kinds.Select(kind => kind.NoEffectWarning).OfType<string>().Distinct().Order())
+            page.Append($"- {warning}.\n");
+
+        var path = RepoRoot.Below("docs", "differences.md");
+        Assert.Null(Golden.Difference(path, File.ReadAllText(path).Split(Marker)[0] + Marker + page));
+    }
+
+    static string? ReasonFor((string Type, string Field) field) =>
+        Reasons
+            .Where(each => each.Fields.Split(' ').Intersect([field.Field, $"{field.Type}.{field.Field}"]).Any())
+            .Select(each => each.Reason)
+            .FirstOrDefault();
+
+    static IEnumerable<(string Type, string Field)> Undeclared(Schema schema, JsonTypeInfo record) =>
+        schema
+            .Fields.Values.Where(field => field.Name is not ("apiVersion" or "kind" or "status"))
+            .SelectMany(field =>
+                ExactValues.RecordAt(record, field.Name) is { } inner
+                    ? Undeclared(field.Schema.Items ?? field.Schema, inner)
+                : record.Properties.Any(property => property.Name == field.Name)
+                || ExtensionFieldsAttribute.Has(record.Type, field.Name)
+                    ? []
+                : [($"{schema.Name?.Split('.')[^1]}", field.Name)]
+            );
+}
