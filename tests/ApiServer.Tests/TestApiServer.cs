@@ -100,14 +100,19 @@ sealed class TestApiServer : IAsyncDisposable
     }
 
     /// <summary>As <c>orch apply</c> of these JSON objects.</summary>
-    public Task<WriteOutcome> OrchApplyAsync(params string[] objects) =>
+    public Task<WriteOutcome> OrchApplyAsync(params string[] objects) => OrchApplyAsync(dryRun: false, objects);
+
+    public Task<WriteOutcome> OrchApplyAsync(bool dryRun, IEnumerable<string> objects) =>
         Pipeline.WriteAsync(
             new WriteRequest(new Caller("admin", [Caller.Administrators]), Origin.Orch, draft =>
                 ManifestWrites.Apply(
                     draft,
                     [.. objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each))]
                 )
-            ),
+            )
+            {
+                DryRun = dryRun,
+            },
             CancellationToken.None
         );
 

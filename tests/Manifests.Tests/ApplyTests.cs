@@ -1,7 +1,4 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Orchestrator.Manifests.Merging;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
@@ -52,20 +49,6 @@ public sealed class ApplyTests
         }
 
         Assert.True(seen > 15, $"{seen} objects");
-    }
-
-    [Fact]
-    public void An_empty_string_that_a_release_stored_stays_so_that_no_pod_restarts()
-    {
-        var text = Text().Replace("name: web, image", "name: web, workingDir: '', image", StringComparison.Ordinal);
-        var created = Created(Read(text));
-        Assert.Null(created.Spec.Template.Spec.Containers[0].WorkingDir);
-        var stored = JsonNode.Parse(ModelJson.Encode(created))!;
-        stored["spec"]!["template"]!["spec"]!["containers"]![0]!["workingDir"] = "";
-        stored["metadata"]!["annotations"]![Apply.LastApplied] = Manifests.Text.YamlBody.Parse(text)!.ToJsonString();
-        var released = (Deployment)stored.Deserialize(ModelJson.SchemaOf<Deployment>())!;
-
-        Assert.Equal("", Updated(Read(text), released).Spec.Template.Spec.Containers[0].WorkingDir);
     }
 
     [Fact]

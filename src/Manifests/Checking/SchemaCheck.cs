@@ -91,6 +91,13 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             json[missing.Name] = StandIn.For(Field.TypeOf(missing));
         }
 
+        // A positional record would get null for what is absent. Go has the zero value there.
+        foreach (var absent in schema.Properties.Where(each => ZeroValues.IsPositional(each) && !json.ContainsKey(each.Name)))
+        {
+            var zero = ZeroValues.InPlaceOfNull(new ScalarNode(node.Place, "", ScalarKind.Null), absent.PropertyType);
+            json[absent.Name] = Check(zero, absent.PropertyType, Field.Below(path, absent.Name)) ?? StandIn.For(absent.PropertyType);
+        }
+
         return json;
     }
 

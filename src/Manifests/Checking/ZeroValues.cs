@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Text;
@@ -38,41 +36,18 @@ static class ZeroValues
             var type => type == SchemaType.IntOrString,
         }
         && !property.IsRequired
+        && property.Name != "value" // stays in the manifest, to reset a variable that another writer has set
         && (property.IsSetNullable || property.PropertyType.IsEnum || property.Said<DefaultAttribute>() is not null);
 
-    /// <summary>
-    /// Removes them from the last applied manifest too. A release stored them, and if the merge took them for fields
-    /// that the user has deleted, applying an unchanged manifest would change the template's hash and restart pods.
-    /// </summary>
-    public static void RemoveFrom(JsonNode? json, JsonTypeInfo record, Schema? upstream)
-    {
-        if (json is JsonArray items && record.ElementType is { } element)
-        {
-            foreach (var item in items)
-                RemoveFrom(item, Field.SchemaOf(element), upstream?.Items);
-        }
-        else if (json is JsonObject fields && record.Kind == JsonTypeInfoKind.Object && upstream is not null)
-        {
-            foreach (var (name, value) in fields.ToList())
-            {
-                if (value is null || Field.Find(record, name) is not { } property)
-                    continue;
-                var field = upstream.Fields.GetValueOrDefault(name);
-                if (value is not JsonValue)
-                    RemoveFrom(value, Field.SchemaOf(Field.TypeOf(property)), field?.Schema);
-                else if (
-                    value.ToJsonString() is "0" or "\"\""
-                    && MeansUnset(property, field, value.GetValueKind() == JsonValueKind.String)
-                )
-                    fields.Remove(name);
-            }
-        }
-    }
+    public static bool IsPositional(JsonPropertyInfo property) =>
+        property is { PropertyType.IsValueType: false }
+        && property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: false };
 
     /// <summary>Go decodes a null in a list or a map as the zero value of the element's type.</summary>
     public static Node InPlaceOfNull(Node element, Type type) =>
         element is not ScalarNode { Kind: ScalarKind.Null } ? element
         : Field.SchemaOf(type).Kind == JsonTypeInfoKind.Object ? new MappingNode(element.Place, [])
+        : Field.SchemaOf(type).Kind == JsonTypeInfoKind.Enumerable ? new SequenceNode(element.Place, [])
         : type == typeof(string) ? new ScalarNode(element.Place, "", ScalarKind.Text)
         : type == typeof(Model.Values.Quantity) ? new ScalarNode(element.Place, "0", ScalarKind.Integer)
         : element;

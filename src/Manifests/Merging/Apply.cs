@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model;
@@ -43,7 +42,6 @@ public static class Apply
         var schema = ModelJson.SchemaOf(live.GetType());
         var liveJson = JsonNode.Parse(ModelJson.Encode(live));
         var before = live.Metadata.Annotations.TryGetValue(LastApplied, out var text) ? JsonNode.Parse(text) : null;
-        ZeroValues.RemoveFrom(before, schema, UpstreamSchemas.Find(live.ApiVersion, live.Kind));
         var merged = ThreeWayMerge.Merge(before, wanted.Written, liveJson, schema.Type);
         Defaults.Fill(merged, schema.Type);
         var resource = (Resource)merged.Deserialize(schema)!; // both sides were objects

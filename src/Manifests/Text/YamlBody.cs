@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
-using Orchestrator.Manifests.Checking;
 
 namespace Orchestrator.Manifests.Text;
 
@@ -26,20 +25,9 @@ public static class YamlBody
             throw ApiException.BadRequest($"expected one YAML document, found {documents.Count}");
         if (NodeJson.DepthOf(document) > JsonBody.MaxDepth)
             throw ApiException.BadRequest($"the body is nested more than {JsonBody.MaxDepth} levels deep");
-        duplicateFields = [.. Duplicates(document, "").Take(MaxDuplicates)];
-        return NodeJson.From(document);
+        List<Problem> repeated = [];
+        var json = NodeJson.From(RepeatedKeys.Remove(document, "", repeated));
+        duplicateFields = [.. repeated.Select(each => each.Path).Distinct().Take(MaxDuplicates)];
+        return json;
     }
-
-    static IEnumerable<string> Duplicates(Node node, string path) =>
-        node switch
-        {
-            MappingNode mapping => from same in mapping.Entries.GroupBy(entry => entry.Key, StringComparer.Ordinal)
-            let below = Field.Below(path, same.Key)
-            from found in Enumerable
-                .Repeat(below, same.Count() > 1 ? 1 : 0)
-                .Concat(Duplicates(same.Last().Value, below))
-            select found,
-            SequenceNode list => list.Items.SelectMany((item, i) => Duplicates(item, $"{path}[{i}]")),
-            _ => [],
-        };
 }

@@ -1,4 +1,5 @@
 using Cronos;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Manifests.Validation;
 
@@ -9,9 +10,11 @@ static class CronSchedule
     public static string? Problem(string schedule)
     {
         if (schedule.Contains("TZ=", StringComparison.Ordinal)) return "a time zone goes into spec.timeZone";
+        if (CronText.IntervalOf(schedule) is { } interval)
+            return interval < CronText.MinInterval ? "the interval must be at least one minute" : null;
         try
         {
-            CronExpression.Parse(schedule, CronFormat.Standard);
+            CronExpression.Parse(CronText.WithoutLargeSteps(schedule), CronFormat.Standard);
             return null;
         }
         catch (CronFormatException wrong)

@@ -1,8 +1,7 @@
 namespace Orchestrator.Manifests.Validation;
 
 /// <summary>Collects what is wrong with one object, by field path.</summary>
-/// <param name="toleratesUnsupported">See <see cref="Supported"/>.</param>
-sealed class Findings(bool toleratesUnsupported = false)
+sealed class Findings
 {
     readonly List<(string Path, string Message)> _all = [];
 
@@ -10,12 +9,11 @@ sealed class Findings(bool toleratesUnsupported = false)
 
     public List<(string Path, string Message)> Warnings { get; } = [];
 
-    /// <summary>A rule that Kubernetes does not have, and that is safe to break.</summary>
-    /// <param name="consequence">What happens if it is broken, for the warning.</param>
-    public void Supported(bool holds, string path, string message, string consequence)
+    /// <summary>Warns of a value that Kubernetes accepts and that is not supported here, so that a chart still installs.</summary>
+    /// <param name="consequence">What happens instead.</param>
+    public void Supported(bool holds, string path, string consequence)
     {
-        if (!toleratesUnsupported) Require(holds, path, message);
-        else if (!holds) Warnings.Add((path, consequence));
+        if (!holds) Warnings.Add((path, consequence));
     }
 
     public void Add(string path, string message) => _all.Add((path, message));

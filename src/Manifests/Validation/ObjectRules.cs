@@ -6,10 +6,7 @@ namespace Orchestrator.Manifests.Validation;
 
 /// <summary>The rules that every write of an object has to keep.</summary>
 /// <param name="Namespaced">Whether the object's kind is.</param>
-/// <param name="AsUpstream">
-/// For a Kubernetes client: upstream's stricter rules for metadata hold, and what is valid there but unsupported here is
-/// a warning, so that a chart installs.
-/// </param>
+/// <param name="AsUpstream">For a Kubernetes client: upstream's stricter rules for metadata hold.</param>
 public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = false)
 {
     public IReadOnlyList<(string Path, string Message)> CheckCreate(Resource created) =>

@@ -18,7 +18,7 @@ static class ObjectValidation
 {
     public static Findings Check(Resource resource, bool namespaced, bool asUpstream = false)
     {
-        var findings = new Findings(asUpstream);
+        var findings = new Findings();
         if (asUpstream) KubernetesMetadata.Check(findings, resource);
         Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);

@@ -77,7 +77,7 @@ static partial class PodIsolationValidation
             if (sysctl.IsNamespaced(new PodSpec()))
                 findings.Require(sysctl.IsNamespaced(spec), at, message);
             else
-                findings.Supported(false, at, message, "is a parameter of the whole node, so no node starts the pod");
+                findings.Supported(false, at, "is a parameter of the whole node, so no node starts the pod");
         }
     }
 

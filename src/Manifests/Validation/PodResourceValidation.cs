@@ -18,7 +18,7 @@ static class PodResourceValidation
             var at = $"{path}.resources.{(own.Requests.ContainsKey(name) ? "requests" : "limits")}.{name}";
             var needed = spec.ContainerRequests(name);
             if (name.StartsWith("hugepages-", StringComparison.Ordinal))
-                findings.Supported(false, at, "huge pages are not supported", "is stored but not enforced");
+                findings.Supported(false, at, "is stored but not enforced");
             else
                 findings.Require(
                     ResourceNames.Compute.Contains(name),

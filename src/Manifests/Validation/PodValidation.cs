@@ -17,7 +17,7 @@ static class PodValidation
     public static void Spec(Findings findings, string path, PodSpec spec)
     {
         findings.Require(spec.Containers.Count > 0, $"{path}.containers", "needs at least one container");
-        findings.Require(spec.TerminationGracePeriodSeconds is null or >= 0, $"{path}.terminationGracePeriodSeconds", "must not be negative");
+        findings.Supported(spec.TerminationGracePeriodSeconds is null or >= 0, $"{path}.terminationGracePeriodSeconds", "is negative, so 1 is used");
         findings.Require(spec.TerminationGracePeriodSeconds is null or <= int.MaxValue, $"{path}.terminationGracePeriodSeconds", $"must be at most {int.MaxValue}");
         if (spec.Hostname is { } hostname) Names.Label(findings, $"{path}.hostname", hostname);
         Names.Labels(findings, $"{path}.nodeSelector", spec.NodeSelector);
@@ -80,7 +80,7 @@ static class PodValidation
         {
             var mount = container.VolumeMounts[i];
             findings.Require(volumes.Any(volume => volume.Name == mount.Name), $"{path}.volumeMounts[{i}].name", $"there is no volume {mount.Name} in this pod");
-            if (IsRelative(mount.MountPath)) findings.Supported(false, $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..", "is taken as relative to /");
+            if (IsRelative(mount.MountPath)) findings.Supported(false, $"{path}.volumeMounts[{i}].mountPath", "is taken as relative to /");
             else findings.Require(IsAbsolute(mount.MountPath), $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..");
             if (mount.SubPath is { } sub) findings.Require(IsRelative(sub), $"{path}.volumeMounts[{i}].subPath", "must be a path inside the volume, without ..");
             if (mount.SubPathExpr is { } named) findings.Require(IsRelative(named), $"{path}.volumeMounts[{i}].subPathExpr", "must be a path inside the volume, without ..");
@@ -99,7 +99,7 @@ static class PodValidation
     static void HostAddress(Findings findings, string path, string text)
     {
         if (!System.Net.IPAddress.TryParse(text, out var address))
-            findings.Supported(false, path, $"is \"{text}\", but must be an address of the node", "is no address, so the port is not opened");
+            findings.Supported(false, path, "is no address, so the port is not opened");
         else if (address.Equals(System.Net.IPAddress.IPv6Loopback))
             findings.Warnings.Add((path, "no host port is opened on ::1; use 127.0.0.1"));
     }
@@ -113,7 +113,7 @@ static class PodValidation
                 findings.Require(amount <= limit, $"{path}.requests.{name}", $"{amount} is more than the limit {limit}");
         }
 
-        foreach (var (name, amount) in resources.Limits) findings.Require(amount.Value > 0, $"{path}.limits.{name}", "must be more than 0");
+        foreach (var (name, amount) in resources.Limits) findings.Require(amount.Value >= 0, $"{path}.limits.{name}", "must not be negative");
     }
 
     static void Probe(Findings findings, string path, Probe? probe, bool mustSucceedOnce)

@@ -19,9 +19,8 @@ static class PolicyValidation
             Ports(findings, $"spec.egress[{i}].ports", spec.Egress[i].Ports);
         }
 
-        findings.Unique(spec.PolicyTypes, type => type.ToString(), i => $"spec.policyTypes[{i}]");
-        findings.Require(spec.Ingress.Count == 0 || spec.LimitsIngress, "spec.policyTypes", "needs Ingress, since there are rules for it");
-        findings.Require(spec.Egress.Count == 0 || spec.LimitsEgress, "spec.policyTypes", "needs Egress, since there are rules for it");
+        findings.Supported(spec.Ingress.Count == 0 || spec.LimitsIngress, "spec.policyTypes", "lacks Ingress, so the ingress rules restrict nothing");
+        findings.Supported(spec.Egress.Count == 0 || spec.LimitsEgress, "spec.policyTypes", "lacks Egress, so the egress rules restrict nothing");
     }
 
     static void Peers(Findings findings, string path, IReadOnlyList<NetworkPolicyPeer> peers)

@@ -11,13 +11,13 @@ static class ServiceValidation
     {
         Names.Labels(findings, "spec.selector", spec.Selector);
         findings.Require(spec.Ports.Count > 0 || spec.IsHeadless || spec.Type == ServiceType.ExternalName, "spec.ports", "needs at least one port");
-        if (spec.Type == ServiceType.ExternalName) Names.Subdomain(findings, "spec.externalName", spec.ExternalName ?? "");
-        else findings.Require(spec.ExternalName is null, "spec.externalName", "is for services of type ExternalName only");
+        if (spec.Type == ServiceType.ExternalName) Names.Subdomain(findings, "spec.externalName", spec.ExternalName?.TrimEnd('.') ?? "");
+        else findings.Supported(spec.ExternalName is null, "spec.externalName", "is ignored unless the type is ExternalName");
         if (spec.ClusterIp is { } address) Address(findings, spec, "spec.clusterIP", address);
         for (var i = 0; i < spec.ClusterIps.Count; i++) Address(findings, spec, $"spec.clusterIPs[{i}]", spec.ClusterIps[i]);
         Families(findings, spec);
         Routing(findings, spec);
-        if (spec.SessionAffinityConfig is { ClientIp.TimeoutSeconds: var seconds })
+        if (spec.SessionAffinity == SessionAffinity.ClientIP && spec.SessionAffinityConfig is { ClientIp.TimeoutSeconds: var seconds })
             findings.Require(seconds is > 0 and <= 86400, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", $"is {seconds}, but must be between 1 and 86400");
         findings.Require(spec.LoadBalancerSourceRanges.Count == 0 || spec.Type == ServiceType.LoadBalancer, "spec.loadBalancerSourceRanges", "is for services of type LoadBalancer only");
         for (var i = 0; i < spec.LoadBalancerSourceRanges.Count; i++) AddressRanges.Read(findings, $"spec.loadBalancerSourceRanges[{i}]", spec.LoadBalancerSourceRanges[i]);
@@ -43,7 +43,7 @@ static class ServiceValidation
 
     public static void EndpointSlice(Findings findings, EndpointSlice slice)
     {
-        findings.Supported(slice.Service is not null, "metadata.labels", $"needs {Model.Services.EndpointSlice.ServiceLabel} with the service's name", $"belongs to no Service without {Model.Services.EndpointSlice.ServiceLabel}");
+        findings.Supported(slice.Service is not null, "metadata.labels", $"belongs to no Service without {Model.Services.EndpointSlice.ServiceLabel}");
         findings.Require(slice.AddressType is nameof(IpFamily.IPv4) or nameof(IpFamily.IPv6), "addressType", $"is {slice.AddressType}, but only IPv4 and IPv6 addresses are served");
         for (var i = 0; i < slice.Endpoints.Count; i++)
         {
@@ -121,7 +121,8 @@ static class ServiceValidation
         if (spec.IngressClassName is { } name) Names.Subdomain(findings, "spec.ingressClassName", name);
         for (var i = 0; i < spec.Tls.Count; i++)
         {
-            Names.Subdomain(findings, $"spec.tls[{i}].secretName", spec.Tls[i].SecretName);
+            if (spec.Tls[i].SecretName is { Length: > 0 } secret) Names.Subdomain(findings, $"spec.tls[{i}].secretName", secret);
+            else findings.Supported(false, $"spec.tls[{i}].secretName", "is not set, so this entry adds no certificate");
             for (var j = 0; j < spec.Tls[i].Hosts.Count; j++) Host(findings, $"spec.tls[{i}].hosts[{j}]", spec.Tls[i].Hosts[j]);
         }
 
@@ -130,7 +131,7 @@ static class ServiceValidation
             var rule = spec.Rules[i];
             if (rule.Host is { } host) Host(findings, $"spec.rules[{i}].host", host);
             var paths = rule.Http?.Paths ?? [];
-            findings.Require(paths.Count > 0, $"spec.rules[{i}].http.paths", "needs at least one path");
+            findings.Require(paths.Count > 0 || rule.Http is null, $"spec.rules[{i}].http.paths", "needs at least one path");
             for (var j = 0; j < paths.Count; j++)
             {
                 findings.Require(paths[j].Path.StartsWith('/'), $"spec.rules[{i}].http.paths[{j}].path", "must start with /");
@@ -145,7 +146,7 @@ static class ServiceValidation
     {
         if (backend is { Service.Name: "" })
         {
-            if (backend.OtherFields?.ContainsKey("resource") == true) findings.Supported(false, $"{path}.service", "is required", "is not set, and other backends are not supported: requests get 503");
+            if (backend.OtherFields?.ContainsKey("resource") == true) findings.Supported(false, $"{path}.service", "is not set, and other backends are not supported: requests get 503");
             else findings.Add($"{path}.service", "is required");
             return;
         }

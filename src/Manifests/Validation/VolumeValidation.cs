@@ -13,7 +13,7 @@ static class VolumeValidation
         Names.Label(findings, $"{path}.name", volume.Name);
         var sources = new object?[] { volume.EmptyDir, volume.HostPath, volume.ConfigMap, volume.Secret, volume.DownwardApi, volume.Projected, volume.PersistentVolumeClaim }.Count(each => each is not null);
         findings.Require(sources <= 1, path, "has more than one source; keep one");
-        if (volume.HostPath is { } relative && PodValidation.IsRelative(relative.Path)) findings.Supported(false, $"{path}.hostPath.path", "must be an absolute path without ..", "is not an absolute path, so no node starts the pod");
+        if (volume.HostPath is { } relative && PodValidation.IsRelative(relative.Path)) findings.Supported(false, $"{path}.hostPath.path", "is not an absolute path, so no node starts the pod");
         else if (volume.HostPath is { } host) findings.Require(PodValidation.IsAbsolute(host.Path), $"{path}.hostPath.path", "must be an absolute path without ..");
         if (volume.EmptyDir is { } empty) findings.Require(empty.Medium is null or "" or "Memory", $"{path}.emptyDir.medium", "must be empty or Memory");
         if (volume.PersistentVolumeClaim is { } claim) Names.Subdomain(findings, $"{path}.persistentVolumeClaim.claimName", claim.ClaimName);

@@ -59,8 +59,9 @@ static class WorkloadValidation
     {
         Template(findings, replicas: null, spec.Selector, spec.Template);
         Kept(findings, spec.MinReadySeconds, spec.RevisionHistoryLimit);
-        Strategy(findings, spec.UpdateStrategy.Type, spec.UpdateStrategy.RollingUpdate);
         var rolling = spec.UpdateStrategy.RollingUpdate;
+        findings.Supported(rolling is null || spec.UpdateStrategy.Type != UpdateStrategyType.OnDelete,
+            "spec.updateStrategy.rollingUpdate", "is ignored when the type is OnDelete");
         Count(findings, "spec.updateStrategy.rollingUpdate.maxSurge", rolling?.MaxSurge);
         Count(findings, "spec.updateStrategy.rollingUpdate.maxUnavailable", rolling?.MaxUnavailable);
         if (rolling is null) return;

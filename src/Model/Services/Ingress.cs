@@ -39,8 +39,8 @@ public sealed record IngressTls : Extensible
     /// <summary>The hosts, wildcards among them; all hosts of the rules when there are none.</summary>
     public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
 
-    /// <summary>A Secret of type kubernetes.io/tls in the same namespace.</summary>
-    public required string SecretName { get; init; }
+    /// <summary>A Secret of type kubernetes.io/tls in the same namespace; empty for none.</summary>
+    public string SecretName { get; init => field = value ?? ""; } = "";
 }
 
 public sealed record IngressRule : Extensible

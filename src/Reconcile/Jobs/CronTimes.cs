@@ -11,7 +11,8 @@ sealed class CronTimes(CronJob cron)
 {
     const int DayOfMonth = 2, DayOfWeek = 4, Fields = 5;
 
-    readonly IReadOnlyList<CronExpression> _schedules = Parsed(cron.Spec.Schedule);
+    readonly IReadOnlyList<CronExpression> _schedules = Parsed(CronText.WithoutLargeSteps(cron.Spec.Schedule));
+    readonly TimeSpan? _interval = CronText.IntervalOf(cron.Spec.Schedule);
     readonly TimeZoneInfo _zone = cron.Spec.TimeZone is { } name && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var found) ? found : TimeZoneInfo.Utc;
 
     /// <summary>The last time that is due and has had no job; null when there is none.</summary>
@@ -19,6 +20,7 @@ sealed class CronTimes(CronJob cron)
     {
         if ((cron.Status.LastScheduleTime ?? cron.Metadata.CreationTimestamp) is not { } since || since >= now) return null;
         if (NextAfter(since) is not { } first || first > now) return null;
+        if (_interval is { } interval) return NextAfter(now) - interval;
 
         // Years may have been missed: the last time is looked for backwards, in ever longer stretches.
         for (var span = TimeSpan.FromHours(1); ; span *= 4)
@@ -30,7 +32,10 @@ sealed class CronTimes(CronJob cron)
         }
     }
 
-    public DateTimeOffset? NextAfter(DateTimeOffset now) => _schedules.Select(each => each.GetNextOccurrence(now, _zone)?.ToUniversalTime()).Min();
+    public DateTimeOffset? NextAfter(DateTimeOffset now) =>
+        _interval is { Ticks: > 0 } interval && (cron.Status.LastScheduleTime ?? cron.Metadata.CreationTimestamp) is { } since
+            ? since.AddTicks(((long.Max(0, (now - since).Ticks) / interval.Ticks) + 1) * interval.Ticks)
+            : _schedules.Select(each => each.GetNextOccurrence(now, _zone)?.ToUniversalTime()).Min();
 
     static IReadOnlyList<CronExpression> Parsed(string schedule)
     {
@@ -42,7 +47,7 @@ sealed class CronTimes(CronJob cron)
         }
         catch (CronFormatException)
         {
-            return []; // admission refuses it, so that none is stored
+            return []; // an interval; admission rejects anything else
         }
 
         CronExpression With(int anyOf) => CronExpression.Parse(string.Join(' ', fields.Select((field, at) => at == anyOf ? "*" : field)), CronFormat.Standard);

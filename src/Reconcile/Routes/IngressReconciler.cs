@@ -52,6 +52,7 @@ public static class IngressReconciler
 
     static IEnumerable<string> WithoutCertificate(ClusterState state, Ingress ingress) =>
         from tls in ingress.Spec.Tls
+        where tls.SecretName.Length > 0
         let secret = state.Find<Secret>(Secret.KindName, ingress.Namespace, tls.SecretName)
         where secret?.Type != SecretTypes.Tls
         select secret is null ? $"there is no secret {tls.SecretName} with a certificate" : $"secret {tls.SecretName} is of type {secret.Type}, not {SecretTypes.Tls}";

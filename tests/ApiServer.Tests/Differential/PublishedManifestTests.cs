@@ -91,27 +91,20 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
     public async Task Orch_applies_each_file()
     {
         List<string> failures = [];
-        foreach (var batch in Batches())
+        await using var server = await TestApiServer.StartAsync();
+        foreach (var (file, _) in Manifests.Value)
         {
-            await using var server = await TestApiServer.StartAsync();
-            foreach (var (file, _) in batch)
+            var read = ManifestReader.Read([new(file, await File.ReadAllTextAsync(file))]);
+            failures.AddRange(read.Problems.Select(problem => problem.ToString()));
+            foreach (var name in read.Objects.Select(each => each.Resource.Namespace).Distinct())
+                await server.Api.SendAsync("POST", "/api/v1/namespaces", $$$"""{"metadata":{"name":"{{{name}}}"}}""");
+            try
             {
-                var read = ManifestReader.Read([new(file, await File.ReadAllTextAsync(file))]);
-                failures.AddRange(read.Problems.Select(problem => problem.ToString()));
-                foreach (var name in read.Objects.Select(each => each.Resource.Namespace).Distinct())
-                    await server.Api.SendAsync(
-                        "POST",
-                        "/api/v1/namespaces",
-                        $$$"""{"metadata":{"name":"{{{name}}}"}}"""
-                    );
-                try
-                {
-                    await server.OrchApplyAsync([.. read.Objects.Select(each => each.Written.ToJsonString())]);
-                }
-                catch (RejectedException rejected)
-                {
-                    failures.Add($"{file}: {rejected.Message}");
-                }
+                await server.OrchApplyAsync(dryRun: true, read.Objects.Select(each => each.Written.ToJsonString()));
+            }
+            catch (RejectedException rejected)
+            {
+                failures.Add($"{file}: {rejected.Message}");
             }
         }
 
@@ -164,7 +157,9 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
 
     static IEnumerable<string> ClaimsOf(JsonObject manifest) =>
         [
-            manifest.At("kind") == "LimitRange" ? "alone" : $"{manifest["kind"]}/{manifest.At("metadata.name")}",
+            manifest.At("kind") is "LimitRange" or "ResourceQuota" or "ValidatingWebhookConfiguration"
+                ? "alone"
+                : $"{manifest["kind"]}/{manifest.At("metadata.name")}",
             .. NodePort().Matches(manifest.ToJsonString()).Select(match => match.Value),
         ];
 

@@ -12,6 +12,8 @@ public sealed class CronTests
     [InlineData("0 3 1,15 * 1", "2030-01-01 03:00")]
     [InlineData("0 3 15 * 1", "2030-01-07 03:00")]
     [InlineData("0 3 3 * 1", "2030-01-03 03:00")]
+    [InlineData("*/60 3/24 15 * *", "2030-01-15 03:00")]
+    [InlineData("@every 49h30m", "2030-01-03 01:30")]
     [InlineData("0 3 15 * *", "2030-01-15 03:00")]
     [InlineData("0 3 * * 1", "2030-01-07 03:00")]
     [InlineData("@yearly", "2031-01-01 00:00")]
