@@ -28,7 +28,7 @@ public sealed class LogTests : RunningPod
     public async Task A_log_is_followed_over_a_websocket_until_the_client_closes(string protocol, string message)
     {
         using var socket = await ConnectAsync($"{Web}/log?follow=true", protocol);
-        Assert.Equal([], await ReceiveAsync(socket));
+        Assert.Equal(0, (await ReceiveAsync(socket))?.Length);
         Node.Log.Writer.TryWrite("late\n");
         Assert.Equal(System.Text.Encoding.ASCII.GetBytes(message), await ReceiveAsync(socket));
 
