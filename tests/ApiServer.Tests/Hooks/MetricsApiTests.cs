@@ -7,7 +7,6 @@ using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Store;
 using Orchestrator.Testing;
-using Orchestrator.Testing.Clusters;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Hooks.Registrations;
 
