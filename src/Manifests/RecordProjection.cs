@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Manifests.Validation;
@@ -17,12 +19,19 @@ public static class RecordProjection
 {
     /// <param name="document">Decoded, in any version of the CRD. The record keeps that apiVersion.</param>
     /// <param name="own">The built-in definition of the kind.</param>
+    /// <param name="crd">The schema of the document's version; null once the CRD is deleted.</param>
     /// <returns>Also the fields that our controllers ignore without harm.</returns>
-    public static (Resource Record, IReadOnlyList<string> Ignored) Of(JsonObject document, ResourceDefinition own)
+    public static (Resource Record, IReadOnlyList<string> Ignored) Of(
+        JsonObject document,
+        ResourceDefinition own,
+        StructuralSchema? crd
+    )
     {
         List<Problem> problems = [],
             warnings = [];
-        var text = JsonText.Read("", Encoding.UTF8.GetBytes(WithoutNotes(document)!.ToJsonString())); // an object stays one
+        var input = WithoutNotes(document)!; // an object stays one
+        RemoveUnknownDefaults(input, own.RecordOf(), crd);
+        var text = JsonText.Read("", Encoding.UTF8.GetBytes(input.ToJsonString()));
         var read = new SchemaCheck(problems, warnings, own) { TakesSystemFields = true }.CheckDocument(text, "") ?? [];
         Defaults.Fill(read, own.RecordOf().Type);
         read["metadata"] = document["metadata"]?.DeepClone();
@@ -65,6 +74,30 @@ public static class RecordProjection
 
     internal static string Explain(IReadOnlyList<string> paths) =>
         $"{paths[0]}: this value is not supported by the built-in controller";
+
+    /// <summary>
+    /// A newer CRD adds fields to every object by their defaults, which keep the earlier behaviour. Taking those for
+    /// unsupported settings would turn the object off, and so stop the renewal of certificates.
+    /// </summary>
+    static void RemoveUnknownDefaults(JsonNode? node, JsonTypeInfo record, StructuralSchema? schema)
+    {
+        if (node is JsonArray items && record.ElementType is { } element)
+        {
+            foreach (var item in items)
+                RemoveUnknownDefaults(item, Field.SchemaOf(element), schema?.Items);
+        }
+        else if (node is JsonObject fields && record.Kind == JsonTypeInfoKind.Object && schema is not null)
+        {
+            foreach (var (name, value) in fields.ToList())
+            {
+                var field = schema.ForField(name);
+                if (Field.Find(record, name) is { } property)
+                    RemoveUnknownDefaults(value, Field.SchemaOf(Field.TypeOf(property)), field);
+                else if (field?.Default is { } standard && JsonNode.DeepEquals(standard, value))
+                    fields.Remove(name);
+            }
+        }
+    }
 
     /// <summary>Without keys that would pass for the server's own notes. They stay in the source.</summary>
     static JsonNode? WithoutNotes(JsonNode? node) =>

@@ -33,7 +33,7 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
             };
         if (
             SourceForm.SpecOf(resource) is not { } spec
-            || draft.Registry.FindFor(resource)?.Custom is null
+            || draft.Registry.FindFor(resource) is not { Custom: not null } defined
             || draft.Registry.BuiltIn.FindByStorageName(resource.Key.Kind) is not { } own
             || !ControllerSwitches.IsOn(draft.State, own.Group)
             || !IsOurs(draft.State, resource)
@@ -42,7 +42,7 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
         var warnings = spec.WhyUnsupported() is { } why
             ? [why]
             : RecordProjection
-                .Of(SourceForm.JsonOf(resource), own)
+                .Of(SourceForm.JsonOf(resource), own, defined.Schema.Structural)
                 .Ignored.Select(path => $"{path}: is stored but has no effect here");
         return write with { Warnings = [.. write.Warnings, .. warnings] };
     }

@@ -40,7 +40,7 @@ public sealed partial class ObjectCodec
     Resource StoreCustom(JsonObject document, Resource? live)
     {
         var stored = registry.BuiltIn.FindByStorageName(served.StorageName) is { } own
-            ? RecordProjection.Of(document, own).Record
+            ? RecordProjection.Of(document, own, served.Schema.Structural).Record
             : (Resource)document.Deserialize(ModelJson.SchemaOf<Unstructured>())!; // it is an object
         return stored with
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
@@ -229,6 +230,31 @@ public sealed class ExtendedKindTests : IAsyncLifetime
                 "spec.autoAssign"
             )
         );
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(", renewalInformationSource: None", false)]
+    public async Task A_default_of_a_newer_definition_does_not_turn_an_issuer_off(string more, bool isOn)
+    {
+        const string Acme =
+            "{type: object, x-kubernetes-preserve-unknown-fields: true, "
+            + "properties: {renewalInformationSource: {type: string, default: ARI}}}";
+        var version = Version("v1", WithSpec($"{{type: object, properties: {{acme: {Acme}}}}}"));
+        await _server.OrchApplyAsync(Crd("cert-manager.io", version, "ClusterIssuer", "{spec: {scope: Cluster}}"));
+
+        var outcome = await _server.OrchApplyAsync(
+            Custom(
+                "cert-manager.io/v1",
+                $"spec: {{acme: {{server: 'https://acme.invalid', privateKeySecretRef: {{name: a}}{more}}}}}",
+                kind: "ClusterIssuer"
+            )
+        );
+
+        Assert.Equal(isOn, outcome.Decision.Steps[0].Warnings.Count == 0);
+        Assert.Equal(isOn, State.All<ClusterIssuer>(ClusterIssuer.KindName).Single().Spec.Acme?.Server.Length > 0);
+        var shown = await _server.Api.GetAsync("/apis/cert-manager.io/v1/clusterissuers/a");
+        Assert.Equal(isOn ? "ARI" : "None", shown.At("spec.acme.renewalInformationSource"));
     }
 
     [Fact]
