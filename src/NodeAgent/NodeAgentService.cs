@@ -42,7 +42,11 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
         PodPlaces places = new(data, options.RunDirectory);
         PodRuntimes runtimes = new(options.RuntimeHandlerDirectory, places);
-        OciRuntime runtime = new(options.RuntimeProgram, Path.Combine(options.RunDirectory, "runtime"), runtimes.OfContainer);
+        OciRuntime runtime = new(
+            options.RuntimeProgram,
+            Path.Combine(options.RunDirectory, "runtime"),
+            runtimes.OfContainer
+        );
         using PolicyFilter policies = new(home, time, log);
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
@@ -57,7 +61,14 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
         PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
-            runtime, new ProbeRunner(home, runtime, time), upstream, policies, ports, CniOf(options, home, places), journal, fences,
+            runtime,
+            new ProbeRunner(home, runtime, time),
+            upstream,
+            policies,
+            ports,
+            CniOf(options, home, places),
+            journal,
+            fences,
             runtimes, services, time);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);

@@ -9,7 +9,10 @@ namespace Orchestrator.Reconcile;
 /// <summary>The built-in admission of pods. Reconcilers use it too, to see what their pods will be.</summary>
 public static class PodAdmission
 {
-    /// <summary>Adds its token, what its priority and runtime classes give it, the gate of its dependencies and the defaults of LimitRanges. Idempotent.</summary>
+    /// <summary>
+    /// Adds its token, what its priority and runtime classes give it, the gate of its dependencies and the defaults of
+    /// LimitRanges. Idempotent.
+    /// </summary>
     public static Pod Mutate(ClusterState state, Pod pod)
     {
         var priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName));

@@ -88,13 +88,18 @@ public sealed class ApplyTests
     }
 
     [Fact]
-    public void A_pod_runs_as_it_was_started()
+    public void A_pod_can_change_its_image_but_not_its_command()
     {
         var live = Assert.IsType<ToCreate>(Apply.Decide(Pod("web:1"), null)).Resource;
-        Assert.Equal("spec", Assert.IsType<Impossible>(Apply.Decide(Pod("web:2"), live)).Problems[0].Path);
+        Assert.IsType<ToUpdate>(Apply.Decide(Pod("web:2"), live));
+        Assert.Equal("spec", Assert.IsType<Impossible>(Apply.Decide(Pod("web:1", "other"), live)).Problems[0].Path);
         Assert.IsType<Unchanged>(Apply.Decide(Pod("web:1"), live));
 
-        static ManifestObject Pod(string image) => Read($"{{apiVersion: v1, kind: Pod, metadata: {{name: web}}, spec: {{containers: [{{name: web, image: '{image}'}}]}}}}");
+        static ManifestObject Pod(string image, string command = "serve") =>
+            Read(
+                "{apiVersion: v1, kind: Pod, metadata: {name: web}, "
+                    + $"spec: {{containers: [{{name: web, image: '{image}', command: [{command}]}}]}}}}"
+            );
     }
 
     static ManifestObject Service(params string[] fields) => Read($"{{apiVersion: v1, kind: Service, metadata: {{name: web}}, spec: {{{string.Join(", ", fields)}}}}}");

@@ -32,7 +32,9 @@ public sealed class AdmissionChain
     readonly AdmissionContext _context;
     readonly List<WriteProblem> _problems;
 
-    /// <summary>With the namespaces, ServiceAccounts, LimitRanges and classes of the request, which hold for all of its objects.</summary>
+    /// <summary>
+    /// With the namespaces, ServiceAccounts, LimitRanges and classes of the request, which hold for all of its objects.
+    /// </summary>
     readonly ClusterState _policies;
 
     /// <summary>With the Services of the steps so far, so that no two get one address.</summary>

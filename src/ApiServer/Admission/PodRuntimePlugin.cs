@@ -7,7 +7,9 @@ using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.ApiServer.Admission;
 
-/// <summary>Validates RuntimeClasses, holds controllers' pods to them, and holds a resized pod to its LimitRanges.</summary>
+/// <summary>
+/// Validates RuntimeClasses, holds controllers' pods to them, and holds a resized pod to its LimitRanges.
+/// </summary>
 sealed class PodRuntimePlugin : IAdmissionPlugin
 {
     public WriteStep Validate(Draft draft, WriteStep write)

@@ -36,7 +36,8 @@ static class PodLookup
         return spec.Containers is [var only]
             ? only.Name
             : throw ApiException.BadRequest(
-                $"a container name must be specified for pod {pod.Name}, choose one of: [{string.Join(' ', spec.AllContainers().Select(container => container.Name))}]"
+                $"a container name must be specified for pod {pod.Name}, choose one of: "
+                    + $"[{string.Join(' ', spec.AllContainers().Select(container => container.Name))}]"
             );
     }
 

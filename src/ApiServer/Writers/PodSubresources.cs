@@ -3,7 +3,9 @@ using Orchestrator.Manifests.Validation;
 
 namespace Orchestrator.ApiServer.Writers;
 
-/// <summary>A write to <c>ephemeralcontainers</c> or <c>resize</c> sends a whole pod, of which only one part counts.</summary>
+/// <summary>
+/// A write to <c>ephemeralcontainers</c> or <c>resize</c> sends a whole pod, of which only one part counts.
+/// </summary>
 static class PodSubresources
 {
     static readonly string[] Lists = ["initContainers", "containers"];

@@ -56,7 +56,14 @@ sealed partial class AgentSession(
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        using var feed = new PodFeed(store, tokens, session.Node, incoming.Current.Hello.TakesChanges, _outgoing.Writer, clock)
+        using var feed = new PodFeed(
+            store,
+            tokens,
+            session.Node,
+            incoming.Current.Hello.TakesChanges,
+            _outgoing.Writer,
+            clock
+        )
         {
             KnowsRuntimeClasses = incoming.Current.Hello.KnowsRuntimeClasses,
         };
@@ -178,7 +185,9 @@ sealed partial class AgentSession(
             .ToLookup(each => IsConditional(each.Second.Result));
         var operations = valid[false].SelectMany(each => each.Second.Result).ToList();
         // Deletions by themselves: a disk that is almost full still takes them.
-        var writes = operations.GroupBy(operation => operation is Delete).Select(kind => WriteAllAsync(session, [.. kind], token))
+        var writes = operations
+            .GroupBy(operation => operation is Delete)
+            .Select(kind => WriteAllAsync(session, [.. kind], token))
             .Concat(valid[true].Select(each => WriteConditionalAsync(session, each.First, each.Second.Result, token)));
         await Task.WhenAll(writes.Concat(read)); // a report that says what it may not ends the session, but keeps no other from being heard
     }
@@ -186,8 +195,15 @@ sealed partial class AgentSession(
     static bool IsConditional(IReadOnlyList<Operation> operations) =>
         operations is [UpdateStatus { Resource.Metadata.ResourceVersion: not null }, ..];
 
-    /// <summary>The status of a pod with readiness gates is merged again after each conflict with another writer.</summary>
-    async Task WriteConditionalAsync(NodeSession session, PodReport report, IReadOnlyList<Operation> operations, CancellationToken token)
+    /// <summary>
+    /// The status of a pod with readiness gates is merged again after each conflict with another writer.
+    /// </summary>
+    async Task WriteConditionalAsync(
+        NodeSession session,
+        PodReport report,
+        IReadOnlyList<Operation> operations,
+        CancellationToken token
+    )
     {
         while (operations.Count > 0 && !await WriteAsync(session, operations, token))
         {

@@ -74,7 +74,10 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     }
 
     bool IsHeldBack(Pod pod) =>
-        !KnowsRuntimeClasses && RuntimeClass.KeyOf(pod.Spec) is not null && pod.Status.StartTime is null && !pod.IsBeingDeleted();
+        !KnowsRuntimeClasses
+        && RuntimeClass.KeyOf(pod.Spec) is not null
+        && pod.Status.StartTime is null
+        && !pod.IsBeingDeleted();
 
     static long NewestService(ClusterState state, IEnumerable<Pod> pods) =>
         pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<Service>(Service.KindName, name))

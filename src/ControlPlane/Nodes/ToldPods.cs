@@ -39,7 +39,10 @@ sealed class ToldPods(bool takesChanges)
 
     static Pod? On(string node, Resource? resource) => resource is Pod pod && IsOn(node, pod) ? pod : null;
 
-    /// <summary>Spec and metadata, and of the status what others write for the agent to act on. Objects are never changed, so that one and the same says the same.</summary>
+    /// <summary>
+    /// Spec and metadata, and of the status what others write for the agent to act on. Objects are never changed, so
+    /// that one and the same says the same.
+    /// </summary>
     static bool IsSame(Pod was, Pod pod) => ReferenceEquals(was, pod)
         || (ReferenceEquals(was.Spec, pod.Spec)
             && was.Status.Conditions.Find(PodConditions.PodScheduled) == pod.Status.Conditions.Find(PodConditions.PodScheduled)
@@ -50,7 +53,10 @@ sealed class ToldPods(bool takesChanges)
 
     /// <summary>A terminal phase beside containers that have not ended, as when a client writes it.</summary>
     static bool IsEndedEarly(Pod pod) => pod.IsTerminal()
-        && (pod.Status.ContainerStatuses.Count == 0 || pod.Status.ContainerStatuses.Any(each => each.State.Terminated is null));
+        && (
+            pod.Status.ContainerStatuses.Count == 0
+            || pod.Status.ContainerStatuses.Any(each => each.State.Terminated is null)
+        );
 
     // A new status leaves the parts of the metadata the very same objects, which costs less to see.
     static bool IsSame(ObjectMeta was, ObjectMeta now) => was == now || ModelJson.Same(was, now);

@@ -4,7 +4,9 @@ using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Manifests.Validation;
 
-/// <summary>The rules for a pod's namespaces, runtime, security modules, kernel parameters and mount propagation.</summary>
+/// <summary>
+/// The rules for a pod's namespaces, runtime, security modules, kernel parameters and mount propagation.
+/// </summary>
 static partial class PodIsolationValidation
 {
     const int MaxSysctlLength = 253;
@@ -71,9 +73,11 @@ static partial class PodIsolationValidation
                 continue;
             }
 
-            // Kubernetes rejects a parameter of a namespace that the pod shares with the node, and leaves others to the node.
+            // Kubernetes rejects a parameter of a namespace that the pod shares with the node, and leaves others to the
+            // node.
             var message =
-                $"\"{sysctl.Name}\" is no parameter of the pod's own namespaces; those are net.* (without hostNetwork), kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*";
+                $"\"{sysctl.Name}\" is no parameter of the pod's own namespaces; those are "
+                + "net.* (without hostNetwork), kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*";
             if (sysctl.IsNamespaced(new PodSpec()))
                 findings.Require(sysctl.IsNamespaced(spec), at, message);
             else

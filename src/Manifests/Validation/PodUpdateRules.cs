@@ -8,16 +8,21 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Manifests.Validation;
 
-/// <summary>What may change in the spec of an existing pod, through the pod itself and through each subresource.</summary>
+/// <summary>
+/// What may change in the spec of an existing pod, through the pod itself and through each subresource.
+/// </summary>
 public static class PodUpdateRules
 {
     public const string EphemeralContainers = "ephemeralcontainers";
     public const string Resize = "resize";
 
     const string Immutable =
-        "Forbidden: pod updates may not change fields other than images, activeDeadlineSeconds, tolerations and scheduling gates; delete the pod and apply it again, or have a Deployment make new ones";
+        "Forbidden: pod updates may not change fields other than images, activeDeadlineSeconds, tolerations and "
+        + "scheduling gates; delete the pod and apply it again, or have a Deployment make new ones";
 
-    /// <summary>Whether the first release stored the pod. It dropped fields that the pod's manifest may still have.</summary>
+    /// <summary>
+    /// Whether the first release stored the pod. It dropped fields that the pod's manifest may still have.
+    /// </summary>
     public static bool MayLackFields(Pod live) =>
         !live.FollowsKubernetes() && live.Spec.OtherFields is null && AddedSettings.Of(live.Spec).Length == 0;
 
@@ -203,7 +208,8 @@ public static class PodUpdateRules
     static JsonNode? Defaulted(PodSpec spec)
     {
         var schema = UpstreamSchemas.Find("v1", Pod.KindName)!; // it is built in
-        var json = ObjectDecoder.Decode(JsonNode.Parse(ModelJson.Encode(new Pod { Spec = spec }))!.AsObject(), schema); // a record is an object
+        // A record is an object.
+        var json = ObjectDecoder.Decode(JsonNode.Parse(ModelJson.Encode(new Pod { Spec = spec }))!.AsObject(), schema);
         UpstreamDefaults.Apply(json, schema);
         return json["spec"];
     }

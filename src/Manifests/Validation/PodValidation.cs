@@ -40,7 +40,11 @@ static class PodValidation
         PodResourceValidation.Check(findings, path, spec);
         EphemeralContainerValidation.Check(findings, path, spec);
         for (var i = 0; i < spec.ReadinessGates.Count; i++)
-            Names.LabelName(findings, $"{path}.readinessGates[{i}].conditionType", spec.ReadinessGates[i].ConditionType);
+            Names.LabelName(
+                findings,
+                $"{path}.readinessGates[{i}].conditionType",
+                spec.ReadinessGates[i].ConditionType
+            );
         findings.Unique(containers, each => each.Container.Name, i => $"{PathOf(i)}.name");
         for (var i = 0; i < init; i++)
         {

@@ -15,7 +15,9 @@ static class CapabilitySet
     static readonly string[] Defaults =
         ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"];
 
-    /// <summary>What containerd gives beyond those, but for NET_RAW: with it a pod could forge packets past NetworkPolicies.</summary>
+    /// <summary>
+    /// What containerd gives beyond those, but for NET_RAW: with it a pod could forge packets past NetworkPolicies.
+    /// </summary>
     static readonly string[] KubernetesDefaults = [.. Defaults, "AUDIT_WRITE", "MKNOD"];
 
     /// <summary>The names without CAP_, sorted.</summary>
@@ -24,7 +26,11 @@ static class CapabilitySet
     {
         List<string> add = [.. (context?.Capabilities?.Add ?? []).Select(Read)], drop = [.. (context?.Capabilities?.Drop ?? []).Select(Read)];
         // What is said of all comes before what is said of one, and taking away after adding, as under containerd.
-        var begun = drop.Contains(All) ? [] : add.Contains(All) ? Available() : asKubernetes ? KubernetesDefaults : Defaults;
+        var begun =
+            drop.Contains(All) ? []
+            : add.Contains(All) ? Available()
+            : asKubernetes ? KubernetesDefaults
+            : Defaults;
         var set = context?.Privileged == true ? Available() : begun.Union(add).Except([All, .. drop]);
         return [.. set.Order(StringComparer.Ordinal)];
     }
@@ -37,8 +43,11 @@ static class CapabilitySet
         {
             ["bounding"] = OciConfig.Texts(names),
             ["effective"] = OciConfig.Texts(uid == 0 ? names : []),
-            // The exec clears these for such a process, but without them no_new_privs would void its program's file capabilities.
-            ["permitted"] = OciConfig.Texts(uid == 0 || asKubernetes || context?.Capabilities?.Add.Count > 0 ? names : []),
+            // The exec clears these for such a process, but without them no_new_privs would void its program's file
+            // capabilities.
+            ["permitted"] = OciConfig.Texts(
+                uid == 0 || asKubernetes || context?.Capabilities?.Add.Count > 0 ? names : []
+            ),
             ["inheritable"] = new JsonArray(),
             ["ambient"] = new JsonArray(),
         };

@@ -17,8 +17,14 @@ static class ContainerProcess
         var container = place.Container;
         var image = place.Image.Content.Process;
         // [""] is how a Dockerfile clears the entrypoint of its base image.
-        var entrypoint = container.Command.Count > 0 ? container.Command.Select(scope.Expand) : image.Entrypoint is null or [""] ? [] : image.Entrypoint;
-        var arguments = container.Args.Count > 0 ? container.Args.Select(scope.Expand) : container.Command.Count > 0 ? [] : image.Cmd ?? [];
+        var entrypoint =
+            container.Command.Count > 0 ? container.Command.Select(scope.Expand)
+            : image.Entrypoint is null or [""] ? []
+            : image.Entrypoint;
+        var arguments =
+            container.Args.Count > 0 ? container.Args.Select(scope.Expand)
+            : container.Command.Count > 0 ? []
+            : image.Cmd ?? [];
         List<string> all = [.. entrypoint, .. arguments];
         return all.Count > 0 ? all : throw new InvalidOperationException($"image {place.Image.Name} names no program, and the container gives no command");
     }
@@ -27,7 +33,11 @@ static class ContainerProcess
     /// <exception cref="Contents.MissingContentException">A ConfigMap or Secret, or a key of one, is not there.</exception>
     public static (IReadOnlyDictionary<string, string> All, VariableScope Scope) Environment(ContainerPlace place)
     {
-        Dictionary<string, string> all = new() { ["PATH"] = OciConfig.DefaultPath, ["HOSTNAME"] = PodEtc.KernelHostname(place.Pod) };
+        Dictionary<string, string> all = new()
+        {
+            ["PATH"] = OciConfig.DefaultPath,
+            ["HOSTNAME"] = PodEtc.KernelHostname(place.Pod),
+        };
         if (place.Container.Tty)
             all["TERM"] = "xterm"; // as in Docker and containerd
         foreach (var pair in place.Image.Content.Process.Env ?? [])

@@ -12,7 +12,13 @@ static class MountList
     public const string HostSharedMemory = "/dev/shm";
 
     /// <param name="mounts">Each before those inside it.</param>
-    public static JsonArray Json(IReadOnlyList<ContainerMount> mounts, string sharedMemory, bool privileged, bool mapsIds, bool allowsSetuid)
+    public static JsonArray Json(
+        IReadOnlyList<ContainerMount> mounts,
+        string sharedMemory,
+        bool privileged,
+        bool mapsIds,
+        bool allowsSetuid
+    )
     {
         var sysAccess = privileged ? "rw" : "ro";
         // Mapped, files of the node's root are those of the pod's root. A mount below is shown as it is: with owners that the pod does not have.
@@ -20,7 +26,16 @@ static class MountList
         JsonObject[] defaults =
         [
             Mount("/proc", "proc", "proc", "nosuid", "noexec", "nodev"),
-            Mount("/dev", "tmpfs", "tmpfs", "nosuid", privileged ? "exec" : "noexec", "strictatime", "mode=755", "size=65536k"),
+            Mount(
+                "/dev",
+                "tmpfs",
+                "tmpfs",
+                "nosuid",
+                privileged ? "exec" : "noexec",
+                "strictatime",
+                "mode=755",
+                "size=65536k"
+            ),
             Mount("/dev/pts", "devpts", "devpts", "nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"),
             Mount("/dev/shm", "bind", sharedMemory, ["rbind", "rprivate", "nosuid", "noexec", "nodev", .. mapped]),
             Mount("/dev/mqueue", "mqueue", "mqueue", "nosuid", "noexec", "nodev"),
@@ -31,7 +46,8 @@ static class MountList
         var taken = mounts.Select(mount => Path.GetFullPath(mount.Destination, "/").TrimEnd('/')).ToHashSet();
         return [.. defaults.Where(mount => !IsReplaced($"{mount["destination"]}")), .. mounts.Select(Bind)];
 
-        bool IsReplaced(string path) => taken.Contains(path) || (taken.Contains("/dev") && path.StartsWith("/dev/", StringComparison.Ordinal));
+        bool IsReplaced(string path) =>
+            taken.Contains(path) || (taken.Contains("/dev") && path.StartsWith("/dev/", StringComparison.Ordinal));
 
         JsonObject Bind(ContainerMount mount)
         {

@@ -85,7 +85,11 @@ static class OciConfig
                 ["args"] = Texts(ContainerProcess.Arguments(place, scope)),
                 ["env"] = Texts(environment.Select(pair => $"{pair.Key}={pair.Value}")),
                 ["cwd"] = ContainerProcess.WorkingDirectory(place),
-                ["capabilities"] = CapabilitySet.Json(place.Container.SecurityContext, user.Uid, place.Pod.FollowsKubernetes()),
+                ["capabilities"] = CapabilitySet.Json(
+                    place.Container.SecurityContext,
+                    user.Uid,
+                    place.Pod.FollowsKubernetes()
+                ),
                 ["oomScoreAdj"] = int.Max(
                     place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory))),
                 ["rlimits"] = ResourceLimits.OfProcess(privileged),
@@ -93,7 +97,12 @@ static class OciConfig
             },
             ["root"] = new JsonObject { ["path"] = place.Rootfs, ["readonly"] = place.Container.SecurityContext?.ReadOnlyRootFilesystem == true },
             ["mounts"] = MountList.Json(
-                place.Mounts, place.SharedMemory, privileged, mapsIds: place.UserNamespace is not null, allowsSetuid: place.Pod.FollowsKubernetes()),
+                place.Mounts,
+                place.SharedMemory,
+                privileged,
+                mapsIds: place.UserNamespace is not null,
+                allowsSetuid: place.Pod.FollowsKubernetes()
+            ),
             ["annotations"] = new JsonObject
             {
                 ["orchestrator/pod"] = $"{place.Pod.Namespace}/{place.Pod.Name}",
@@ -114,7 +123,8 @@ static class OciConfig
 
     public static JsonArray Namespaces(ContainerPlace place)
     {
-        JsonArray namespaces = place.Pod.Spec.HostPid && place.PidNamespace is null ? [] : [Namespace("pid", place.PidNamespace)];
+        JsonArray namespaces =
+            place.Pod.Spec.HostPid && place.PidNamespace is null ? [] : [Namespace("pid", place.PidNamespace)];
         namespaces.Add(Namespace("mount"));
         namespaces.Add(Namespace("cgroup"));
         foreach (var (type, path) in (ReadOnlySpan<(string, string?)>)

@@ -32,14 +32,21 @@ sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>
 
     /// <summary>The command line of the container's own runtime.</summary>
     public IReadOnlyList<string> Command(string id, params IEnumerable<string> arguments) =>
-        otherOf?.Invoke(id) is { } other ? [other.Program, "--root", other.Root, .. arguments] : [program, "--root", Root, .. arguments];
+        otherOf?.Invoke(id) is { } other
+            ? [other.Program, "--root", other.Root, .. arguments]
+            : [program, "--root", Root, .. arguments];
 
     /// <summary>Changes the limits of a running container.</summary>
     /// <param name="resources">As linux.resources of the runtime-spec.</param>
     /// <exception cref="IOException">The runtime or the kernel rejects them.</exception>
     public async Task UpdateAsync(string id, string resources, CancellationToken cancel)
     {
-        var result = await ExternalProgram.RunAsync(Command(id, "update", "--resources", "-", id), ShimTimeout, cancel, resources);
+        var result = await ExternalProgram.RunAsync(
+            Command(id, "update", "--resources", "-", id),
+            ShimTimeout,
+            cancel,
+            resources
+        );
         if (result.ExitCode != 0)
             throw new IOException(result.Output);
     }
@@ -59,7 +66,8 @@ sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>
 
     /// <summary>Starts a command inside a container for somebody who looks on: the program's three streams are the command's, signals go on to it, and its exit code is the command's.</summary>
     /// <exception cref="IOException">The runtime can't be started.</exception>
-    public Process BeginExec(string id, IReadOnlyList<string> command) => ExternalProgram.Start(Command(id, ["exec", id, .. command]));
+    public Process BeginExec(string id, IReadOnlyList<string> command) =>
+        ExternalProgram.Start(Command(id, ["exec", id, .. command]));
 
     /// <summary>The same with a terminal.</summary>
     /// <param name="processFile">The command as a process of the runtime-spec.</param>

@@ -5,8 +5,8 @@ using Orchestrator.Model.Pods;
 namespace Orchestrator.NodeAgent.Containers;
 
 /// <summary>
-/// The config.json of the container that holds a pod's shared PID namespace. The other containers see its process, so it
-/// has no more rights than the least of them, and no file but its program.
+/// The config.json of the container that holds a pod's shared PID namespace. The other containers see its process, so
+/// it has no more rights than the least of them, and no file but its program.
 /// </summary>
 static class PauseConfig
 {

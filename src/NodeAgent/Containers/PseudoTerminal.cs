@@ -33,7 +33,8 @@ sealed class PseudoTerminal : IDisposable
         SafeFileHandle master = new(SyscallException.Check(fd, "open", "/dev/ptmx"), ownsHandle: true);
         var name = new byte[nameBytes];
         SyscallException.Check(Libc.Unlockpt(master), "unlockpt", "a terminal");
-        if (Libc.PtsName(master, name, nameBytes) is not 0 and var errno) throw new SyscallException("ptsname_r", errno, "a terminal");
+        if (Libc.PtsName(master, name, nameBytes) is not 0 and var errno)
+            throw new SyscallException("ptsname_r", errno, "a terminal");
         return (new PseudoTerminal(master), System.Text.Encoding.ASCII.GetString(name).TrimEnd('\0'));
     }
 

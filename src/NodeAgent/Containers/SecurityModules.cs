@@ -5,7 +5,9 @@ using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Containers;
 
-/// <summary>Chooses a container's AppArmor profile and SELinux label. A privileged container gets no default one.</summary>
+/// <summary>
+/// Chooses a container's AppArmor profile and SELinux label. A privileged container gets no default one.
+/// </summary>
 static class SecurityModules
 {
     public const string DefaultProfile = "orch-default";
@@ -71,7 +73,8 @@ static class SecurityModules
     /// <param name="isEnabled">Whether the node has AppArmor.</param>
     public static string? AppArmorProfileOf(Pod pod, Container container, bool isEnabled)
     {
-        // The first release ran pods with the annotation unconfined, and a node without AppArmor must go on running them.
+        // The first release ran pods with the annotation unconfined, and a node without AppArmor must go on running
+        // them.
         var annotated =
             (isEnabled || pod.FollowsKubernetes())
             && pod.Metadata.Annotations.TryGetValue(AppArmorProfile.AnnotationPrefix + container.Name, out var text)
@@ -96,13 +99,16 @@ static class SecurityModules
 
     public static bool HasSeLinux() => File.Exists("/sys/fs/selinux/enforce");
 
-    /// <summary>Null where it asks for none. As in Kubernetes, the options mean nothing on a node without SELinux.</summary>
+    /// <summary>
+    /// Null where it asks for none. As in Kubernetes, the options mean nothing on a node without SELinux.
+    /// </summary>
     public static string? SeLinuxLabelOf(Pod pod, Container container, bool isEnabled)
     {
         var asked = container.SecurityContext?.SeLinuxOptions ?? pod.Spec.SecurityContext?.SeLinuxOptions;
         return !isEnabled || asked is null || asked.IsEmpty() || container.SecurityContext?.Privileged == true
             ? null
-            : $"{Or(asked.User, "system_u")}:{Or(asked.Role, "system_r")}:{Or(asked.Type, "container_t")}:{Or(asked.Level, "s0")}";
+            : $"{Or(asked.User, "system_u")}:{Or(asked.Role, "system_r")}:"
+                + $"{Or(asked.Type, "container_t")}:{Or(asked.Level, "s0")}";
 
         static string Or(string? given, string usual) => given is { Length: > 0 } ? given : usual;
     }

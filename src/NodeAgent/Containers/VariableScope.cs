@@ -2,8 +2,12 @@ using System.Text;
 
 namespace Orchestrator.NodeAgent.Containers;
 
-/// <summary>The variables that <c>$(NAME)</c> can refer to. Source: Kubernetes, "Define Dependent Environment Variables".</summary>
-/// <param name="AsKubelet">An unknown reference stays as it is up to its first parenthesis, with any reference inside it.</param>
+/// <summary>
+/// The variables that <c>$(NAME)</c> can refer to. Source: Kubernetes, "Define Dependent Environment Variables".
+/// </summary>
+/// <param name="AsKubelet">
+/// An unknown reference stays as it is up to its first parenthesis, with any reference inside it.
+/// </param>
 sealed record VariableScope(IReadOnlyDictionary<string, string> Known, bool AsKubelet = false)
 {
     /// <summary>Replaces $(NAME) where NAME is known; $$ is a dollar.</summary>

@@ -61,7 +61,11 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
     {
         null => variable.Value,
         { FieldRef: { } field } => PodFields.Read(Pod, field.FieldPath, PodIps, HostIp),
-        { ResourceFieldRef: { } resource } => PodFields.Read(Named(resource.ContainerName) ?? container, resource, DefaultLimits()),
+        { ResourceFieldRef: { } resource } => PodFields.Read(
+            Named(resource.ContainerName) ?? container,
+            resource,
+            DefaultLimits()
+        ),
         { ConfigMapKeyRef: { } map } => Text(Contents.Of(Pod, ConfigMap.KindName, map.Name, map.Key, map.Optional)),
         { SecretKeyRef: { } secret } => Text(Contents.Of(Pod, Secret.KindName, secret.Name, secret.Key, secret.Optional)),
         _ => null,
@@ -88,7 +92,8 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         Encoding.UTF8.GetBytes(item switch
         {
             { FieldRef: { } field } => PodFields.Read(Pod, field.FieldPath, PodIps, HostIp) ?? "",
-            { ResourceFieldRef: { } resource } when Named(resource.ContainerName) is { } container => PodFields.Read(container, resource, DefaultLimits()),
+            { ResourceFieldRef: { } resource } when Named(resource.ContainerName) is { } container =>
+                PodFields.Read(container, resource, DefaultLimits()),
             _ => "",
         }),
         item.Mode ?? mode));

@@ -11,13 +11,20 @@ using Orchestrator.NodeAgent.Syscalls;
 namespace Orchestrator.NodeAgent.Networking;
 
 /// <summary>
-/// Leads connections to ports of the node to the pods that asked for them (<c>hostPort</c>), from other machines, from pods and from the node itself, by 127.0.0.1 only where that is the <c>hostIP</c>. Pods see their clients.
-/// A table of its own, before that of the services, to which it leaves the addresses that those have on the nodes' link; it changes in one transaction.
+/// Leads connections to ports of the node to the pods that asked for them (<c>hostPort</c>), from other machines, from
+/// pods and from the node itself, by 127.0.0.1 only where that is the <c>hostIP</c>. Pods see their clients. A table of
+/// its own, before that of the services, to which it leaves the addresses that those have on the nodes' link; it
+/// changes in one transaction.
 /// </summary>
 /// <param name="unanswered">Hears of pods that connections are led to.</param>
 /// <param name="nameServer">Where the node answers its pods' questions for names, which no pod may take; null while it does not.</param>
 /// <param name="bridge">The interface to the pods.</param>
-sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, Func<IPAddress?> nameServer, string bridge) : IDisposable
+sealed class HostPorts(
+    NetworkNamespace home,
+    UnansweredConnections unanswered,
+    Func<IPAddress?> nameServer,
+    string bridge
+) : IDisposable
 {
     const string Table = "orch_hostports";
 
@@ -93,9 +100,13 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
     }
 
     bool HasLoopbackPorts() => _pods.Values.SelectMany(Of).Any(static port =>
-        IPAddress.TryParse(port.HostIP, out var own) && IPAddress.IsLoopback(own) && IpFamilies.Of(port.HostIP) == IpFamily.IPv4);
+        IPAddress.TryParse(port.HostIP, out var own)
+        && IPAddress.IsLoopback(own)
+        && IpFamilies.Of(port.HostIP) == IpFamily.IPv4
+    );
 
-    // On only while a port needs it and the table guards it: it would let pods reach the node's loopback (CVE-2020-8558).
+    // On only while a port needs it and the table guards it: it would let pods reach the node's loopback
+    // (CVE-2020-8558).
     void RouteLoopback(bool isOn) => home.Run(() =>
     {
         var setting = $"/proc/sys/net/ipv4/conf/{bridge}/route_localnet";
@@ -123,7 +134,8 @@ sealed class HostPorts(NetworkNamespace home, UnansweredConnections unanswered, 
             {
                 var key = string.Create(CultureInfo.InvariantCulture, $"{port.Protocol.ToString().ToLowerInvariant()} . {port.HostPort}");
                 var target = string.Create(CultureInfo.InvariantCulture, $"{address} . {port.Port}");
-                if (IPAddress.TryParse(port.HostIP, out var given) && given.Equals(IPAddress.IPv6Loopback)) continue; // the kernel can't route it
+                if (IPAddress.TryParse(port.HostIP, out var given) && given.Equals(IPAddress.IPv6Loopback))
+                    continue; // the kernel can't route it
                 if (string.IsNullOrEmpty(port.HostIP) || (IPAddress.TryParse(port.HostIP, out var any) && (any.Equals(IPAddress.Any) || any.Equals(IPAddress.IPv6Any)) && IpFamilies.Of(port.HostIP) == family.Family)) everywhere.TryAdd(key, target);
                 else if (IPAddress.TryParse(port.HostIP, out var own) && IpFamilies.Of(port.HostIP) == family.Family) single.TryAdd($"{own} . {key}", target); // rules are text: nothing gets into them but what was understood
             }

@@ -106,7 +106,10 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
         List<PodConsumption> measured = [];
         foreach (var runner in Running())
         {
-            var cgroups = runner.Pod.Spec.AllContainers().Select(container => options.CgroupOf(runner.Uid, container.Name)).ToList();
+            var cgroups = runner
+                .Pod.Spec.AllContainers()
+                .Select(container => options.CgroupOf(runner.Uid, container.Name))
+                .ToList();
             var (bytes, inodes) = signal is Signal.Disk or Signal.Inodes ? await UseOfAsync(runner, PlacesOf(runner), cancel) : (0, 0);
             measured.Add(new PodConsumption(
                 runner.Pod, cgroups.Sum(path => CgroupConsumption.Of(CgroupConsumption.Mount, path)?.MemoryBytes ?? 0), bytes, inodes, cgroups.Sum(path => CgroupConsumption.PidsOf(CgroupConsumption.Mount, path))));

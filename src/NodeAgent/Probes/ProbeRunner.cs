@@ -20,7 +20,11 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
     const int MostRedirects = 10;
     const int MessageLength = 256;
 
-    static readonly (string Name, string Value)[] DefaultHeaders = [("User-Agent", "kube-probe/1.34"), ("Accept", "*/*")];
+    static readonly (string Name, string Value)[] DefaultHeaders =
+    [
+        ("User-Agent", "kube-probe/1.34"),
+        ("Accept", "*/*"),
+    ];
 
     /// <summary>A failure that comes so long after its time is no word of the pod: this process, or its machine, stood still meanwhile.</summary>
     static readonly TimeSpan Stalled = TimeSpan.FromMilliseconds(100);
@@ -112,7 +116,8 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         // Programs tell probes from users by these. An empty value takes a header away.
         foreach (var (name, usual) in DefaultHeaders)
         {
-            if (!request.Headers.NonValidated.TryGetValues(name, out var given)) request.Headers.TryAddWithoutValidation(name, usual);
+            if (!request.Headers.NonValidated.TryGetValues(name, out var given))
+                request.Headers.TryAddWithoutValidation(name, usual);
             else if (given.ToString().Length == 0) request.Headers.Remove(name);
         }
 

@@ -117,13 +117,21 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
     public void ExpectServices(long revision) =>
         Volatile.Write(ref _expected, Math.Max(revision, Volatile.Read(ref _expected)));
 
-    /// <summary>The Services of a namespace; the last known ones if no server sends the expected ones in time.</summary>
+    /// <summary>
+    /// The Services of a namespace; the last known ones if no server sends the expected ones in time.
+    /// </summary>
     public async Task<IReadOnlyList<Service>> ServicesInAsync(string @namespace, CancellationToken cancel)
     {
         var (begun, expected) = (time.GetTimestamp(), Volatile.Read(ref _expected));
         while (Volatile.Read(ref _revision) < expected && time.GetElapsedTime(begun) < ServiceTimeout)
             await Task.Delay(ServicePoll, time, cancel);
-        return [.. Objects.All.Where(each => each.Key.Namespace == @namespace).Select(each => each.Value.Service).OfType<Service>()];
+        return
+        [
+            .. Objects
+                .All.Where(each => each.Key.Namespace == @namespace)
+                .Select(each => each.Value.Service)
+                .OfType<Service>(),
+        ];
     }
 
     /// <summary>Makes the maps follow what the cluster's network is by now.</summary>

@@ -44,7 +44,8 @@ sealed class TerminalCommand : OwnCommand
         }
     }
 
-    // runc hands out a terminal only when it detaches, and then reports no exit code. So it gets one of ours, and relays.
+    // runc hands out a terminal only when it detaches, and then reports no exit code. So it gets one of ours, and
+    // relays.
     static TerminalCommand StartInForeground(OciRuntime runtime, string id, ExecStart start)
     {
         var (console, path) = PseudoTerminal.Open();
@@ -52,7 +53,10 @@ sealed class TerminalCommand : OwnCommand
         {
             if (start.Size is { Columns: > 0, Rows: > 0 } size) console.Resize(size.Columns, size.Rows);
             var command = runtime.Command(id, ["exec", "--tty", "--env", "TERM=xterm", id, .. start.Command]);
-            return new(ExternalProgram.Start(["setsid", "--wait", "sh", "-c", """exec "$@" <>"$0" >&0""", path, .. command]), console);
+            return new(
+                ExternalProgram.Start(["setsid", "--wait", "sh", "-c", """exec "$@" <>"$0" >&0""", path, .. command]),
+                console
+            );
         }
         catch
         {

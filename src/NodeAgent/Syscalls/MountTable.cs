@@ -31,19 +31,29 @@ static class MountTable
         return path;
     }
 
-    /// <summary>Whether the mount that a path is on receives mounts from others, and with bothWays passes its own on too.</summary>
+    /// <summary>
+    /// Whether the mount that a path is on receives mounts from others, and with bothWays passes its own on too.
+    /// </summary>
     public static bool Propagates(string path, bool bothWays)
     {
         var point = Containing(path);
-        var fields = File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' ')).Last(each => Unescape(each[MountPointField]) == point);
+        var fields = File.ReadLines("/proc/self/mountinfo")
+            .Select(line => line.Split(' '))
+            .Last(each => Unescape(each[MountPointField]) == point);
         return fields.Skip(MountPointField + 2).TakeWhile(each => each != "-")
-            .Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal) || (!bothWays && tag.StartsWith("master:", StringComparison.Ordinal)));
+            .Any(tag =>
+                tag.StartsWith("shared:", StringComparison.Ordinal)
+                || (!bothWays && tag.StartsWith("master:", StringComparison.Ordinal))
+            );
     }
 
     // The table has no path that leads over a link, as to a data directory on another disk.
     static string RealPath(string directory)
     {
-        using SafeFileHandle opened = new(SyscallException.Check(Libc.Open(directory, Libc.OPath | Libc.OCloexec, 0), "open", directory), ownsHandle: true);
+        using SafeFileHandle opened = new(
+            SyscallException.Check(Libc.Open(directory, Libc.OPath | Libc.OCloexec, 0), "open", directory),
+            ownsHandle: true
+        );
         return new FileInfo(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{opened.DangerousGetHandle()}")).LinkTarget!; // it is a link
     }
 

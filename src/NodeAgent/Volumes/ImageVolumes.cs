@@ -5,8 +5,8 @@ using Orchestrator.NodeAgent.Syscalls;
 namespace Orchestrator.NodeAgent.Volumes;
 
 /// <summary>
-/// The directories that an image declares with VOLUME: writable under a read-only root, and on no overlay. Each starts as
-/// a copy of what the image has there, and ends with its container.
+/// The directories that an image declares with VOLUME: writable under a read-only root, and on no overlay. Each starts
+/// as a copy of what the image has there, and ends with its container.
 /// </summary>
 static class ImageVolumes
 {
@@ -70,7 +70,9 @@ static class ImageVolumes
         File.SetUnixFileMode(directory, mode);
     }
 
-    /// <summary>Where a path leads through the image's links, such as /var/run to /run. Its end need not exist.</summary>
+    /// <summary>
+    /// Where a path leads through the image's links, such as /var/run to /run. Its end need not exist.
+    /// </summary>
     static string Resolve(RootedTree image, string path)
     {
         path = MountOrder.Clean(path);

@@ -7,7 +7,9 @@ namespace Orchestrator.NodeAgent.Volumes;
 static class MountOrder
 {
     /// <summary>Each mount comes before those inside it.</summary>
-    /// <param name="ofNode">Each gives way to a volume at its place, and to a read-only volume that has no place for it.</param>
+    /// <param name="ofNode">
+    /// Each gives way to a volume at its place, and to a read-only volume that has no place for it.
+    /// </param>
     public static IReadOnlyList<ContainerMount> Merge(
         IReadOnlyList<ContainerMount> volumes,
         IEnumerable<ContainerMount> ofNode

@@ -32,7 +32,10 @@ static class SubPaths
         else
             File.WriteAllBytes(place, []);
         if (found is not null)
-            Mounts.Bind(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{found.DangerousGetHandle()}"), place);
+            Mounts.Bind(
+                string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{found.DangerousGetHandle()}"),
+                place
+            );
         return place;
     }
 }

@@ -71,9 +71,21 @@ sealed class VolumeStore(string directory, string claims)
             }
 
             var propagation = mount.MountPropagation ?? MountPropagation.None;
-            if (!isContent && propagation != MountPropagation.None && !MountTable.Propagates(source, bothWays: propagation == MountPropagation.Bidirectional))
-                throw new IOException($"volume {volume.Name}: {propagation} needs a shared mount; run mount --make-rshared {MountTable.Containing(source)}");
-            mounts.Add(new ContainerMount(source, Path.Combine("/", mount.MountPath), mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true)
+            if (
+                !isContent
+                && propagation != MountPropagation.None
+                && !MountTable.Propagates(source, bothWays: propagation == MountPropagation.Bidirectional)
+            )
+                throw new IOException(
+                    $"volume {volume.Name}: {propagation} needs a shared mount; "
+                        + $"run mount --make-rshared {MountTable.Containing(source)}"
+                );
+            mounts.Add(
+                new ContainerMount(
+                    source,
+                    Path.Combine("/", mount.MountPath),
+                    mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true
+                )
             {
                 Propagation = propagation,
                 IsRecursivelyReadOnly = mount.IsRecursivelyReadOnly(),
@@ -85,11 +97,13 @@ sealed class VolumeStore(string directory, string claims)
         return mounts;
     }
 
-    // The kubelet makes a directory in every case. For a mistyped key of a ConfigMap an error helps more, where it is allowed.
+    // The kubelet makes a directory in every case. For a mistyped key of a ConfigMap an error helps more, where it is
+    // allowed.
     static MissingSubPath WhenMissing(Pod pod, Volume volume) =>
         volume.PersistentVolumeClaim?.ReadOnly == true ? MissingSubPath.Fail
         : !PodContent.IsIn(volume) ? MissingSubPath.Create
-        : pod.FollowsKubernetes() || volume.ConfigMap?.Optional == true || volume.Secret?.Optional == true ? MissingSubPath.ShowEmpty
+        : pod.FollowsKubernetes() || volume.ConfigMap?.Optional == true || volume.Secret?.Optional == true
+            ? MissingSubPath.ShowEmpty
         : MissingSubPath.Fail;
 
     /// <summary>The volumes of a pod's claims, but for hostPath ones, which are neither guarded nor measured.</summary>
@@ -139,7 +153,11 @@ sealed class VolumeStore(string directory, string claims)
             MakeDirectory(path);
         var policy = content.Pod.Spec.SecurityContext?.FsGroupChangePolicy;
         if (!claim.ReadOnly && GroupOf(content.Pod) is { } group) // who only reads must not take the files from who writes them
-            Ownership.Give(path, group, always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes()));
+            Ownership.Give(
+                path,
+                group,
+                always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes())
+            );
     }
 
     static void Show(PodContent content, Volume volume, string path)

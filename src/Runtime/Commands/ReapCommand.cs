@@ -2,7 +2,9 @@ using Orchestrator.Runtime.Syscalls;
 
 namespace Orchestrator.Runtime.Commands;
 
-/// <summary>`reap`: process 1 of a PID namespace that a pod's containers share. It collects orphans until it is killed.</summary>
+/// <summary>
+/// `reap`: process 1 of a PID namespace that a pod's containers share. It collects orphans until it is killed.
+/// </summary>
 static class ReapCommand
 {
     const ulong ChildEnded = 1UL << 16; // SIGCHLD

@@ -5,7 +5,9 @@ using Orchestrator.Runtime.Syscalls;
 
 namespace Orchestrator.Runtime.Shim;
 
-/// <summary>A runtime's command run as the shim's child: its pid, and the pipe by which it says what went wrong.</summary>
+/// <summary>
+/// A runtime's command run as the shim's child: its pid, and the pipe by which it says what went wrong.
+/// </summary>
 sealed class ChildCommand : IDisposable
 {
     public const int ErrorDescriptor = 3;
@@ -29,14 +31,27 @@ sealed class ChildCommand : IDisposable
     /// <param name="root">The runtime's state directory.</param>
     /// <param name="pipes">Its standard streams; null: /dev/null.</param>
     /// <param name="done">Called by the shim when it has reaped it.</param>
-    public static ChildCommand Start(IReadOnlyList<string> arguments, string root, StandardPipes? pipes, Action<WaitStatus, string> done) =>
-        Start("/proc/self/exe", ["orun", "--root", root, "--error-fd", "3", .. arguments], pipes, done, FirstClosed);
+    public static ChildCommand Start(
+        IReadOnlyList<string> arguments,
+        string root,
+        StandardPipes? pipes,
+        Action<WaitStatus, string> done
+    ) => Start("/proc/self/exe", ["orun", "--root", root, "--error-fd", "3", .. arguments], pipes, done, FirstClosed);
 
     /// <summary>Another runtime gets no pipe for its errors.</summary>
-    public static ChildCommand StartOther(IReadOnlyList<string> command, StandardPipes? pipes, Action<WaitStatus> done) =>
-        Start(command[0], command, pipes, (status, _) => done(status), ErrorDescriptor);
+    public static ChildCommand StartOther(
+        IReadOnlyList<string> command,
+        StandardPipes? pipes,
+        Action<WaitStatus> done
+    ) => Start(command[0], command, pipes, (status, _) => done(status), ErrorDescriptor);
 
-    static ChildCommand Start(string program, IReadOnlyList<string> command, StandardPipes? pipes, Action<WaitStatus, string> done, int firstClosed)
+    static ChildCommand Start(
+        string program,
+        IReadOnlyList<string> command,
+        StandardPipes? pipes,
+        Action<WaitStatus, string> done,
+        int firstClosed
+    )
     {
         using var nothing = Kernel.Open("/dev/null", O.RDWR);
         var (read, write) = Kernel.Pipe(O.NONBLOCK);
@@ -51,7 +66,14 @@ sealed class ChildCommand : IDisposable
             ops.Add(what, Call.dup3, standardOutput, 1, 0);
             ops.Add(what, Call.dup3, standardErrors, 2, 0);
             ops.Add(what, Call.dup3, Slots.Target, ErrorDescriptor, 0);
-            ProgramSteps.ExecutePath(ops, what, program, command, ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"], firstClosed);
+            ProgramSteps.ExecutePath(
+                ops,
+                what,
+                program,
+                command,
+                ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
+                firstClosed
+            );
             using var process = Launched.Start(ops.Build(CloneFlags.None) with { OwnMemory = true },
                 [(standardInput, pipes?.Input ?? nothing), (standardOutput, pipes?.Output ?? nothing), (standardErrors, pipes?.Errors ?? nothing), (Slots.Target, write)]);
             process.Next();

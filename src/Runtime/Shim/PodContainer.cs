@@ -62,7 +62,11 @@ sealed class PodContainer(string id, LogFile log, LogStream output, LogStream er
         if (console.Take() is not { } near) return false;
         Kernel.MakeNonBlocking(near);
         Output.Dispose();
-        (Output, _terminal, _far) = (new LogStream(near, "stdout"u8, log, Output.ExactEnd), near, Kernel.TryOpenPeer(near));
+        (Output, _terminal, _far) = (
+            new LogStream(near, "stdout"u8, log, Output.ExactEnd),
+            near,
+            Kernel.TryOpenPeer(near)
+        );
         Input = new ContainerInput(Kernel.Duplicate(near, 0));
         return true;
     }

@@ -64,7 +64,9 @@ sealed partial class ShimServer
         var log = new LogFile(request.Log, request.LogMaxBytes, request.LogMaxFiles, Trouble);
         using var pipes = new StandardPipes(withInput: request is { Stdin: true, Terminal: false });
         var container = new PodContainer(request.Id, log,
-            new LogStream(pipes.NearOutput, "stdout"u8, log, request.ExactLogEnd), new LogStream(pipes.NearErrors, "stderr"u8, log, request.ExactLogEnd))
+            new LogStream(pipes.NearOutput, "stdout"u8, log, request.ExactLogEnd),
+            new LogStream(pipes.NearErrors, "stderr"u8, log, request.ExactLogEnd)
+        )
         {
             Input = pipes.NearInput is { } near ? new ContainerInput(near) : null,
             StopSignal = request.Signal == 0 ? Terminate : request.Signal,
@@ -77,7 +79,13 @@ sealed partial class ShimServer
             if (container.Runtime is null && TryLaunch(connection, request, container, pipes)) return;
             IEnumerable<string> console = container.Console is { } inbox ? ["--console-socket", inbox.Path] : [];
             if (container.Runtime is not null) CreateWithOther(connection, container, request.Bundle, console, pipes);
-            else Spawn(container, ["create", "--bundle", request.Bundle, .. console, request.Id], pipes, (status, errors) => Created(connection, container, status, errors));
+            else
+                Spawn(
+                    container,
+                    ["create", "--bundle", request.Bundle, .. console, request.Id],
+                    pipes,
+                    (status, errors) => Created(connection, container, status, errors)
+                );
         }
         catch
         {
@@ -92,7 +100,8 @@ sealed partial class ShimServer
     void Created(Connection connection, PodContainer container, WaitStatus status, string errors)
     {
         connection.IsBusy = false;
-        if (status.ExitCode == 0 && _states.TryLoad(container.Record.Id) is { } state) Created(connection, container, state.Pid, state.Cgroups);
+        if (status.ExitCode == 0 && _states.TryLoad(container.Record.Id) is { } state)
+            Created(connection, container, state.Pid, state.Cgroups);
         else NotCreated(connection, container, status, errors);
     }
 
@@ -106,7 +115,10 @@ sealed partial class ShimServer
 
     void Created(Connection connection, PodContainer container, int pid, ContainerCgroups? cgroups)
     {
-        container.Created(pid, cgroups?.Directories.FirstOrDefault(directory => directory.Controllers.Contains("memory")));
+        container.Created(
+            pid,
+            cgroups?.Directories.FirstOrDefault(directory => directory.Controllers.Contains("memory"))
+        );
         TakeConsoleOrKill(container);
         if (_strays.Remove(pid, out var ended)) Exited(container, ended);
         else GuardOrKill(container);

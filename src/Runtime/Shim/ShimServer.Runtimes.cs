@@ -7,7 +7,9 @@ using Orchestrator.Runtime.Syscalls;
 
 namespace Orchestrator.Runtime.Shim;
 
-/// <summary>Containers of another OCI runtime, driven by runc's command line. Its state is in the pod's directory.</summary>
+/// <summary>
+/// Containers of another OCI runtime, driven by runc's command line. Its state is in the pod's directory.
+/// </summary>
 sealed partial class ShimServer
 {
     /// <summary>Runs a command of the container's runtime; <paramref name="done"/> gets its errors.</summary>

@@ -90,11 +90,22 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     public IReadOnlyList<Resource> Services { get; set; } = [];
 
     public override async Task Network(
-        IAsyncStreamReader<NetworkApplied> requestStream, IServerStreamWriter<NetworkChange> responseStream, ServerCallContext context)
+        IAsyncStreamReader<NetworkApplied> requestStream,
+        IServerStreamWriter<NetworkChange> responseStream,
+        ServerCallContext context
+    )
     {
         if (Services.Count == 0) throw new RpcException(new Status(StatusCode.Unimplemented, "there are no services"));
-        await responseStream.WriteAsync(new NetworkChange { Whole = true, Revision = 1, Put = { Services.Select(each => each.ToMessage()) } });
-        await foreach (var applied in requestStream.ReadAllAsync(context.CancellationToken)) Assert.InRange(applied.Revision, 0, 1);
+        await responseStream.WriteAsync(
+            new NetworkChange
+            {
+                Whole = true,
+                Revision = 1,
+                Put = { Services.Select(each => each.ToMessage()) },
+            }
+        );
+        await foreach (var applied in requestStream.ReadAllAsync(context.CancellationToken))
+            Assert.InRange(applied.Revision, 0, 1);
     }
 
     public void Want(Pod pod)

@@ -19,7 +19,12 @@ public sealed class BalancedAddressTests : MachineTests
     {
         var (node, client) = await MakeAsync();
         var (web, greedy) = (node.Pod("web"), node.Pod("greedy"));
-        using HostPorts ports = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer, "orch0");
+        using HostPorts ports = new(
+            node.Host.Namespace,
+            node.Unanswered,
+            static () => NodeUnderTest.NameServer,
+            "orch0"
+        );
         await ports.OpenAsync(new LocalPod(HostPortTests.Asking("greedy", new ContainerPort { Port = 8080, HostPort = 80 }, new ContainerPort { Port = 8080, HostPort = 81 }), greedy.Address, greedy.Ipv6), CancellationToken.None);
         using PodServer program = new("program", node.Host.Path, 22);
         await node.SetAsync(Web(), ServiceMapsTests.Slice(web.Address), BothFamiliesTests.Slice(web.Ipv6!));

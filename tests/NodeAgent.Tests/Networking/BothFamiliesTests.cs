@@ -133,7 +133,12 @@ public sealed class BothFamiliesTests : MachineTests
         Assert.Equal(other.Name, PodServer.Ask(client.Network, Vip, 80).Split(' ')[0]);
         Assert.Contains(chosen, (string[])["a", "b"]);
 
-        using HostPorts ports = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer, "orch0");
+        using HostPorts ports = new(
+            node.Host.Namespace,
+            node.Unanswered,
+            static () => NodeUnderTest.NameServer,
+            "orch0"
+        );
         await ports.OpenAsync(new LocalPod(new Pod
         {
             Metadata = new ObjectMeta { Name = "a", Namespace = "default", Uid = "a" },

@@ -59,7 +59,11 @@ public sealed class HostPortTests : MachineTests
 
         Assert.StartsWith("web sees ", PodServer.Ask(node.Host.Path, "127.0.0.1", 8081), StringComparison.Ordinal);
         Assert.Equal("ConnectionRefused", PodServer.Ask(outside.Path, NodeAddress, 8081));
-        Assert.Contains("ip daddr 127.0.0.0/8 drop", await node.Host.RunAsync("nft", "list", "ruleset"), StringComparison.Ordinal);
+        Assert.Contains(
+            "ip daddr 127.0.0.0/8 drop",
+            await node.Host.RunAsync("nft", "list", "ruleset"),
+            StringComparison.Ordinal
+        );
 
         await ports.CloseAsync("web", CancellationToken.None);
         Assert.Equal("0", await node.Host.RunAsync("cat", "/proc/sys/net/ipv4/conf/orch0/route_localnet"));
@@ -102,7 +106,12 @@ public sealed class HostPortTests : MachineTests
         await ports.OpenAsync(standing, CancellationToken.None);
         await ports.OpenAsync(new LocalPod(Asking("went", new ContainerPort { Port = 8080, HostPort = 8082 }), went.Address), CancellationToken.None);
 
-        using HostPorts again = new(node.Host.Namespace, node.Unanswered, static () => NodeUnderTest.NameServer, "orch0");
+        using HostPorts again = new(
+            node.Host.Namespace,
+            node.Unanswered,
+            static () => NodeUnderTest.NameServer,
+            "orch0"
+        );
         await again.RestoreAsync([standing], CancellationToken.None);
         Assert.Equal("stays sees 192.0.2.2", PodServer.Ask(outside.Path, NodeAddress, 8081));
         Assert.Equal("ConnectionRefused", PodServer.Ask(outside.Path, NodeAddress, 8082));
