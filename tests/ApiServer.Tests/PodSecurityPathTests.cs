@@ -87,7 +87,7 @@ public sealed class PodSecurityPathTests
 
         var rejections = ControllerRejections(
             server,
-            ""","os":{"name":"windows"},"ephemeralContainers":[1],"securityContext":{"seLinuxOptions":[]}"""
+            ""","os":{"name":"windows"},"resourceClaims":[1],"securityContext":{"windowsOptions":[]}"""
         );
 
         Assert.Contains("unrestricted capabilities", Assert.Single(rejections), StringComparison.Ordinal);

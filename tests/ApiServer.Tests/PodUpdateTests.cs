@@ -34,6 +34,11 @@ public sealed class PodUpdateTests
         Assert.Equal(200, await PatchAsync("", """ "image":"web:2" """));
         Assert.Equal(200, await PatchAsync("/resize", """ "resources":{"limits":{"cpu":"2"}} """));
         Assert.Equal(403, await PatchAsync("/resize", """ "resources":{"limits":{"cpu":"3"}} """));
+        // A subresource ignores the fields that are not its own.
+        Assert.Equal(200, await PatchAsync("/resize", """ "image":"web:3" """));
+        Assert.Equal(200, await PatchAsync("/ephemeralcontainers", """ "image":"web:3" """));
+        var stored = await server.Api.GetAsync($"{Pods}/a");
+        Assert.DoesNotContain("web:3", stored.ToJsonString(), StringComparison.Ordinal);
 
         async Task<int> PatchAsync(string subresource, string fields) =>
             (

@@ -38,7 +38,7 @@ public sealed class PodSpecTests(ReferenceServer reference)
             ("", """{"ephemeralContainers":[{"name":"e","image":"web:1"}]}""", 422),
             (
                 "/ephemeralcontainers",
-                """{"hostIPC":true,"ephemeralContainers":[{"name":"e","image":"web:1","targetContainerName":"c"}]}""",
+                """{"ephemeralContainers":[{"name":"e","image":"web:1","targetContainerName":"c"}]}""",
                 200
             ),
             ("/ephemeralcontainers", """{"ephemeralContainers":[{"name":"f","image":"web:1","stdin":true}]}""", 200),
@@ -55,7 +55,7 @@ public sealed class PodSpecTests(ReferenceServer reference)
                 """{"ephemeralContainers":[{"name":"g","image":"web:1","ports":[{"containerPort":1}]}]}""",
                 422
             ),
-            ("/resize", """{"containers":[{"name":"c","image":"web:3","resources":{"limits":{"cpu":"2"}}}]}""", 200),
+            ("/resize", """{"containers":[{"name":"c","resources":{"limits":{"cpu":"2"}}}]}""", 200),
             (
                 "/resize",
                 """{"containers":[{"name":"c","resizePolicy":[{"resourceName":"memory","restartPolicy":"RestartContainer"}]}]}""",
