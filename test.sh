@@ -79,7 +79,7 @@ niceness=19 start_lane run_projects Simulation Architecture
 start_lane run_projects NodeAgent.Tests
 start_lane run_projects Ingress.Tests Runtime.Tests Compatibility ApiServer.Tests ApiMachinery.Tests
 nice -n 5 ./build.sh || build_failed
-DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster # no recompiling either
+DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster Kubernetes.Conformance # no recompiling either
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
