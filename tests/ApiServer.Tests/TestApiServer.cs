@@ -145,6 +145,15 @@ sealed class TestApiServer : IAsyncDisposable
                 .Select(task => task.RunAsync(new Fence(), _app.Lifetime.ApplicationStopping))
         );
 
+    /// <summary>A task that is canceled in the middle of a write reports that write's outcome as unknown.</summary>
+    public static async Task AssertCanceledAsync(Task task)
+    {
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => task);
+        Assert.IsAssignableFrom<OperationCanceledException>(
+            failure is OutcomeUnknownException ? failure.GetBaseException() : failure
+        );
+    }
+
     /// <summary>As a signal does.</summary>
     public void BeginStop() => _app.Lifetime.StopApplication();
 
@@ -154,7 +163,7 @@ sealed class TestApiServer : IAsyncDisposable
         Api.Dispose();
         await _app.StopAsync();
         foreach (var task in _leading)
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task);
+            await AssertCanceledAsync(task);
         await _app.DisposeAsync();
         await Store.DisposeAsync();
         if (_cache.IsValueCreated)

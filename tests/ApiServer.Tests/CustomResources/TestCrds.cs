@@ -64,7 +64,7 @@ static class TestCrds
         public async ValueTask DisposeAsync()
         {
             await stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop);
+            await TestApiServer.AssertCanceledAsync(loop);
             stop.Dispose();
         }
     }
