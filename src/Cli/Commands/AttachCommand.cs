@@ -24,7 +24,7 @@ static class AttachCommand
             var name = await PodNames.FindAsync(cluster, parsed.GetValue(target)!, @namespace, token); // required
             var pod = (Pod)(await new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(Pod.KindName), name), token))[0];
             var start = new ExecStart { Namespace = @namespace, Pod = name, Container = parsed.GetValue(container) ?? "", Attach = true, Stdin = parsed.GetValue(stdin) };
-            var meant = pod.Spec.InitContainers.Concat(pod.Spec.Containers).FirstOrDefault(each => each.Name == start.Container) ?? pod.Spec.Containers[0];
+            var meant = pod.Spec.AllContainers().FirstOrDefault(each => each.Name == start.Container) ?? pod.Spec.Containers[0];
             if (start.Stdin && !meant.Stdin) throw new CliException($"container {meant.Name} of pod {name} reads nothing: its manifest does not say stdin: true");
             if (parsed.GetValue(tty) && !meant.Tty) await Console.Error.WriteLineAsync($"Unable to use a TTY - container {meant.Name} did not allocate one");
             start.Tty = meant.Tty && (!start.Stdin || RawTerminal.IsThere);

@@ -82,7 +82,7 @@ static class LogsCommand
                 return [.. found.Cast<Pod>().SelectMany(pod => Containers(pod).Select(each => new LogsRequest(request) { Pod = pod.Name, Container = each }))];
             }
 
-            IEnumerable<string> Containers(Pod pod) => parsed.GetValue(all) ? pod.Spec.InitContainers.Concat(pod.Spec.Containers).Select(each => each.Name)
+            IEnumerable<string> Containers(Pod pod) => parsed.GetValue(all) ? pod.Spec.AllContainers().Select(each => each.Name)
                 : request.Container.Length == 0 && pod.Spec.Containers is [var only] ? [only.Name] : [request.Container];
         });
         return command;

@@ -115,7 +115,8 @@ sealed class Description
         if (pod.Status.QosClass is { } quality) Line("QoS Class", quality.ToString());
         if (pod.Metadata.DeletionTimestamp is { } end) Line("Termination", $"asked for; grace of {pod.Metadata.DeletionGracePeriodSeconds} s ends {end:HH:mm:ss} UTC");
         foreach (var (container, status, kind) in pod.Spec.InitContainers.Select(each => (each, pod.Status.InitContainerStatuses, "Init Container"))
-            .Concat(pod.Spec.Containers.Select(each => (each, pod.Status.ContainerStatuses, "Container"))))
+            .Concat(pod.Spec.Containers.Select(each => (each, pod.Status.ContainerStatuses, "Container")))
+            .Concat(pod.Spec.EphemeralContainers.Select(each => (each, pod.Status.EphemeralContainerStatuses, "Ephemeral Container"))))
         {
             Container(kind, container, status.FirstOrDefault(each => each.Name == container.Name));
         }
