@@ -44,6 +44,7 @@ public sealed class BuiltInResourcesTests(ReferenceServer reference)
                 "PodTemplate",
                 "Role",
                 "RoleBinding",
+                "RuntimeClass",
                 "ServiceAccount",
                 "ValidatingAdmissionPolicy",
                 "ValidatingAdmissionPolicyBinding",
