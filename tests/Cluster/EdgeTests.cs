@@ -80,7 +80,7 @@ public sealed class EdgeTests
         Assert.Empty(traffic.Failures);
 
         Assert.Contains("Routes of revision", host.LogText(), StringComparison.Ordinal);
-        Assert.Contains("answers names on", host.LogText(), StringComparison.Ordinal);
+        Assert.Contains("DNS server listening on", host.LogText(), StringComparison.Ordinal);
         var metrics = (await host.CurlAsync("-f", "http://127.0.0.1:6443/metrics")).Succeeded().Lines;
         Assert.Contains(metrics, line =>
             line.StartsWith("http_server_request_duration_seconds_count{", StringComparison.Ordinal)
