@@ -52,6 +52,19 @@ public sealed class MountOptionTests
     }
 
     [Fact]
+    public void A_shared_bind_is_listed_in_its_place_where_the_kernel_allows()
+    {
+        using var sandbox = new Sandbox("grep", "-o", " /work/[a-z]* ", "/proc/self/mountinfo");
+        sandbox.Bind("/tmp", "/work/first").Bind("/tmp", "/work/second", "shared");
+        var kernel = Environment.OSVersion.Version;
+        Assert.Equal(
+            kernel >= new Version(6, 8) && kernel < new Version(6, 15)
+                ? " /work/second \n /work/first \n"
+                : " /work/first \n /work/second \n",
+            sandbox.RunContainer().Succeeds().Output);
+    }
+
+    [Fact]
     public void What_is_no_mount_can_not_change()
     {
         using var sandbox = new Sandbox("true");

@@ -86,6 +86,7 @@ static class MountSteps
         var options = mount.Options;
         var tree = opened ?? Slots.Tree;
         if (opened is null) Open(ops, mount, request, tree);
+        else if (!request.Prepared.ContainsKey(mount.Field)) CloneAgain(ops, what, tree, options.IsRecursive);
         // The host's own /proc may come over one that came along with the host's root.
         Resolve(ops, what, mount.Destination, !request.Host.FileSources.Contains(Source(mount, request)), isProc: mount.Source.TrimEnd('/') == "/proc");
         Attributes(ops, what, tree, options.Set, options.Clear, recursive: false);
@@ -94,6 +95,20 @@ static class MountSteps
         RootSteps.Attach(ops, what, tree);
         ops.Add(what, Call.close, tree);
         ops.Add(what, Call.close, Slots.Target);
+    }
+
+    /// <summary>
+    /// Since Linux 6.8, mountinfo lists mounts by their creation, so a tree that was opened early would come first.
+    /// A clone stays in its peer group. Before 6.15, a detached tree can't be cloned, and the early one is kept.
+    /// </summary>
+    static void CloneAgain(OpList ops, string what, Slot tree, bool recursive)
+    {
+        var kept = new Mark();
+        var flags = At.CLONE | At.CLOEXEC | At.EMPTY_PATH | (recursive ? At.RECURSIVE : At.None);
+        ops.Add(what, Call.open_tree, tree, "", flags).Into(Slots.Tree).Tolerate(Errno.EINVAL, to: kept);
+        ops.Add(what, Call.dup3, Slots.Tree, tree, O.CLOEXEC);
+        ops.Add(what, Call.close, Slots.Tree);
+        ops.Place(kept);
     }
 
     /// <summary>
