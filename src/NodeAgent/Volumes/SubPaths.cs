@@ -42,7 +42,7 @@ static class SubPaths
 
 enum MissingSubPath
 {
-    /// <summary>Makes a directory in the volume, for whoever may write to the volume.</summary>
+    /// <summary>Creates a directory in the volume, writable by the users that can write to the volume.</summary>
     Create,
 
     /// <summary>Mounts an empty directory, and leaves the volume as it is.</summary>
