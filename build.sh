@@ -36,7 +36,7 @@ case ${1:-} in
   orch | orchd | orun) only=$1 ;;
 esac
 build orun Runtime
-build orch Cli Model ApiMachinery Manifests Scheduler Contracts
-build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress
+build orch Cli Model ApiMachinery Manifests Scheduler Contracts Oci Dockerfiles Compose
+build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress Oci Dockerfiles
 if [ "${1:-}" = package ]; then exec eng/package.sh; fi
 [ -n "$only" ] || echo "orch, orchd and orun are in $out"

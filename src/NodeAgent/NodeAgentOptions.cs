@@ -1,6 +1,7 @@
 using System.Net;
-using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Client;
 
 namespace Orchestrator.NodeAgent;
 

@@ -16,13 +16,16 @@ public sealed class ArrowTests
         ["Scheduler"] = ["Model"],
         ["Reconcile"] = ["Model"],
         ["Contracts"] = ["Model"],
+        ["Oci"] = ["Contracts"],
+        ["Dockerfiles"] = [],
+        ["Compose"] = ["Model", "Manifests"],
         ["Store"] = ["Model", "Contracts"],
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
-        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer"],
-        ["NodeAgent"] = ["Model", "Reconcile", "Contracts"],
+        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci"],
+        ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
         ["Ingress"] = ["Contracts"],
-        ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts"],
-        ["Daemon"] = ["Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer"],
+        ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose"],
+        ["Daemon"] = ["Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
         ["Runtime"] = [],
     };
 
@@ -45,6 +48,8 @@ public sealed class ArrowTests
     [InlineData("Reconcile")]
     [InlineData("Manifests")]
     [InlineData("ApiMachinery")]
+    [InlineData("Dockerfiles")]
+    [InlineData("Compose")]
     public void A_pure_room_says_so_and_uses_no_network_and_no_process(string room)
     {
         Assert.Contains("<Pure>true</Pure>", File.ReadAllText(RepoRoot.Below("src", room, $"{room}.csproj")), StringComparison.Ordinal);

@@ -8,7 +8,7 @@ using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.NodeAgent;
-using Orchestrator.NodeAgent.Images;
+using Orchestrator.Oci.Client;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Serilog;

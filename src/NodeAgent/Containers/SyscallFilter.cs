@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -83,7 +84,7 @@ static class SyscallFilter
         return new JsonObject
         {
             ["defaultAction"] = "SCMP_ACT_ALLOW",
-            ["architectures"] = OciConfig.Texts(Images.ImagePull.Architecture == "arm64"
+            ["architectures"] = OciConfig.Texts(HostPlatform.Architecture == "arm64"
                 ? ["SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"]
                 : ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"]),
             ["syscalls"] = rules,

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Images;
 

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Images;
 
@@ -36,7 +38,7 @@ sealed class ImageNames(string root)
     public void Remove(ImageName name)
     {
         File.Delete(PathOf(name));
-        PrivateDirectory.Flush(_names);
+        DirectoryFlush.Flush(_names);
     }
 
     public IReadOnlyList<NamedImage> All() =>

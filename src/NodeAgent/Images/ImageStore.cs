@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using Orchestrator.Model.Pods;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Archives;
+using Orchestrator.Oci.Client;
 
 namespace Orchestrator.NodeAgent.Images;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Images;
 

@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Archives;
 
 namespace Orchestrator.NodeAgent.Images;
 

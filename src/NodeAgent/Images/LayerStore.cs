@@ -1,4 +1,7 @@
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Archives;
 
 namespace Orchestrator.NodeAgent.Images;
 
@@ -87,7 +90,7 @@ sealed class LayerStore : IDisposable
             }
 
             Directory.Move(beside, directory);
-            PrivateDirectory.Flush(_layers);
+            DirectoryFlush.Flush(_layers);
         }
         finally
         {

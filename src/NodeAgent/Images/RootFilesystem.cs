@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Images;
 

@@ -73,7 +73,7 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null, string? k
         if (!flush) return;
         RandomAccess.FlushToDisk(file);
         if (_named.ContainsKey(podUid)) return;
-        PrivateDirectory.Flush(_directory);
+        DirectoryFlush.Flush(_directory);
         _named[podUid] = true;
     }
 
@@ -81,7 +81,7 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null, string? k
     {
         _named.TryRemove(podUid, out _);
         File.Delete(PathOf(podUid));
-        PrivateDirectory.Flush(_directory);
+        DirectoryFlush.Flush(_directory);
     }
 
     public void SaveNetwork(NetworkEntry network) => WriteFile(NetworkFile, JsonSerializer.SerializeToUtf8Bytes(network, JournalJson.Default.NetworkEntry));

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -29,7 +30,7 @@ sealed class AddressPool(string directory)
 
         // Pods that begin together wait for the disk together.
         using (var claim = File.OpenHandle(Path.Combine(_directory, address.ToString()), access: FileAccess.Write)) RandomAccess.FlushToDisk(claim);
-        PrivateDirectory.Flush(_directory);
+        DirectoryFlush.Flush(_directory);
         return address;
     }
 
@@ -97,7 +98,7 @@ sealed class AddressPool(string directory)
         lock (_lock)
         {
             Free(by => by == owner || by == RestMark + owner);
-            PrivateDirectory.Flush(_directory);
+            DirectoryFlush.Flush(_directory);
         }
     }
 

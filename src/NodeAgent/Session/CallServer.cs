@@ -7,6 +7,7 @@ using Orchestrator.NodeAgent.Logs;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Session;
 

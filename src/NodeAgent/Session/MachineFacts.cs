@@ -9,6 +9,7 @@ using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.Oci;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Session;
@@ -39,7 +40,7 @@ static class MachineFacts
                 Networks = [.. new NetworkNamespace(options.NetworkNamespace).Run(() => NetworksAt(options.Address)).Select(static network => network.ToString())],
                 NodeInfo = new NodeInfo
                 {
-                    Architecture = Images.ImagePull.Architecture,
+                    Architecture = HostPlatform.Architecture,
                     OperatingSystem = "linux",
                     OsImage = OsImage(),
                     KernelVersion = File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
@@ -82,7 +83,7 @@ static class MachineFacts
         {
             ["kubernetes.io/hostname"] = options.NodeName,
             ["kubernetes.io/os"] = "linux",
-            ["kubernetes.io/arch"] = Images.ImagePull.Architecture,
+            ["kubernetes.io/arch"] = HostPlatform.Architecture,
         };
         foreach (var (key, value) in options.Labels)
             labels[key] = value;

@@ -1,9 +1,9 @@
-using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.NodeAgent.Syscalls;
 
 /// <summary>
-/// Directories only root may enter, and the flush that makes a rename in one of them last.
+/// Directories only root may enter, and how files in them are written.
 /// </summary>
 static class PrivateDirectory
 {
@@ -14,14 +14,6 @@ static class PrivateDirectory
     {
         Directory.CreateDirectory(path, OwnerOnly);
         return path;
-    }
-
-    /// <summary>Flushes the directory itself: without it a new name may be gone after a power cut (fsync(2)).</summary>
-    public static void Flush(string path)
-    {
-        var fd = Libc.Open(path, Libc.ORdonly | Libc.ODirectory | Libc.OCloexec, 0);
-        using SafeFileHandle dir = new(SyscallException.Check(fd, "open", path), ownsHandle: true);
-        SyscallException.Check(Libc.Fsync(dir), "fsync", path);
     }
 
     /// <summary>Writes a file without waiting for the disk. It is not emptied first: ext4 writes such a one out when it is closed (ext4(5), auto_da_alloc).</summary>
@@ -49,6 +41,6 @@ static class PrivateDirectory
         WriteNewFile(beside, content);
         File.Move(beside, path, overwrite: true);
         var parent = Path.GetDirectoryName(path) ?? "/";
-        Flush(parent);
+        DirectoryFlush.Flush(parent);
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Orchestrator.Contracts;
 using Orchestrator.Store.Raft.Wal;
 
 namespace Orchestrator.Store.Raft;

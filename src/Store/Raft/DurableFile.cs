@@ -1,3 +1,5 @@
+using Orchestrator.Contracts;
+
 namespace Orchestrator.Store.Raft;
 
 /// <summary>Writes into a file that others may have open, and returns when the disk has it.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using DotNext.Buffers;
 using DotNext.Net;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft;
 

@@ -3,6 +3,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Tests.Machine;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Client;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
 

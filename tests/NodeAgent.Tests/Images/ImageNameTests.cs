@@ -1,4 +1,4 @@
-using Orchestrator.NodeAgent.Images;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
 

@@ -1,4 +1,5 @@
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
 

@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Tests.Machine;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Archives;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
 

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Tests.Machine;
+using Orchestrator.Oci;
+using Orchestrator.Oci.Client;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
 

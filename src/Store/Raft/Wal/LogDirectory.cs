@@ -1,3 +1,5 @@
+using Orchestrator.Contracts;
+
 namespace Orchestrator.Store.Raft.Wal;
 
 /// <summary>Where a member has its entries and its vote.</summary>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.IO.Hashing;
 using DotNext.Buffers;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft.Wal;
 

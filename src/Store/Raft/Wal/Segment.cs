@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using DotNext.Buffers;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft.Wal;
 

@@ -1,4 +1,5 @@
 using DotNext.Buffers;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft.Wal;
 

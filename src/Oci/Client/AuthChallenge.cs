@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// A registry's WWW-Authenticate answer: the scheme and its parameters (RFC 9110 section 11.6.1).

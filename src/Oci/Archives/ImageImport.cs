@@ -1,13 +1,13 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// Brings the images of an archive into the blob store: an OCI layout (image-layout.md) or what "docker save" writes.
 /// A docker archive has no manifest of its own, so one is made for it.
 /// </summary>
-sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimits limits)
+public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimits limits)
 {
     const string RefName = "org.opencontainers.image.ref.name";
     const string ContainerdName = "io.containerd.image.name";
@@ -42,7 +42,7 @@ sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimits limit
         await CopyAsync(digest, null, limits.ManifestBytes, cancel);
         var document = ImageContent.ReadManifest(blobs.Read(digest, limits.ManifestBytes), null, digest);
         if (document.Manifests is not null)
-            return await ManifestAsync(Digest.Parse(ImagePull.Choose(document, digest.ToString()).Digest), depth + 1, cancel);
+            return await ManifestAsync(Digest.Parse(HostPlatform.Choose(document, digest.ToString()).Digest), depth + 1, cancel);
         await CopyAsync(Digest.Parse(document.Config?.Digest), document.Config!.Size, limits.ConfigBytes, cancel);
         foreach (var layer in document.Layers ?? [])
             await CopyAsync(Digest.Parse(layer.Digest), layer.Size, limits.LayerBytes, cancel);

@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// Reads an HTTP answer into memory, up to a limit: what a server says about its length is not believed.

@@ -2,13 +2,13 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// The pull half of the OCI distribution protocol 1.1, which docker registries speak as well.
 /// It hands over bytes; verifying them is the blob store's work.
 /// </summary>
-sealed class RegistryClient : IDisposable
+public sealed class RegistryClient : IDisposable
 {
     const int ErrorBytes = 64 * 1024;
     const int Redirects = 5;

@@ -1,23 +1,24 @@
 using System.Security.Cryptography;
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// Content by digest in a directory. A blob is written beside, verified, flushed and only then renamed to its name,
 /// so that whatever has a name is whole and right, also after a power cut.
 /// </summary>
-sealed class BlobStore
+public sealed class BlobStore
 {
     const int CopyBytes = 128 * 1024;
+    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     readonly string _blobs;
     readonly string _incoming;
 
     public BlobStore(string root)
     {
-        _blobs = PrivateDirectory.Make(Path.Combine(root, "blobs", "sha256"));
-        _incoming = PrivateDirectory.Make(Path.Combine(root, "incoming"));
+        _blobs = Directory.CreateDirectory(Path.Combine(root, "blobs", "sha256"), OwnerOnly).FullName;
+        _incoming = Directory.CreateDirectory(Path.Combine(root, "incoming"), OwnerOnly).FullName;
     }
 
     public string NewIncoming() => Path.Combine(_incoming, Path.GetRandomFileName());
@@ -60,7 +61,7 @@ sealed class BlobStore
             }
 
             File.Move(beside, PathOf(digest), overwrite: true);
-            PrivateDirectory.Flush(_blobs);
+            DirectoryFlush.Flush(_blobs);
         }
         finally
         {

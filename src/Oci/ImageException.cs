@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>What kind of trouble an image gave.</summary>
 public enum ImageFault

@@ -1,9 +1,9 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// An image read and checked: its manifest's digest, its layers in order, and how it wants its process started.
 /// </summary>
-sealed record ImageContent
+public sealed record ImageContent
 {
     /// <summary>The digest of the manifest for this platform: what "imageID" shows.</summary>
     public required Digest Manifest { get; init; }
@@ -60,4 +60,4 @@ sealed record ImageContent
 }
 
 /// <summary>One layer: its blob, the digest of its unpacked tar, and the name of the stack up to it (config.md, "Layer ChainID").</summary>
-sealed record ImageLayer(Digest Blob, long SizeBytes, Digest DiffId, Digest ChainId);
+public sealed record ImageLayer(Digest Blob, long SizeBytes, Digest DiffId, Digest ChainId);

@@ -1,10 +1,10 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// The files of an image archive by their name in it, whether it is a directory or a tar. A tar's files are set
 /// down under numbers of ours, so that no name of the archive ever reaches the file system.
 /// </summary>
-sealed class ImportSource : IDisposable
+public sealed class ImportSource : IDisposable
 {
     const int CopyBytes = 128 * 1024;
     // An archive with more files than this is no image: 128 layers need a few hundred.

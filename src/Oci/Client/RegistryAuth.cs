@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>Names and passwords for registries as `docker login` and `podman login` keep them. Source: docker/cli, config.json, "auths".</summary>
 public static class RegistryAuth

@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>A name and password for one registry host.</summary>
 public sealed record RegistryCredential(string Username, string Password);

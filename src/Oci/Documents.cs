@@ -1,13 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// The JSON documents of an image: manifest, index, configuration (OCI image-spec 1.1, and docker schema 2).
 /// Only the fields the agent uses are named.
 /// </summary>
-static class MediaTypes
+public static class MediaTypes
 {
     public const string OciManifest = "application/vnd.oci.image.manifest.v1+json";
     public const string OciIndex = "application/vnd.oci.image.index.v1+json";
@@ -20,16 +20,19 @@ static class MediaTypes
 }
 
 /// <summary>Content, named by digest and length.</summary>
-sealed record Descriptor(string? MediaType, string? Digest, long Size)
+public sealed record Descriptor(string? MediaType, string? Digest, long Size)
 {
     public Platform? Platform { get; init; }
     public Dictionary<string, string>? Annotations { get; init; }
 }
 
-sealed record Platform(string? Architecture, string? Os);
+public sealed record Platform(string? Architecture, string? Os, string? Variant = null)
+{
+    public override string ToString() => $"{Os}/{Architecture}{(string.IsNullOrEmpty(Variant) ? "" : "/" + Variant)}";
+}
 
 /// <summary>Either kind of document a manifest request may answer; which one is decided by its media type, once.</summary>
-sealed record ManifestDocument
+public sealed record ManifestDocument
 {
     public int SchemaVersion { get; init; }
     public string? MediaType { get; init; }
@@ -39,18 +42,19 @@ sealed record ManifestDocument
 }
 
 /// <summary>An image's configuration document (image-spec, config.md).</summary>
-sealed record ConfigDocument
+public sealed record ConfigDocument
 {
     public string? Architecture { get; init; }
     public string? Os { get; init; }
+    public string? Variant { get; init; }
     public ProcessDefaults? Config { get; init; }
     public RootFs? Rootfs { get; init; }
 }
 
-sealed record RootFs(string? Type, [property: JsonPropertyName("diff_ids")] List<string>? DiffIds);
+public sealed record RootFs(string? Type, [property: JsonPropertyName("diff_ids")] List<string>? DiffIds);
 
 /// <summary>How the image wants its process started. The document spells these names with capitals.</summary>
-sealed record ProcessDefaults
+public sealed record ProcessDefaults
 {
     [JsonPropertyName("User")] public string? User { get; init; }
     [JsonPropertyName("Env")] public List<string>? Env { get; init; }
@@ -62,22 +66,22 @@ sealed record ProcessDefaults
 }
 
 /// <summary>One entry of manifest.json in a docker archive.</summary>
-sealed record DockerArchiveEntry
+public sealed record DockerArchiveEntry
 {
     [JsonPropertyName("Config")] public string? Config { get; init; }
     [JsonPropertyName("RepoTags")] public List<string>? RepoTags { get; init; }
     [JsonPropertyName("Layers")] public List<string>? Layers { get; init; }
 }
 
-sealed record TokenAnswer(string? Token, [property: JsonPropertyName("access_token")] string? AccessToken);
+public sealed record TokenAnswer(string? Token, [property: JsonPropertyName("access_token")] string? AccessToken);
 
-sealed record RegistryErrors(List<RegistryError>? Errors);
+public sealed record RegistryErrors(List<RegistryError>? Errors);
 
-sealed record RegistryError(string? Code, string? Message);
+public sealed record RegistryError(string? Code, string? Message);
 
 /// <summary>What a name stands for on this node.</summary>
 /// <param name="Imported">It was brought by hand: no registry is known to have it.</param>
-sealed record NamedImage(string Name, string ManifestDigest, bool Imported = false);
+public sealed record NamedImage(string Name, string ManifestDigest, bool Imported = false);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, MaxDepth = 32)]
 [JsonSerializable(typeof(ManifestDocument))]
@@ -86,7 +90,7 @@ sealed record NamedImage(string Name, string ManifestDigest, bool Imported = fal
 [JsonSerializable(typeof(TokenAnswer))]
 [JsonSerializable(typeof(RegistryErrors))]
 [JsonSerializable(typeof(NamedImage))]
-sealed partial class ImageJson : JsonSerializerContext
+public sealed partial class ImageJson : JsonSerializerContext
 {
     /// <summary>Reads a document; text that is not JSON of that shape is an invalid image.</summary>
     public static T Read<T>(ReadOnlySpan<byte> json, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type, string what)

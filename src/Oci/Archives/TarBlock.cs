@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// The 512 bytes of one tar header: fixed fields, checked (POSIX.1-1988 ustar; base-256 numbers as GNU tar writes them).

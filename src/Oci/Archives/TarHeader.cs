@@ -1,7 +1,7 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>The kinds of tar entry a layer may hold. Every other kind is refused while reading.</summary>
-enum TarKind
+public enum TarKind
 {
     File,
     HardLink,
@@ -15,7 +15,7 @@ enum TarKind
 /// <summary>
 /// One entry of a tar archive as its headers say, extension records already applied. Its content follows in the stream.
 /// </summary>
-sealed record TarHeader(TarKind Kind, string Path, string LinkTarget, uint Mode, uint Uid, uint Gid, long SizeBytes)
+public sealed record TarHeader(TarKind Kind, string Path, string LinkTarget, uint Mode, uint Uid, uint Gid, long SizeBytes)
 {
     public double ModifiedSeconds { get; init; }
     public uint DeviceMajor { get; init; }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// The records of a PAX extended header: "LENGTH KEY=VALUE\n", the length counting itself (pax(1), POSIX.1-2001).

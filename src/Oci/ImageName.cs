@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// An image's full name as docker normalises it: registry, repository, and a tag or a digest or both.
@@ -16,6 +16,23 @@ public sealed partial record ImageName(string Registry, string Repository, strin
     /// <summary>What stands after the repository in a manifest request: the digest where there is one.</summary>
     public string Reference => Digest?.ToString() ?? Tag ?? DefaultTag;
 
+    /// <summary>
+    /// Its repository in the cluster's registry: the short form of the name, with "__" for the colon before a port.
+    /// Null for a host that no repository name can hold, such as an IPv6 address.
+    /// </summary>
+    public string? ClusterRepository
+    {
+        get
+        {
+            var official = Repository.StartsWith(OfficialPrefix, StringComparison.Ordinal)
+                && Repository.AsSpan().Count('/') == 1;
+            var path = Registry == DefaultRegistry
+                ? Repository[(official ? OfficialPrefix.Length : 0)..]
+                : $"{Registry.ToLowerInvariant().Replace(":", "__", StringComparison.Ordinal)}/{Repository}";
+            return RepositoryPattern().IsMatch(path) ? path : null;
+        }
+    }
+
     /// <summary>Reads a name as users write it: "busybox", "registry:5000/team/web:1", "web@sha256:...".</summary>
     /// <exception cref="ImageException">It is not a name.</exception>
     public static ImageName Parse(string text)
@@ -25,7 +42,7 @@ public sealed partial record ImageName(string Registry, string Repository, strin
         var at = rest.IndexOf('@', StringComparison.Ordinal);
         if (at >= 0)
         {
-            if (!Images.Digest.TryParse(rest[(at + 1)..], out var read))
+            if (!Oci.Digest.TryParse(rest[(at + 1)..], out var read))
                 throw Bad(text, $"\"{rest[(at + 1)..]}\" is not a sha256 digest");
             digest = read;
             rest = rest[..at];

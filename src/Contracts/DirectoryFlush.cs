@@ -2,12 +2,12 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace Orchestrator.Store.Raft;
+namespace Orchestrator.Contracts;
 
 /// <summary>
 /// Makes the names in a directory durable: fsync(2) of a renamed file alone does not keep its new name.
 /// </summary>
-static class DirectoryFlush
+public static class DirectoryFlush
 {
     // open(2), on every architecture that .NET runs on under Linux with glibc or musl.
     const int ReadOnlyCloseOnExec = 0x80000;

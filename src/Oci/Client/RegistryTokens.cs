@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// Answers a registry's challenge: basic credentials, or a bearer token fetched from the realm it names

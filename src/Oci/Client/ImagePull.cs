@@ -1,22 +1,11 @@
-using System.Runtime.InteropServices;
-
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// Brings one image from its registry into the blob store: name, index, manifest for this machine, configuration, layers.
 /// </summary>
-sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits limits)
+public sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits limits)
 {
     const int ParallelBlobs = 3;
-    const string Os = "linux";
-
-    /// <summary>The architecture of this machine as images name it (Go's GOARCH).</summary>
-    public static string Architecture { get; } = RuntimeInformation.OSArchitecture switch
-    {
-        System.Runtime.InteropServices.Architecture.X64 => "amd64",
-        System.Runtime.InteropServices.Architecture.Arm64 => "arm64",
-        var other => other.ToString().ToLowerInvariant(),
-    };
 
     /// <summary>Pulls; afterwards everything the manifest names is in the store. Hands back its digest.</summary>
     public async Task<Digest> RunAsync(ImageName name, CancellationToken cancel)
@@ -31,13 +20,6 @@ sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits lim
             async (blob, token) => await FetchAsync(name, blob.Digest, blob.Size, blob.Limit, token));
         return digest;
     }
-
-    /// <summary>The entry of an index for this machine.</summary>
-    public static Descriptor Choose(ManifestDocument index, string name) =>
-        index.Manifests!.FirstOrDefault(entry => entry.Platform is { Os: Os } platform && platform.Architecture == Architecture)
-        ?? index.Manifests!.FirstOrDefault(entry => entry.Platform is null && index.Manifests!.Count == 1)
-        ?? throw new ImageException(ImageFault.NotFound, $"image {name} has no variant for {Os}/{Architecture}, only for "
-            + string.Join(", ", index.Manifests!.Select(entry => $"{entry.Platform?.Os}/{entry.Platform?.Architecture}")));
 
     async Task<(Digest, ManifestDocument)> FindManifestAsync(ImageName name, CancellationToken cancel)
     {
@@ -54,7 +36,7 @@ sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits lim
                 await blobs.AddAsync(digest, content.Length, limits.ManifestBytes, bytes, cancel);
             if (document.Manifests is null)
                 return (digest, document);
-            wanted = Digest.Parse(Choose(document, name.ToString()).Digest);
+            wanted = Digest.Parse(HostPlatform.Choose(document, name.ToString()).Digest);
             reference = wanted.Value.ToString();
         }
 
@@ -75,7 +57,7 @@ sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits lim
                 await blobs.AddAsync(digest, size, limit, content, cancel);
                 return;
             }
-            catch (IOException e) when (e is not Syscalls.SyscallException && attempt < limits.Tries)
+            catch (IOException) when (attempt < limits.Tries)
             {
                 // The connection broke midway: begin again, nothing half was kept.
             }

@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// What an image may cost this machine before it is refused. All limits of the image room, in one place.

@@ -1,13 +1,13 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// A layer's tar bytes: decompressed by what the bytes are, hashed on the way, and cut off when they grow
 /// beyond what the limits allow for their compressed length.
 /// </summary>
-sealed class UnpackStream : Stream
+public sealed class UnpackStream : Stream
 {
     const int DrainBytes = 64 * 1024;
 

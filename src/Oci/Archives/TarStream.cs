@@ -1,12 +1,12 @@
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Archives;
 
 /// <summary>
 /// Reads a tar archive of unknown origin: ustar, PAX and GNU long names, every field and length checked, nothing
 /// buffered that the archive chooses the size of. Not read: sparse files, multi-volume archives.
 /// </summary>
-sealed class TarStream(Stream archive)
+public sealed class TarStream(Stream archive)
 {
     const int BlockBytes = 512;
     // PATH_MAX is 4,096; extended attributes may fill 64 KiB each. More than this is not metadata.

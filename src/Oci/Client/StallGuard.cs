@@ -1,4 +1,4 @@
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci.Client;
 
 /// <summary>
 /// A stream whose every read must bring something within a time: a transfer may take long, silence may not.

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
-namespace Orchestrator.NodeAgent.Images;
+namespace Orchestrator.Oci;
 
 /// <summary>
 /// The name of content: "sha256:" and 64 lower-case hexadecimal digits (OCI image-spec, descriptor.md, "Digests").
@@ -39,9 +39,9 @@ public readonly record struct Digest
         ? digest
         : throw new ImageException(ImageFault.Invalid, $"\"{text}\" is not a sha256 digest");
 
-    internal static Digest Of(ReadOnlySpan<byte> content) => FromHash(SHA256.HashData(content));
+    public static Digest Of(ReadOnlySpan<byte> content) => FromHash(SHA256.HashData(content));
 
-    internal static Digest FromHash(ReadOnlySpan<byte> hash) => new(Convert.ToHexStringLower(hash));
+    public static Digest FromHash(ReadOnlySpan<byte> hash) => new(Convert.ToHexStringLower(hash));
 
     /// <inheritdoc/>
     public override string ToString() => Algorithm + Hex;
