@@ -53,6 +53,8 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
             YamlEventKind.SequenceStart => new SequenceNode(place, [.. UntilEnd().Select(i => Read(i, depth + 1))]),
             _ => Scalars.Resolve(place, first),
         };
+        if (first.Tag is not null)
+            node = node with { Tag = first.Tag };
         if (first.Anchor is { } anchor)
             _anchors[anchor] = (node, _nodes - before);
         return node;

@@ -5,6 +5,9 @@ abstract record Node(Place Place)
 {
     /// <summary>What it is, in the words of a problem.</summary>
     public abstract string Described { get; }
+
+    /// <summary>Its YAML tag, such as <c>!reset</c>.</summary>
+    public string? Tag { get; init; }
 }
 
 sealed record MappingNode(Place Place, IReadOnlyList<MappingEntry> Entries) : Node(Place)
