@@ -14,6 +14,7 @@ using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
@@ -55,6 +56,7 @@ public static class ControlPlaneHosting
             .AddSingleton<IAuthenticator, CertificateAuthenticator>()
             .AddSingleton<IClusterTrust, ClusterTrust>()
             .AddSingleton<GrpcAuthorization>()
+            .AddRegistry()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddHostedService<LoopbackRelay>()
@@ -82,6 +84,7 @@ public static class ControlPlaneHosting
 
     public static void MapControlPlane(this WebApplication endpoints)
     {
+        endpoints.UseRegistry();
         endpoints.UseKubernetesApi();
         var authorization = endpoints.Services.GetRequiredService<GrpcAuthorization>();
         IEndpointConventionBuilder[] services =

@@ -54,4 +54,8 @@ static class EventIds
     public const int NodeNotJudged = 1080;
     public const int SansUpdated = 1090;
     public const int SansNotUpdated = 1091;
+    public const int ImagesCollected = 1100;
+    public const int BlobsMissing = 1101;
+    public const int BlobDamaged = 1102;
+    public const int RegistryRequestFailed = 1103;
 }

@@ -6,7 +6,7 @@ using Orchestrator.ApiServer.Access;
 namespace Orchestrator.ApiServer.Authentication;
 
 /// <summary>What the JSON Web Tokens of all issuers have in common.</summary>
-static class Jwt
+public static class Jwt
 {
     static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
 

@@ -27,7 +27,8 @@ public static class RpcErrors
         403 => StatusCode.PermissionDenied,
         404 => StatusCode.NotFound,
         409 => StatusCode.Aborted,
-        429 => StatusCode.ResourceExhausted,
+        429 or 507 => StatusCode.ResourceExhausted,
+        503 => StatusCode.Unavailable,
         _ => StatusCode.InvalidArgument,
     };
 

@@ -8,7 +8,7 @@ namespace Orchestrator.Cli.Output;
 /// </summary>
 sealed partial class RawTerminal : IDisposable
 {
-    const int StandardInput = 0, StandardOutput = 1;
+    const int StandardInput = 0, StandardOutput = 1, StandardError = 2;
     const nuint WindowSize = 0x5413; // TIOCGWINSZ
 
     // struct termios has 60 bytes on Linux; no field of it is looked at here.
@@ -35,6 +35,13 @@ sealed partial class RawTerminal : IDisposable
             var size = new ushort[4];
             return Ioctl(StandardOutput, WindowSize, size) == 0 ? (size[1], size[0]) : null;
         }
+    }
+
+    /// <summary>The width of the terminal at standard error; null when it is none. One that has no size gets 80.</summary>
+    public static int? ErrorColumns()
+    {
+        var size = new ushort[4];
+        return Ioctl(StandardError, WindowSize, size) != 0 ? null : size[1] > 0 ? size[1] : 80;
     }
 
     public void Dispose() => _ = SetMode(StandardInput, 0, _before);

@@ -29,7 +29,7 @@ sealed record ServerInfo(string Name, string Raft, string Api, string Version)
     /// <summary>All that have said who they are, sorted by name.</summary>
     public static IReadOnlyList<ServerInfo> All(ClusterState state) =>
     [
-        .. state.All<Record>(Record.KindName).Where(record => record.Name.StartsWith(Prefix, StringComparison.Ordinal))
+        .. state.Records(Prefix)
             .Select(record => JsonSerializer.Deserialize<ServerInfo>(record.Data)!), // only ToRecord writes them
     ];
 

@@ -23,7 +23,10 @@ static class GrpcRules
             ("Cluster", "Apply" or "Delete" or "Patch" or "Transact" or "Rollback" or "Scale") => new(Users),
             ("Cluster", "Logs" or "Exec" or "Forward") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
+            ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune") => new(Users),
+            ("ImageRegistry", "RevisionImages") => new(Users),
 
+            ("ImageRegistry", "CreateToken") => new(Users), // it grants nothing that the caller lacks
             ("Cluster", "Version") => new(Users, RequestAttributes.ForPath("get", "/version")),
             ("Cluster", "CustomKinds") => new(Users, RequestAttributes.ForPath("get", "/apis")),
             ("Cluster", "ImportImage") => new(Users, new("create", "orchestrator", "images")),

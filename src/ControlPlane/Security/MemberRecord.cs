@@ -28,7 +28,7 @@ sealed partial record MemberRecord(
     public static MemberRecord? Of(ClusterState state, string name) => state.Find(KeyOf(name)) is Record stored ? Read.GetValue(stored, Parse) : null;
 
     public static IEnumerable<MemberRecord> All(ClusterState state) =>
-        state.All<Record>(Record.KindName).Where(record => record.Name.StartsWith(Prefix, StringComparison.Ordinal)).Select(Parse);
+        state.Records(Prefix).Select(Parse);
 
     /// <summary>Whether a change of this object may let somebody in or out.</summary>
     public static bool Is(ResourceKey key) => key.Kind == Record.KindName && key.Name.StartsWith(Prefix, StringComparison.Ordinal);

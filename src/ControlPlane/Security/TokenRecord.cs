@@ -22,7 +22,7 @@ sealed record TokenRecord(string Id, Purpose Role, string SecretHash, string Roo
         state.Find(KeyOf(id)) is Record stored ? (Parse(stored), stored.Metadata.Revision()) : null;
 
     public static IReadOnlyList<TokenRecord> All(ClusterState state) =>
-        [.. state.All<Record>(Record.KindName).Where(record => record.Name.StartsWith(Prefix, StringComparison.Ordinal)).Select(Parse)];
+        [.. state.Records(Prefix).Select(Parse)];
 
     /// <summary>In a time that does not depend on how much of the secret is right.</summary>
     public bool Fits(string secret) =>

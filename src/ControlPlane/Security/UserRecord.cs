@@ -41,8 +41,7 @@ sealed record UserRecord(
 
     public static IEnumerable<UserRecord> All(ClusterState state) =>
         state
-            .All<Record>(Record.KindName)
-            .Where(record => Is(record.Key))
+            .Records(Prefix)
             .Select(record => record.Name[Prefix.Length..])
             .Union([Admin])
             .Order(StringComparer.Ordinal)

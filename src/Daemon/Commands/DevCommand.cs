@@ -21,6 +21,8 @@ static class DevCommand
         access.AddTo(command);
         var sans = TlsSanOption.Create();
         command.Options.Add(sans);
+        var quota = RegistryQuotaOption.Create();
+        command.Options.Add(quota);
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) =>
         {
@@ -31,6 +33,7 @@ static class DevCommand
                 IsDev = true,
                 History = history.Read(parsed),
                 TlsSans = parsed.GetValue(sans) ?? [],
+                RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)),
                 Agent = true,
                 Ingress = new IPEndPoint(settings.Advertise, IngressPort),
                 IngressTls = new IPEndPoint(settings.Advertise, IngressTlsPort),

@@ -29,7 +29,8 @@ static class ResetCommand
             if (!keeps && !keepsVolumes) TellVolumes(agent.ClaimDirectory);
             await CleanUp.RunAsync(agent, keeps || keepsVolumes, token);
             if (keeps) return 0;
-            DirectoryWipe wipe = new([.. DirectoryWipe.PartsOf(agent), StoreSettings.DirectoryOf(settings), settings.CredentialDirectory, AuditFile.DefaultDirectory(settings)], agent.ClaimDirectory) { KeepsVolumes = keepsVolumes };
+            DirectoryWipe wipe = new([.. DirectoryWipe.PartsOf(agent), StoreSettings.DirectoryOf(settings),
+                StoreSettings.RegistryOf(settings).Directory, settings.CredentialDirectory, AuditFile.DefaultDirectory(settings)], agent.ClaimDirectory) { KeepsVolumes = keepsVolumes };
             wipe.Run(settings.DataDirectory);
             foreach (var mount in wipe.ForeignMounts) Console.WriteLine($"left untouched, because another filesystem is mounted there: {mount}");
             return 0;

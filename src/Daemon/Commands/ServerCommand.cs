@@ -33,6 +33,8 @@ static class ServerCommand
         var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, grace, election, vxlan, sans };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
+        var quota = RegistryQuotaOption.Create();
+        command.Options.Add(quota);
         var history = new HistoryOptions();
         history.AddTo(command);
         addresses.AddTo(command);
@@ -52,6 +54,7 @@ static class ServerCommand
             if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds)) throw new StartException($"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds");
             settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer) };
             settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours), TlsSans = parsed.GetValue(sans) ?? [] };
+            settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
             if (parsed.GetValue(ingress)) settings = shared.WithIngress(parsed, settings);
             return OrchdHost.RunAsync(settings, token);
         });

@@ -109,6 +109,7 @@ static partial class OrchdHost
                 Learner = settings.Learner,
                 AdminFile = Path.Combine(settings.DataDirectory, "admin.json"),
             };
+            builder.Services.AddSingleton(StoreSettings.RegistryOf(settings));
             if (audit is not null) builder.Services.AddSingleton<AuditSink>(audit.Write);
             if (settings.Oidc is { } oidc) builder.Services.AddSingleton(oidc).AddSingleton<OidcTokens>();
             builder.Services.AddControlPlane(store, peers, gate, membership.Servers, options, new SiloEndpoint(new IPEndPoint(settings.Advertise, settings.Ports.Silo)));

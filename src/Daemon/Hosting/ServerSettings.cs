@@ -39,6 +39,9 @@ sealed record ServerSettings
 
     public AuditSettings Audit { get; init; } = new();
 
+    /// <summary>How many bytes the cluster's registry may store; null for its default.</summary>
+    public long? RegistryQuotaBytes { get; init; }
+
     /// <summary>Whether the control plane runs here.</summary>
     public bool Server { get; init; }
 

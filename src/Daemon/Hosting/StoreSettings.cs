@@ -1,5 +1,6 @@
 using System.Net;
 using Orchestrator.Contracts.Security;
+using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Store;
@@ -31,6 +32,9 @@ static class StoreSettings
     }
 
     public static string DirectoryOf(ServerSettings settings) => Path.Combine(settings.DataDirectory, "store");
+
+    public static RegistryStorage RegistryOf(ServerSettings settings) =>
+        new(Path.Combine(settings.DataDirectory, "registry")) { QuotaBytes = settings.RegistryQuotaBytes };
 
     public static IPEndPoint RaftOf(ServerSettings settings, IPAddress server) => new(server, settings.Ports.Raft);
 }

@@ -30,7 +30,11 @@ public static class ServerFeatures
     /// <summary>Reads encrypted log entries and snapshots, exchanges keys, and purges Secrets.</summary>
     public const string SecretEncryption = "secret-encryption";
 
-    public static IReadOnlyList<string> Own { get; } = [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption];
+    /// <summary>Serves the cluster's registry, and keeps copies of its blobs.</summary>
+    public const string ImageRegistry = "image-registry";
+
+    public static IReadOnlyList<string> Own { get; } =
+    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];
@@ -44,8 +48,7 @@ public static class ServerFeatures
     static string[] CommonTo(ClusterState state) =>
         [
             .. state
-                .All<Record>(Record.KindName)
-                .Where(record => record.Name.StartsWith(RecordPrefix, StringComparison.Ordinal))
+                .Records(RecordPrefix)
                 .Aggregate(Own.AsEnumerable(), (common, record) =>
                     common.Intersect(JsonNode.Parse(record.Data)?[Field]?.AsArray().GetValues<string>() ?? [])
                 ),

@@ -51,6 +51,12 @@ public sealed record ClusterState
     public IEnumerable<Resource> After(string kind, string @namespace, ResourceKey? after) =>
         Objects.GetValueOrDefault(kind)?.Range(@namespace.Length == 0 ? null : @namespace, after) ?? [];
 
+    /// <summary>The records whose names are this prefix and more, sorted by name. Seeks past the others.</summary>
+    public IEnumerable<Record> Records(string prefix) =>
+        After(Record.KindName, "", new ResourceKey(Record.KindName, "", prefix))
+            .TakeWhile(record => record.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Cast<Record>();
+
     /// <summary>Whether anything is in the namespace.</summary>
     public bool IsInUse(string @namespace) => Objects.Values.Any(kind => kind.HasAnyIn(@namespace));
 

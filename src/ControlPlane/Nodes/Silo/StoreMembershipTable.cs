@@ -80,7 +80,7 @@ sealed class StoreMembershipTable(ClusterStore store, TimeProvider clock, IOptio
     }
 
     IEnumerable<Record> Rows(ClusterState state) =>
-        state.All<Record>(Record.KindName).Where(record => record.Name.StartsWith($"{Prefix}-row-", StringComparison.Ordinal));
+        state.Records($"{Prefix}-row-");
 
     MembershipEntry Entry(ClusterState state, Record row)
     {

@@ -1,0 +1,134 @@
+using Orchestrator.Contracts;
+using Orchestrator.Oci;
+
+namespace Orchestrator.ControlPlane.Registry;
+
+/// <summary>
+/// The blobs and manifests on this server's disk. A file gets its name after it was verified and flushed, so whatever
+/// has a name is whole.
+/// </summary>
+sealed class BlobFiles
+{
+    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    static readonly string[] Algorithms = [ContentDigest.Sha256, ContentDigest.Sha512];
+
+    readonly string _root;
+    readonly string _incoming;
+    readonly long _minFreeBytes;
+    readonly Lock _lock = new();
+    readonly HashSet<ContentDigest> _claimed = [];
+
+    public BlobFiles(RegistryStorage storage)
+    {
+        _root = Directory.CreateDirectory(storage.Directory, OwnerOnly).FullName;
+        _incoming = Path.Combine(_root, "incoming");
+        if (Directory.Exists(_incoming))
+            Directory.Delete(_incoming, recursive: true); // what a killed process was receiving
+        var capacity = new DriveInfo(_root).TotalSize;
+        QuotaBytes = storage.QuotaBytes ?? capacity / 4;
+        _minFreeBytes = storage.MinFreeBytes ?? Math.Clamp(capacity / 20, 96L << 20, 1L << 30);
+    }
+
+    public long QuotaBytes { get; }
+
+    /// <summary>A path for a file or directory that is being received. The next start removes it.</summary>
+    public string NewIncomingPath() =>
+        Path.Combine(Directory.CreateDirectory(_incoming).FullName, Guid.NewGuid().ToString("N"));
+
+    /// <exception cref="RegistryException">So many bytes more would leave the store too little room.</exception>
+    public void RequireRoom(long bytes)
+    {
+        var free = new DriveInfo(_root).AvailableFreeSpace;
+        if (free - bytes < _minFreeBytes)
+            throw new RegistryException(
+                507,
+                "DENIED",
+                $"the server's disk is too full for images: {RegistryException.Size(free)} are free, and "
+                    + $"{RegistryException.Size(_minFreeBytes)} are kept for the store; try `orch image prune`"
+            );
+    }
+
+    public bool Has(ContentDigest digest, long size) =>
+        new FileInfo(PathOf(digest)) is { Exists: true } file && file.Length == size;
+
+    /// <summary>Null if it is not here, or truncated. The stream outlasts the file's removal.</summary>
+    public FileStream? Open(ContentDigest digest, long size)
+    {
+        try
+        {
+            return Has(digest, size)
+                ? new(PathOf(digest), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0)
+                : null;
+        }
+        catch (FileNotFoundException)
+        {
+            return null; // collected just now
+        }
+    }
+
+    /// <summary>Whether it is here; if so, a sweep that is under way spares it.</summary>
+    public bool Claim(ContentDigest digest, long size)
+    {
+        lock (_lock)
+        {
+            _claimed.Add(digest);
+            return Has(digest, size);
+        }
+    }
+
+    /// <summary>Moves a verified and flushed file into place. It replaces a copy, which may be damaged.</summary>
+    public void Add(ContentDigest digest, string file)
+    {
+        var directory = Path.Combine(_root, "blobs", digest.Algorithm);
+        lock (_lock)
+        {
+            if (!Directory.Exists(directory))
+            {
+                Directory.CreateDirectory(directory);
+                foreach (var parent in (string[])["..", "../..", "../../.."])
+                    DirectoryFlush.Flush(Path.GetFullPath(parent, directory));
+            }
+
+            _claimed.Add(digest);
+            File.Move(file, PathOf(digest), overwrite: true);
+        }
+
+        DirectoryFlush.Flush(directory);
+    }
+
+    public void Remove(ContentDigest digest) => File.Delete(PathOf(digest));
+
+    public List<ContentDigest> List() =>
+        [
+            .. from algorithm in Algorithms
+            let directory = Path.Combine(_root, "blobs", algorithm)
+            where Directory.Exists(directory)
+            from file in Directory.EnumerateFiles(directory)
+            let digest = ContentDigest.TryParse($"{algorithm}:{Path.GetFileName(file)}", out var parsed) ? parsed : null
+            where digest is not null
+            select digest,
+        ];
+
+    /// <summary>
+    /// Removes the files that the store does not list. A push writes its entry before it adds or claims a file: so
+    /// either the read sees the entry, or the file was claimed after the sweep began. One sweep at a time.
+    /// </summary>
+    /// <param name="readWanted">A linearizable read.</param>
+    public async Task SweepAsync(Func<Task<IEnumerable<ContentDigest>>> readWanted)
+    {
+        lock (_lock)
+            _claimed.Clear();
+        var present = List();
+        if (present.Count == 0)
+            return;
+        foreach (var digest in present.Except(await readWanted()))
+        {
+            lock (_lock)
+                if (!_claimed.Contains(digest))
+                    Remove(digest);
+        }
+    }
+
+    string PathOf(ContentDigest digest) => Path.Combine(_root, "blobs", digest.Algorithm, digest.Hex);
+}

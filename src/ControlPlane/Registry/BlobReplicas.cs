@@ -1,0 +1,231 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Headers;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Hosting;
+using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Oci;
+using Orchestrator.Store;
+
+namespace Orchestrator.ControlPlane.Registry;
+
+/// <summary>The copies of blobs on all servers. A server gets one only by fetching and verifying it itself.</summary>
+sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers peers, IHostApplicationLifetime lifetime)
+{
+    /// <summary>No repository's name starts with an underscore.</summary>
+    public const string PathPrefix = "/v2/_replicas/";
+
+    /// <summary>A server that copies more slowly than this does not count for a push.</summary>
+    const int MinBytesPerSecond = 1 << 20;
+
+    readonly ConcurrentDictionary<ContentDigest, Lazy<Task>> _fetching = new();
+
+    /// <summary>Returns when a majority of the voting servers has flushed a blob. The others go on copying it.</summary>
+    /// <exception cref="RegistryException">Too few of them can store it.</exception>
+    public async Task ReplicateAsync(ContentDigest digest, long size, CancellationToken token)
+    {
+        await FetchAsync(digest, size, null).WaitAsync(token);
+        var voters = store.Members;
+        var (copies, majority) = (voters.Contains(store.Self) ? 1 : 0, (voters.Count / 2) + 1);
+        if (copies >= majority)
+            return;
+        List<string> failures = [];
+        var asked = peers
+            .Others()
+            .Where(server => server.Votes(store))
+            .Select(server => AskAsync(server, digest, size));
+        await foreach (var done in Task.WhenEach(asked).WithCancellation(token))
+        {
+            if (await done is { } failure)
+                failures.Add(failure);
+            else if (++copies == majority)
+                return;
+        }
+
+        throw RegistryException.Retry(
+            $"blob {digest} is on {copies} of {voters.Count} servers, and {majority} are needed: "
+                + string.Join("; ", failures)
+        );
+    }
+
+    /// <summary>Copies a blob from another server unless it is here. Concurrent calls share one transfer.</summary>
+    /// <param name="source">The server to try first.</param>
+    /// <exception cref="RegistryException">No server has it, or the disk is too full.</exception>
+    public async Task FetchAsync(ContentDigest digest, long size, string? source)
+    {
+        // Checked again after a shared transfer: a sweep may have removed its file before this caller's entry existed.
+        while (!files.Claim(digest, size))
+        {
+            var fetch = _fetching.GetOrAdd(digest, _ => new(() => CopyAsync(digest, size, source)));
+            try
+            {
+                await fetch.Value;
+            }
+            finally
+            {
+                _fetching.TryRemove(KeyValuePair.Create(digest, fetch));
+            }
+        }
+    }
+
+    /// <summary>A blob from an offset on, from this server's disk or else through another server.</summary>
+    /// <exception cref="RegistryException">No server in reach has it.</exception>
+    public async Task<Stream> OpenAsync(ContentEntry entry, long offset, CancellationToken token)
+    {
+        if (files.Open(entry.Digest, entry.Size) is { } file)
+        {
+            file.Position = offset;
+            return file;
+        }
+
+        foreach (var server in Shuffled())
+            if (await TryRequestAsync(server, HttpMethod.Get, entry.Digest, entry.Size, offset, token) is { } response)
+                return await response.Content.ReadAsStreamAsync(token); // disposing it ends the response
+        throw Lost(entry.Digest);
+    }
+
+    /// <summary>A manifest, verified. A damaged copy is replaced.</summary>
+    /// <exception cref="RegistryException">No server in reach has it.</exception>
+    public async Task<byte[]> ReadAsync(ManifestEntry manifest, CancellationToken token)
+    {
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var content = new byte[manifest.Size];
+            await using (var stream = await OpenAsync(manifest, 0, token))
+                await stream.ReadExactlyAsync(content, token);
+            if (manifest.Digest.Matches(content))
+                return content;
+            files.Remove(manifest.Digest);
+        }
+
+        throw Lost(manifest.Digest);
+    }
+
+    public async Task<bool> ExistsAsync(ContentEntry entry, CancellationToken token) =>
+        files.Has(entry.Digest, entry.Size) || await AnyHasAsync(Shuffled(), entry, token);
+
+    /// <summary>The blobs that would be lost with a server, because it has the only copy.</summary>
+    public async Task<int> CountOnlyOnAsync(ServerInfo leaving, RegistryIndex index, CancellationToken token)
+    {
+        var staying = peers.Others().Where(server => server.Name != leaving.Name).ToList();
+        var count = 0;
+        foreach (var entry in index.ReplicatedFiles().Where(each => !files.Has(each.Digest, each.Size)))
+        {
+            if (await AnyHasAsync(staying, entry, token))
+                continue;
+            // Waiting can't help if the server is dead, and that is why most are removed.
+            if (!await AnyHasAsync([leaving], entry, token))
+                break;
+            count++;
+        }
+
+        return count;
+    }
+
+    async Task<bool> AnyHasAsync(IEnumerable<ServerInfo> servers, ContentEntry entry, CancellationToken token)
+    {
+        foreach (var server in servers)
+        {
+            using var response = await TryRequestAsync(server, HttpMethod.Head, entry.Digest, entry.Size, 0, token);
+            if (response is not null)
+                return true;
+        }
+
+        return false;
+    }
+
+    async Task CopyAsync(ContentDigest digest, long size, string? source)
+    {
+        var token = lifetime.ApplicationStopping;
+        files.RequireRoom(size);
+        List<string> failures = [];
+        foreach (var server in Shuffled().OrderByDescending(server => server.Name == source))
+        {
+            using var response = await TryRequestAsync(server, HttpMethod.Get, digest, size, 0, token);
+            if (response is null)
+                continue;
+            using var incoming = new IncomingBlob(files);
+            try
+            {
+                await incoming.AppendAsync(await response.Content.ReadAsStreamAsync(token), CheckLength, token);
+                CheckLength(incoming.Length < size ? long.MaxValue : size);
+                await incoming.FinishAsync(digest, token);
+                files.Add(digest, incoming.Path);
+                return;
+            }
+            catch (Exception failure)
+                when (failure is IOException or RegistryException or OperationCanceledException
+                    && !token.IsCancellationRequested
+                )
+            {
+                failures.Add($"from server {server.Name}: {failure.Message}");
+            }
+        }
+
+        throw failures.Count == 0
+            ? Lost(digest)
+            : RegistryException.Retry($"copying blob {digest} failed {string.Join("; ", failures)}");
+
+        void CheckLength(long length)
+        {
+            if (length > size)
+                throw new IOException($"it does not have {size} bytes");
+        }
+    }
+
+    /// <summary>Null if the server is unreachable or lacks the blob.</summary>
+    async Task<HttpResponseMessage?> TryRequestAsync(
+        ServerInfo server,
+        HttpMethod method,
+        ContentDigest digest,
+        long size,
+        long offset,
+        CancellationToken token
+    )
+    {
+        using HttpRequestMessage request = new(method, UrlOf(server, digest, size));
+        request.Headers.Range = offset > 0 ? new RangeHeaderValue(offset, null) : null;
+        try
+        {
+            var response = await peers.SendAsync(request, RegistryPeers.ResponseTimeout, token);
+            if (response.IsSuccessStatusCode)
+                return response;
+            response.Dispose();
+            return null;
+        }
+        catch (HttpRequestException)
+        {
+            return null; // the caller fails if no server is left
+        }
+    }
+
+    /// <returns>Null when the server has the blob, else why not.</returns>
+    async Task<string?> AskAsync(ServerInfo server, ContentDigest digest, long size)
+    {
+        var url = $"{UrlOf(server, digest, size)}&source={Uri.EscapeDataString(peers.Self)}";
+        using HttpRequestMessage request = new(HttpMethod.Post, url);
+        var timeout = TimeSpan.FromSeconds(30 + (size / MinBytesPerSecond));
+        try
+        {
+            using var response = await peers.SendAsync(request, timeout, lifetime.ApplicationStopping);
+            if (response.IsSuccessStatusCode)
+                return null;
+            var body = await response.Content.ReadAsStringAsync(lifetime.ApplicationStopping);
+            var why = body.StartsWith('{') ? JsonNode.Parse(body)?["errors"]?[0]?["message"] : null;
+            return $"server {server.Name}: {why ?? response.ReasonPhrase}";
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            return $"server {server.Name}: {failure.Message}";
+        }
+    }
+
+    IEnumerable<ServerInfo> Shuffled() => peers.Others().Shuffle();
+
+    static string UrlOf(ServerInfo server, ContentDigest digest, long size) =>
+        $"{server.Api}{PathPrefix}{digest}?size={size}";
+
+    static RegistryException Lost(ContentDigest digest) =>
+        RegistryException.Retry(
+            $"no reachable server has blob {digest}; bring the other servers back, or push the image again"
+        );
+}
