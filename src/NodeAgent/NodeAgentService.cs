@@ -67,7 +67,6 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             policies,
             ports,
             CniOf(options, home, places),
-            journal,
             fences,
             runtimes, services, time);
         ReportBox reports = new();
@@ -91,7 +90,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
 
     /// <summary>Opens the image store that an agent with these options has: for imports on the machine itself.</summary>
     public static ImageStore OpenImages(NodeAgentOptions options) =>
-        new(options.NodeName, Path.Combine(options.DataDirectory, "images"), options.Registries, options.ImageLimits);
+        new(options, Path.Combine(options.DataDirectory, "images"));
 
     internal static CniPods CniOf(NodeAgentOptions options, NetworkNamespace home, PodPlaces places) => new(home, options.CniConfigurations, options.CniPlugins, places.CniOf);
 

@@ -26,8 +26,8 @@ public sealed record ImageLimits
     /// <summary>Entries of one layer: inodes are finite too.</summary>
     public int Entries { get; init; } = 2_000_000;
 
-    /// <summary>Layers of one image: the names of this many still fit into the one page of options mount(2) takes.</summary>
-    public int Layers { get; init; } = 110;
+    /// <summary>Layers of one image: overlayfs stacks no more (OVL_MAX_STACK). Docker stops at 125.</summary>
+    public int Layers { get; init; } = 500;
 
     /// <summary>Nested indexes followed from a name to its manifest.</summary>
     public int IndexDepth { get; init; } = 3;
@@ -38,6 +38,6 @@ public sealed record ImageLimits
     /// <summary>Time without a single byte after which a transfer is given up.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Tries of one transfer: a connection cut midway is common.</summary>
+    /// <summary>Attempts in a row without progress after which a transfer fails.</summary>
     public int Tries { get; init; } = 3;
 }

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.NodeAgent.Pressure;
 using Orchestrator.NodeAgent.Session;
+using Orchestrator.Oci.Client;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -44,6 +45,18 @@ sealed partial class SharedOptions
     readonly Option<string[]> _insecure = new("--insecure-registry") { Description = "a registry that is spoken to without TLS, as host:port; may be given several times" };
 
     readonly Option<string?> _registryAuth = new("--registry-auth") { Description = "a file with the names and passwords for registries, as `docker login` writes ~/.docker/config.json" };
+
+    readonly Option<string[]> _mirrors = new("--registry-mirror")
+    {
+        Description = "a mirror to try before a registry, such as docker.io=https://mirror.example; * stands for all "
+            + "registries; may be given several times",
+    };
+
+    readonly Option<string> _registryCertificates = new("--registry-certs-dir")
+    {
+        Description = "private CAs and client certificates for registries, laid out as Docker's certs.d: HOST[:PORT]/ca.crt",
+        DefaultValueFactory = _ => "/etc/orchd/certs.d",
+    };
 
     readonly Option<int> _imageGc = new("--image-gc-high-threshold") { Description = "unused images are removed when their disk is fuller than this, in percent, until it is at 5 less; 100 keeps all", DefaultValueFactory = _ => 85 };
 
@@ -86,7 +99,7 @@ sealed partial class SharedOptions
             foreach (var option in new Option[] { _join, _token, _tokenFile }) command.Options.Add(option);
         }
 
-        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _imageGc, _evictionHard, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
+        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
     }
 
@@ -104,6 +117,8 @@ sealed partial class SharedOptions
             Join = [.. (parsed.GetValue(_join) ?? []).SelectMany(each => each.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))],
             Token = parsed.GetValue(_token) ?? (parsed.GetValue(_tokenFile) is { } file && File.Exists(file) ? Secret(file) : null), // it may be removed once it is spent
             RegistryAuth = parsed.GetValue(_registryAuth) is { } auth ? Path.GetFullPath(auth) : null,
+            RegistryMirrors = [.. (parsed.GetValue(_mirrors) ?? []).Select(MirrorFrom)],
+            RegistryCertificates = Path.GetFullPath(parsed.GetValue(_registryCertificates)!), // has a default
             Labels = LabelsFrom(parsed.GetValue(_labels) ?? []),
             Taints = (parsed.GetValue(_taints) ?? []) is var taints && taints.Select(JoinTaints.ProblemOf).FirstOrDefault(problem => problem is not null) is { } wrong ? throw new StartException($"--taint: {wrong}") : taints,
             SystemReserved = parsed.GetValue(_reserved) is var reserved && SystemReserve.ProblemOf(reserved ?? "") is { } unread ? throw new StartException($"--system-reserved: {unread}") : reserved ?? "",
@@ -117,6 +132,18 @@ sealed partial class SharedOptions
             JsonLogs = parsed.GetValue(_logFormat) == "json",
             Verbose = parsed.GetValue(_verbose),
         };
+    }
+
+    static RegistryMirror MirrorFrom(string text)
+    {
+        try
+        {
+            return RegistryMirror.Parse(text);
+        }
+        catch (FormatException wrong)
+        {
+            throw new StartException($"--registry-mirror: {wrong.Message}");
+        }
     }
 
     public ServerSettings WithIngress(ParseResult parsed, ServerSettings settings) => settings with

@@ -180,14 +180,21 @@ static partial class OrchdHost
         CniConfigurations = settings.CniConfigurations,
         CniPlugins = settings.CniPlugins,
         CgroupRoot = settings.CgroupRoot,
-        Registries = new RegistryOptions { Insecure = settings.InsecureRegistries.ToHashSet(StringComparer.Ordinal), Credentials = membership is null || settings.RegistryAuth is null ? RegistryAuth.None : CredentialsIn(settings.RegistryAuth) },
+        Registries = new RegistryOptions
+        {
+            Insecure = settings.InsecureRegistries.ToHashSet(StringComparer.Ordinal),
+            AuthFile = membership is null || settings.RegistryAuth is null ? null : Checked(settings.RegistryAuth),
+            Mirrors = settings.RegistryMirrors,
+            CertificateDirectory = settings.RegistryCertificates,
+        },
     };
 
-    static IReadOnlyDictionary<string, RegistryCredential> CredentialsIn(string file)
+    static string Checked(string file)
     {
         try
         {
-            return RegistryAuth.Read(File.ReadAllText(file));
+            DockerConfig.Parse(File.ReadAllText(file));
+            return file;
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException or FormatException)
         {

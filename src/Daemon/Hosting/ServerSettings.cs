@@ -98,6 +98,11 @@ sealed record ServerSettings
     /// <summary>The file with the names and passwords for registries; null for none.</summary>
     public string? RegistryAuth { get; init; }
 
+    public IReadOnlyList<Oci.Client.RegistryMirror> RegistryMirrors { get; init; } = [];
+
+    /// <summary>Has a directory of TLS certificates for each registry that needs one.</summary>
+    public string? RegistryCertificates { get; init; }
+
     /// <summary>Whether this is a cluster of one machine, for trying.</summary>
     public bool IsDev { get; init; }
 

@@ -77,8 +77,10 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
     public IEnumerable<(string Secret, string DockerConfig)> PullSecretsOf(Pod pod) =>
         from secret in pod.Spec.ImagePullSecrets
         let content = Of(pod, Secret.KindName, secret.Name, SecretTypes.DockerConfigJsonKey, optional: true)
-        where content is not null
-        select (secret.Name, System.Text.Encoding.UTF8.GetString(content));
+        let legacy = Of(pod, Secret.KindName, secret.Name, ".dockercfg", optional: true)
+        where (content ?? legacy) is not null
+        let text = System.Text.Encoding.UTF8.GetString(content ?? legacy)
+        select (secret.Name, content is null ? $"{{\"auths\": {text}}}" : text);
 
     static string Word(string kind) => kind.ToLowerInvariant();
 }

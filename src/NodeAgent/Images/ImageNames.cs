@@ -15,17 +15,20 @@ sealed class ImageNames(string root)
     const int FileBytes = 64 * 1024;
 
     readonly string _names = PrivateDirectory.Make(Path.Combine(root, "names"));
+    readonly Lock _writing = new();
 
-    public Digest? Find(ImageName name)
+    public NamedImage? Find(ImageName name) => File.Exists(PathOf(name)) ? Load(PathOf(name)) : null;
+
+    public void Set(ImageName name, Digest manifest, bool imported = false, bool fromCluster = false)
     {
-        var path = PathOf(name);
-        if (!File.Exists(path))
-            return null;
-        return Digest.Parse(Load(path).ManifestDigest);
+        NamedImage image = new(name.ToString(), manifest.ToString(), imported, fromCluster);
+        var content = JsonSerializer.SerializeToUtf8Bytes(image, ImageJson.Default.NamedImage);
+        lock (_writing)
+        {
+            if (!File.Exists(PathOf(name)) || !File.ReadAllBytes(PathOf(name)).SequenceEqual(content))
+                PrivateDirectory.WriteFile(PathOf(name), content);
+        }
     }
-
-    public void Set(ImageName name, Digest manifest, bool imported) =>
-        PrivateDirectory.WriteFile(PathOf(name), JsonSerializer.SerializeToUtf8Bytes(new NamedImage(name.ToString(), manifest.ToString(), imported), ImageJson.Default.NamedImage));
 
     /// <summary>Notes that the image is used now: its file's time says when that was last, over restarts too.</summary>
     public void Touch(ImageName name, DateTimeOffset now)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Orchestrator.Model.Pods;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
@@ -9,16 +8,15 @@ namespace Orchestrator.NodeAgent.Images;
 /// <summary>
 /// The images of one node: names, content and unpacked layers under one directory. The door of this room.
 /// </summary>
-public sealed class ImageStore : IDisposable
+public sealed partial class ImageStore : IDisposable
 {
     readonly string _node;
     readonly ImageLimits _limits;
     readonly BlobStore _blobs;
     readonly LayerStore _layers;
     readonly ImageNames _names;
-    readonly RegistryOptions _registries;
-    readonly RegistryClient _registry;
-    readonly ConcurrentDictionary<string, SemaphoreSlim> _pulling = new();
+    readonly ImagePuller _puller;
+    readonly ClusterRegistryClient? _cluster;
     readonly SemaphoreSlim _door = new(1, 1);
     readonly TimeProvider _time;
     int _inWork;
@@ -32,9 +30,13 @@ public sealed class ImageStore : IDisposable
         _blobs = new BlobStore(directory);
         _layers = new LayerStore(directory, _blobs, limits);
         _names = new ImageNames(directory);
-        _registries = registries;
-        _registry = new RegistryClient(registries, limits);
+        _puller = new ImagePuller(_blobs, _layers, registries, limits, _time);
     }
+
+    /// <summary>The store of an agent, which also pulls from the cluster's registry.</summary>
+    internal ImageStore(NodeAgentOptions options, string directory)
+        : this(options.NodeName, directory, options.Registries, options.ImageLimits) =>
+        _cluster = new ClusterRegistryClient(options.Servers, options.ConfigureConnections, options.ImageLimits);
 
     /// <summary>
     /// Has the image here, pulled if the policy says so, and its layers unpacked.
@@ -44,24 +46,28 @@ public sealed class ImageStore : IDisposable
     internal Task<LocalImage> EnsureAsync(string image, ImagePullPolicy? policy, CancellationToken cancel) => EnsureAsync(image, policy, [], cancel);
 
     /// <summary>The same for a pod with imagePullSecrets.</summary>
-    internal async Task<LocalImage> EnsureAsync(string image, ImagePullPolicy? policy, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
+    internal Task<LocalImage> EnsureAsync(
+        string image, ImagePullPolicy? policy, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel) =>
+        EnsureAsync(image, policy, new PullRequest([.. secrets], new PullProgress()), cancel);
+
+    internal async Task<LocalImage> EnsureAsync(
+        string image, ImagePullPolicy? policy, PullRequest request, CancellationToken cancel)
     {
+        var name = ImageName.Parse(image);
         using var work = await BeginAsync(cancel);
         try
         {
-            var name = ImageName.Parse(image);
             var wanted = policy ?? DefaultPolicy(name);
-            var found = await FindOrPullAsync(name, wanted, secrets, cancel);
+            var found = await ResolveAsync(name, _names.Find(name), wanted, request, cancel);
             var local = await TryReadAsync(name, found, cancel);
             // Somebody has deleted what the name stands for: that is as if it had never been here.
-            if (local is null && wanted == ImagePullPolicy.IfNotPresent)
-                local = await TryReadAsync(name, await FindOrPullAsync(name, ImagePullPolicy.Always, secrets, cancel), cancel);
+            local ??= await TryReadAsync(name, await ResolveAsync(name, null, wanted, request, cancel), cancel);
             _names.Touch(name, _time.GetUtcNow());
             return local ?? throw Gone(name, found);
         }
         catch (ImageException e)
         {
-            throw new ImageException(e.Fault, $"node {_node}: {e.Message}", e);
+            throw new ImageException(e.Fault, $"node {_node}: image {name}: {e.Message}", e);
         }
     }
 
@@ -93,7 +99,7 @@ public sealed class ImageStore : IDisposable
         try
         {
             var content = ImageContent.Read(_blobs, manifest, _limits);
-            return new LocalImage(name, content, await _layers.UnpackAsync(content, cancel));
+            return new LocalImage(name, content, await _layers.UnpackAsync(content, null, cancel));
         }
         catch (FileNotFoundException)
         {
@@ -150,6 +156,8 @@ public sealed class ImageStore : IDisposable
             foreach (var (name, _, _) in images.Where(image => used.Contains(image.Name, image.Manifest))) _names.Touch(name, _time.GetUtcNow());
             var unused = images.Where(image => !image.Imported && !used.Contains(image.Name, image.Manifest) && _names.LastUsed(image.Name) < before).OrderBy(image => _names.LastUsed(image.Name)).ToList();
             if (unused.Count > 0 && Volatile.Read(ref _inWork) > 0) return null;
+            // First what no name stands for any more, such as the earlier builds of a tag.
+            if (Volatile.Read(ref _inWork) == 0) KeepOnly([.. images.Select(each => each.Manifest), .. used.Manifests]);
             List<string> gone = [];
             foreach (var image in unused)
             {
@@ -196,65 +204,11 @@ public sealed class ImageStore : IDisposable
         _layers.Sweep();
     }
 
-    internal static ImagePullPolicy DefaultPolicy(ImageName name) =>
-        name is { Digest: null, Tag: "latest" } ? ImagePullPolicy.Always : ImagePullPolicy.IfNotPresent;
-
-    async Task<Digest> FindOrPullAsync(ImageName name, ImagePullPolicy policy, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
-    {
-        if (policy != ImagePullPolicy.Always && _names.Find(name) is { } known)
-            return known;
-        if (policy == ImagePullPolicy.Never)
-            throw new ImageException(ImageFault.NeverPulled, $"image {name} is not here and its pull policy is Never");
-
-        var turn = _pulling.GetOrAdd(name.ToString(), _ => new SemaphoreSlim(1, 1));
-        await turn.WaitAsync(cancel);
-        try
-        {
-            if (policy == ImagePullPolicy.IfNotPresent && _names.Find(name) is { } meanwhile)
-                return meanwhile;
-            var manifest = await PullAsync(name, secrets, cancel);
-            _names.Set(name, manifest, imported: false);
-            return manifest;
-        }
-        finally
-        {
-            turn.Release();
-        }
-    }
-
-    async Task<Digest> PullAsync(ImageName name, IEnumerable<(string Secret, string DockerConfig)> secrets, CancellationToken cancel)
-    {
-        List<string> tried = [];
-        foreach (var (secret, text) in secrets)
-        {
-            try
-            {
-                var credentials = RegistryAuth.Read(text);
-                if (!credentials.ContainsKey(name.Registry)) continue;
-                // A client of its own: a token that this password has got must not serve the next pod.
-                using RegistryClient own = new(_registries with { Credentials = credentials }, _limits);
-                return await new ImagePull(own, _blobs, _limits).RunAsync(name, cancel);
-            }
-            catch (Exception refused) when (refused is FormatException or ImageException { Fault: ImageFault.Unauthorized or ImageFault.NotFound })
-            {
-                tried.Add($"with secret {secret}: {refused.Message}");
-            }
-        }
-
-        try
-        {
-            return await new ImagePull(_registry, _blobs, _limits).RunAsync(name, cancel);
-        }
-        catch (ImageException failed) when (tried.Count > 0)
-        {
-            throw new ImageException(failed.Fault, $"{string.Join("; ", tried)}; without: {failed.Message}", failed);
-        }
-    }
-
     /// <inheritdoc/>
     public void Dispose()
     {
-        _registry.Dispose();
+        _puller.Dispose();
+        _cluster?.Dispose();
         _door.Dispose();
         _layers.Dispose();
     }

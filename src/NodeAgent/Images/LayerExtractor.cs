@@ -23,6 +23,7 @@ sealed class LayerExtractor : IDisposable
     readonly byte[] _buffer = new byte[CopyBytes];
     // Whiteouts say what to hide of the layers below, whatever their order beside this layer's own files.
     readonly HashSet<string> _whiteouts = [];
+    readonly LayerDirectories _directories = new();
 
     public LayerExtractor(string directory, ImageLimits limits)
     {
@@ -30,14 +31,16 @@ sealed class LayerExtractor : IDisposable
         _limits = limits;
     }
 
-    /// <summary>Unpacks everything. Directory times are not kept: nothing in a container depends on them.</summary>
+    /// <summary>Unpacks everything, without flushing it.</summary>
+    /// <returns>What is left to set on its directories once the layers below are there.</returns>
     /// <exception cref="ImageException">The archive is broken, tries to leave its directory, or has too many entries.</exception>
-    public void Extract(Stream archive)
+    public LayerDirectories Extract(Stream archive, CancellationToken cancel = default)
     {
         TarStream tar = new(archive);
         var entries = 0;
         while (tar.Next() is { } entry)
         {
+            cancel.ThrowIfCancellationRequested();
             if (++entries > _limits.Entries)
                 throw Bad($"it has more than {_limits.Entries} entries");
             var path = Clean(entry.Path);
@@ -45,14 +48,14 @@ sealed class LayerExtractor : IDisposable
             {
                 Place(entry, path, tar);
             }
-            catch (SyscallException e) when (e.Errno is Errno.Enotdir or Errno.Eexist or Errno.Enoent or 36 or 40)
+            catch (SyscallException e) when (e.Errno is Errno.Enotdir or Errno.Eexist or Errno.Enoent or 36 or Errno.Eloop)
             {
                 // A file where a directory is needed, a loop of links, a name too long: the archive's fault, not the disk's.
                 throw Bad($"entry \"{entry.Path}\" can't be placed: {e.Message}", e);
             }
         }
 
-        SyscallException.Check(Libc.Syncfs(TopForSync()), "syncfs", "layer directory");
+        return _directories;
     }
 
     void Place(TarHeader entry, string path, TarStream tar)
@@ -68,6 +71,7 @@ sealed class LayerExtractor : IDisposable
         var directory = slash < 0 ? "" : path[..slash];
         var name = path[(slash + 1)..];
         using var parent = _tree.OpenDirectory(directory);
+        _directories.AddParent(directory);
         if (name == OpaqueMarker)
             SetOpaque(directory);
         else if (name.StartsWith(WhiteoutPrefix, StringComparison.Ordinal))
@@ -193,6 +197,7 @@ sealed class LayerExtractor : IDisposable
     {
         using var directory = Reopen(path);
         SetAttributes(directory, path, entry);
+        _directories.AddListed(path, Times(entry)[0]);
     }
 
     static void SetAttributes(SafeFileHandle file, string path, TarHeader entry)
@@ -244,8 +249,6 @@ sealed class LayerExtractor : IDisposable
 
     SafeFileHandle Reopen(string path) =>
         _tree.TryOpen(path, Libc.ORdonly | Libc.ODirectory) ?? throw new SyscallException("openat2", Errno.Enoent, path);
-
-    SafeFileHandle TopForSync() => Reopen("");
 
     static Libc.TimeSpec[] Times(TarHeader entry)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;
@@ -14,11 +15,15 @@ sealed class LayerStore : IDisposable
     // 128 bits of the chain id: no two layers meet, and a hundred names fit into one mount's options.
     const int NameLength = 32;
 
+    // Each takes a processor, and the pods need some too.
+    const int MaxExtractions = 4;
+
     readonly BlobStore _blobs;
     readonly ImageLimits _limits;
     readonly string _layers;
     readonly string _unpacking; // names and depth of what is there are the images': it is removed as what containers make
-    readonly SemaphoreSlim _oneAtATime = new(1, 1);
+    readonly KeyedLock<Digest> _chains = new();
+    readonly SemaphoreSlim _extractions = new(Math.Clamp(Environment.ProcessorCount, 1, MaxExtractions));
 
     public LayerStore(string root, BlobStore blobs, ImageLimits limits)
     {
@@ -29,28 +34,34 @@ sealed class LayerStore : IDisposable
     }
 
     /// <summary>Unpacks the layers of an image that are not there yet; hands back their directories, lowest first.</summary>
-    public async Task<IReadOnlyList<string>> UnpackAsync(ImageContent image, CancellationToken cancel)
+    /// <param name="fetch">Brings a layer's blob, so that each is unpacked as it arrives. Null if all are here.</param>
+    public async Task<IReadOnlyList<string>> UnpackAsync(
+        ImageContent image, Func<ImageLayer, CancellationToken, Task>? fetch, CancellationToken cancel)
     {
-        List<string> directories = [];
-        // One unpacking at a time: two cores and one disk gain nothing from more, and two pods often share layers.
-        await _oneAtATime.WaitAsync(cancel);
+        List<string> directories = [.. image.Layers.Select(PathOf)];
+        List<IDisposable> held = [];
+        Dictionary<ImageLayer, string> missing = [];
         try
         {
-            foreach (var layer in image.Layers)
+            // Lowest first, so that two images that share layers can't deadlock.
+            foreach (var layer in image.Layers.Where(layer => !Directory.Exists(PathOf(layer))))
             {
-                cancel.ThrowIfCancellationRequested();
-                var directory = PathOf(layer);
-                if (!Directory.Exists(directory))
-                    Unpack(layer, directory);
-                directories.Add(directory);
+                held.Add(await _chains.AcquireAsync(layer.ChainId, cancel));
+                if (!Directory.Exists(PathOf(layer)))
+                    missing[layer] = Path.Combine(_unpacking, Path.GetRandomFileName());
             }
+
+            var extracted = await ExtractAllAsync(image, missing, fetch, cancel);
+            if (missing.Count > 0)
+                Commit(image, missing, extracted);
+            return directories;
         }
         finally
         {
-            _oneAtATime.Release();
+            held.ForEach(each => each.Dispose());
+            foreach (var beside in missing.Values)
+                Tree.Delete(beside);
         }
-
-        return directories;
     }
 
     /// <summary>Takes away all layers but these. None goes by halves: what has a name is whole.</summary>
@@ -74,29 +85,69 @@ sealed class LayerStore : IDisposable
 
     string PathOf(ImageLayer layer) => Path.Combine(_layers, layer.ChainId.Hex[..NameLength]);
 
-    void Unpack(ImageLayer layer, string directory)
+    // The first failure cancels the others, and is the one that is thrown.
+    async Task<LayerDirectories?[]> ExtractAllAsync(
+        ImageContent image, Dictionary<ImageLayer, string> missing, Func<ImageLayer, CancellationToken, Task>? fetch,
+        CancellationToken cancel)
     {
-        var beside = Path.Combine(_unpacking, Path.GetRandomFileName());
-        Directory.CreateDirectory(beside, (UnixFileMode)0x1ED);
+        using var failing = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        ExceptionDispatchInfo? first = null;
+        var extracted = await Task.WhenAll(image.Layers.Select(async layer =>
+        {
+            try
+            {
+                if (fetch is not null) await fetch(layer, failing.Token);
+                return missing.TryGetValue(layer, out var beside) ? await ExtractAsync(layer, beside, failing.Token) : null;
+            }
+            catch (Exception e)
+            {
+                Interlocked.CompareExchange(ref first, ExceptionDispatchInfo.Capture(e), null);
+                await failing.CancelAsync();
+                return null;
+            }
+        }));
+        first?.Throw();
+        return extracted;
+    }
+
+    async Task<LayerDirectories> ExtractAsync(ImageLayer layer, string beside, CancellationToken cancel)
+    {
+        await _extractions.WaitAsync(cancel);
         try
         {
-            using (var tar = UnpackStream.Open(_blobs.Open(layer.Blob), _limits))
-            using (LayerExtractor extractor = new(beside, _limits))
-            {
-                extractor.Extract(tar);
-                var found = tar.Finish();
-                if (found != layer.DiffId)
-                    throw new ImageException(ImageFault.Invalid, $"layer {layer.Blob} unpacks to {found}, not to {layer.DiffId} as its image says");
-            }
-
-            Directory.Move(beside, directory);
-            DirectoryFlush.Flush(_layers);
+            // A thread of its own: it blocks for seconds, and heartbeats need the pool.
+            return await Task.Factory.StartNew(Extract, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
         {
-            Tree.Delete(beside);
+            _extractions.Release();
+        }
+
+        LayerDirectories Extract()
+        {
+            Directory.CreateDirectory(beside, (UnixFileMode)0x1ED);
+            using var tar = UnpackStream.Open(_blobs.Open(layer.Blob), _limits);
+            using LayerExtractor extractor = new(beside, _limits);
+            var directories = extractor.Extract(tar, cancel);
+            var found = tar.Finish();
+            return found == layer.DiffId
+                ? directories
+                : throw new ImageException(ImageFault.Invalid, $"layer {layer.Blob} unpacks to {found}, not to {layer.DiffId} as its image says");
         }
     }
 
-    public void Dispose() => _oneAtATime.Dispose();
+    void Commit(ImageContent image, Dictionary<ImageLayer, string> missing, LayerDirectories?[] extracted)
+    {
+        List<string> places = [.. image.Layers.Select(layer => missing.GetValueOrDefault(layer) ?? PathOf(layer))];
+        for (var i = 0; i < places.Count; i++)
+            extracted[i]?.Apply(places[i], places.Take(i).Reverse());
+        using (RootedTree tree = new(_unpacking))
+        using (var any = tree.TryOpen("", Libc.ORdonly | Libc.ODirectory) ?? throw new DirectoryNotFoundException(_unpacking))
+            SyscallException.Check(Libc.Syncfs(any), "syncfs", _unpacking);
+        foreach (var (layer, beside) in missing)
+            Directory.Move(beside, PathOf(layer));
+        DirectoryFlush.Flush(_layers);
+    }
+
+    public void Dispose() => _extractions.Dispose();
 }

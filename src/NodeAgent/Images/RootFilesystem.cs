@@ -32,7 +32,7 @@ static class RootFilesystem
 
         if (users is null)
         {
-            Overlay(layersLowestFirst, upper, work, rootfs);
+            Overlay(ShortNames(layersLowestFirst, directory), upper, work, rootfs);
             return rootfs;
         }
 
@@ -58,6 +58,18 @@ static class RootFilesystem
         }
 
         Tree.Delete(directory);
+    }
+
+    // Many layers, or layers from several directories, are mounted through numbered links.
+    static IReadOnlyList<string> ShortNames(IReadOnlyList<string> layers, string directory)
+    {
+        if (layers.Sum(layer => Path.GetFileName(layer).Length + 1) < OptionBytes / 2
+            && layers.DistinctBy(Path.GetDirectoryName).Count() == 1)
+            return layers;
+        var links = Path.Combine(directory, "links");
+        Tree.Delete(links);
+        PrivateDirectory.Make(links);
+        return [.. layers.Select((layer, i) => File.CreateSymbolicLink(Path.Combine(links, $"{i}"), layer).FullName)];
     }
 
     static void Overlay(IReadOnlyList<string> layersLowestFirst, string upper, string work, string rootfs)

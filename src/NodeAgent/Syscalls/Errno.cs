@@ -14,6 +14,7 @@ static class Errno
     public const int Eexist = 17;
     public const int Enodev = 19;
     public const int Enotdir = 20;
+    public const int Eloop = 40;
     public const int Eisdir = 21;
     public const int Einval = 22;
     public const int Erofs = 30;

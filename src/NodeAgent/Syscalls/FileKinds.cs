@@ -16,6 +16,7 @@ static class FileKinds
     const int GroupOffset = 24;
     const int ModeOffset = 28;
     const int InodeOffset = 32;
+    const int ModifiedOffset = 112;
     const int DeviceOffset = 136;
     const uint StatxBasic = 0x7ff;
     const ulong MountRoot = 0x2000;
@@ -40,6 +41,17 @@ static class FileKinds
         Read(file, stat);
         return (BinaryPrimitives.ReadUInt32LittleEndian(stat[OwnerOffset..]), BinaryPrimitives.ReadUInt32LittleEndian(stat[GroupOffset..]),
             (UnixFileMode)(BinaryPrimitives.ReadUInt16LittleEndian(stat[ModeOffset..]) & ~TypeMask));
+    }
+
+    public static Libc.TimeSpec Modified(SafeFileHandle file)
+    {
+        Span<byte> stat = stackalloc byte[StatxBytes];
+        Read(file, stat);
+        return new Libc.TimeSpec
+        {
+            Seconds = BinaryPrimitives.ReadInt64LittleEndian(stat[ModifiedOffset..]),
+            Nanoseconds = BinaryPrimitives.ReadUInt32LittleEndian(stat[(ModifiedOffset + 8)..]),
+        };
     }
 
     /// <summary>Device and inode: equal for two descriptors of one file.</summary>

@@ -53,6 +53,7 @@ static partial class Libc
     public const uint MoveMountFromEmptyPath = 4;
     public const ulong MountAttrIdmap = 0x00100000;
     public const ulong ResolveNoMagiclinks = 0x02;
+    public const ulong ResolveNoSymlinks = 0x04;
     public const ulong ResolveInRoot = 0x10;
 
     /// <summary>What statvfs(3) fills in on 64-bit machines, with the room that C libraries keep behind it.</summary>

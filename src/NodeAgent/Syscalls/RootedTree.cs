@@ -24,9 +24,10 @@ sealed class RootedTree : IDisposable
     public SafeFileHandle Top { get; }
 
     /// <summary>Opens what stands at a path, links resolved inside the tree. Null: nothing is there, or the tolerated errno.</summary>
-    public SafeFileHandle? TryOpen(string path, int flags, int tolerate = Errno.Enoent)
+    public SafeFileHandle? TryOpen(string path, int flags, int tolerate = Errno.Enoent, bool followLinks = true)
     {
-        Libc.OpenHow how = new() { Flags = (ulong)(uint)(flags | Libc.OCloexec), Mode = 0, Resolve = Resolve };
+        var resolve = followLinks ? Resolve : Resolve | Libc.ResolveNoSymlinks;
+        Libc.OpenHow how = new() { Flags = (ulong)(uint)(flags | Libc.OCloexec), Mode = 0, Resolve = resolve };
         while (true)
         {
             var fd = Libc.Openat2(Libc.SysOpenat2, (int)Top.DangerousGetHandle(), path.Length == 0 ? "." : path, how, 24);

@@ -106,6 +106,8 @@ public sealed class TarStream(Stream archive)
         for (var left = _unread + _padding; left > 0;)
         {
             var read = archive.Read(scratch[..(int)Math.Min(scratch.Length, left)]);
+            if (read == 0 && left <= _padding)
+                break; // `umoci insert` does not pad the last file
             if (read == 0)
                 throw Bad("it ends within a file");
             left -= read;

@@ -7,9 +7,21 @@ static class BoundedBody
 {
     const int FirstBytes = 16 * 1024;
 
-    public static async Task<byte[]> ReadAsync(HttpResponseMessage response, int limitBytes, string what, CancellationToken cancel)
+    public static async Task<byte[]> ReadAsync(HttpResponseMessage response, int limitBytes, TimeSpan stall, string what, CancellationToken cancel)
     {
-        await using var body = await response.Content.ReadAsStreamAsync(cancel);
+        try
+        {
+            await using StallGuard body = new(await response.Content.ReadAsStreamAsync(cancel), stall);
+            return await ReadAsync(body, limitBytes, what, cancel);
+        }
+        catch (IOException broken)
+        {
+            throw new ImageException(ImageFault.Unreachable, $"{what} is incomplete: {broken.Message}", broken);
+        }
+    }
+
+    static async Task<byte[]> ReadAsync(Stream body, int limitBytes, string what, CancellationToken cancel)
+    {
         var buffer = new byte[FirstBytes];
         var filled = 0;
         while (true)

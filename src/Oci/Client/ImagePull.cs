@@ -1,73 +1,78 @@
 namespace Orchestrator.Oci.Client;
 
-/// <summary>
-/// Brings one image from its registry into the blob store: name, index, manifest for this machine, configuration, layers.
-/// </summary>
-public sealed class ImagePull(RegistryClient registry, BlobStore blobs, ImageLimits limits)
+/// <summary>Brings one image from one repository into the blob store. What is there already is not fetched.</summary>
+/// <param name="downloads">Held for each digest, so that two pulls download a shared blob once.</param>
+/// <param name="received">Told the number of bytes of each read.</param>
+public sealed class ImagePull(
+    RegistryClient registry,
+    BlobStore blobs,
+    KeyedLock<Digest> downloads,
+    ImageLimits limits,
+    Action<int> received
+)
 {
-    const int ParallelBlobs = 3;
-
-    /// <summary>Pulls; afterwards everything the manifest names is in the store. Hands back its digest.</summary>
-    public async Task<Digest> RunAsync(ImageName name, CancellationToken cancel)
+    /// <summary>The digest of the manifest or index that the name stands for now.</summary>
+    public async Task<Digest> ResolveAsync(ImageName name, CancellationToken cancel)
     {
-        var (digest, manifest) = await FindManifestAsync(name, cancel);
-        List<(Digest Digest, long Size, long Limit)> wanted =
-            [Wanted(manifest.Config, limits.ConfigBytes), .. (manifest.Layers ?? []).Select(layer => Wanted(layer, limits.LayerBytes))];
-        if (wanted.Count > limits.Layers + 1)
-            throw new ImageException(ImageFault.Invalid, $"image {name} has more than {limits.Layers} layers");
-        await Parallel.ForEachAsync(wanted.DistinctBy(blob => blob.Digest),
-            new ParallelOptions { MaxDegreeOfParallelism = ParallelBlobs, CancellationToken = cancel },
-            async (blob, token) => await FetchAsync(name, blob.Digest, blob.Size, blob.Limit, token));
+        using (var head = await registry.HeadManifestAsync(name.Reference, cancel))
+        {
+            if (RegistryClient.DigestOf(head) is { } digest)
+                return name.Digest ?? digest;
+        }
+
+        // Some registries lack HEAD or its digest, and an error is explained only in a body.
+        return await DownloadManifestAsync(name.Reference, name.Digest, cancel);
+    }
+
+    /// <summary>Follows indexes to the manifest for this machine, and fetches it with its configuration.</summary>
+    public async Task<ImageContent> ReadAsync(ImageName name, Digest digest, CancellationToken cancel)
+    {
+        for (var depth = 0; depth <= limits.IndexDepth; depth++)
+        {
+            using (await downloads.AcquireAsync(digest, cancel))
+            {
+                if (!blobs.Contains(digest))
+                    await DownloadManifestAsync(digest.ToString(), digest, cancel);
+            }
+
+            var document = ImageContent.ReadManifest(blobs.Read(digest, limits.ManifestBytes), null, digest);
+            if (document.Manifests is null)
+            {
+                var config = Digest.Parse(document.Config?.Digest);
+                await FetchAsync(config, document.Config?.Size ?? 0, limits.ConfigBytes, cancel);
+                return ImageContent.Read(blobs, digest, limits);
+            }
+
+            digest = Digest.Parse(HostPlatform.Choose(document, name.ToString()).Digest);
+        }
+
+        throw new ImageException(ImageFault.Invalid, $"indexes are nested more than {limits.IndexDepth} deep");
+    }
+
+    public Task FetchAsync(ImageLayer layer, CancellationToken cancel) =>
+        FetchAsync(layer.Blob, layer.SizeBytes, limits.LayerBytes, cancel);
+
+    async Task<Digest> DownloadManifestAsync(string reference, Digest? wanted, CancellationToken cancel)
+    {
+        var (content, servedAs) = await registry.GetManifestAsync(reference, cancel);
+        var digest = wanted ?? Digest.Of(content);
+        ImageContent.ReadManifest(content, servedAs, digest);
+        if (Digest.Of(content) is var found && found != digest)
+            throw new ImageException(
+                ImageFault.Invalid,
+                $"content does not match its digest: wanted {digest}, got {found}"
+            );
+        using MemoryStream bytes = new(content);
+        await blobs.AddAsync(digest, content.Length, limits.ManifestBytes, bytes, cancel);
         return digest;
     }
 
-    async Task<(Digest, ManifestDocument)> FindManifestAsync(ImageName name, CancellationToken cancel)
-    {
-        var reference = name.Reference;
-        var wanted = name.Digest;
-        for (var depth = 0; depth <= limits.IndexDepth; depth++)
-        {
-            var (content, servedAs) = await registry.GetManifestAsync(name, reference, cancel);
-            var digest = Digest.Of(content);
-            if (wanted is { } pinned && pinned != digest)
-                throw new ImageException(ImageFault.Invalid, $"image {name}: content does not match its digest: wanted {pinned}, got {digest}");
-            var document = ImageContent.ReadManifest(content, servedAs, digest);
-            using (MemoryStream bytes = new(content))
-                await blobs.AddAsync(digest, content.Length, limits.ManifestBytes, bytes, cancel);
-            if (document.Manifests is null)
-                return (digest, document);
-            wanted = Digest.Parse(HostPlatform.Choose(document, name.ToString()).Digest);
-            reference = wanted.Value.ToString();
-        }
-
-        throw new ImageException(ImageFault.Invalid, $"image {name}: indexes are nested more than {limits.IndexDepth} deep");
-    }
-
-    async Task FetchAsync(ImageName name, Digest digest, long size, long limit, CancellationToken cancel)
+    async Task FetchAsync(Digest digest, long size, long limit, CancellationToken cancel)
     {
         if (size > limit)
-            throw new ImageException(ImageFault.Invalid, $"image {name}: blob {digest} has {size} bytes, {limit} are allowed");
-        if (blobs.Contains(digest))
-            return;
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await using var content = await registry.OpenBlobAsync(name, digest, cancel);
-                await blobs.AddAsync(digest, size, limit, content, cancel);
-                return;
-            }
-            catch (IOException) when (attempt < limits.Tries)
-            {
-                // The connection broke midway: begin again, nothing half was kept.
-            }
-            catch (IOException e) when (e is HttpIOException)
-            {
-                throw new ImageException(ImageFault.Unreachable, $"image {name}: blob {digest} broke off {attempt} times: {e.Message}", e);
-            }
-        }
+            throw new ImageException(ImageFault.Invalid, $"blob {digest} has {size} bytes, {limit} are allowed");
+        using var turn = await downloads.AcquireAsync(digest, cancel);
+        await using BlobDownload content = new(registry, digest, size, limits.Tries, received);
+        await blobs.AddAsync(digest, size, limit, content, cancel);
     }
-
-    static (Digest, long, long) Wanted(Descriptor? descriptor, long limit) =>
-        (Digest.Parse(descriptor?.Digest), descriptor!.Size, limit);
 }

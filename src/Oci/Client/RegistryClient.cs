@@ -1,124 +1,165 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
 
 namespace Orchestrator.Oci.Client;
 
 /// <summary>
-/// The pull half of the OCI distribution protocol 1.1, which docker registries speak as well.
-/// It hands over bytes; verifying them is the blob store's work.
+/// One repository on one server, by the OCI distribution protocol 1.1. It hands over bytes; the blob store verifies them.
 /// </summary>
-public sealed class RegistryClient : IDisposable
+/// <param name="repository">Ends in "/v2/REPOSITORY/".</param>
+/// <param name="server">For messages, such as "registry docker.io".</param>
+public sealed class RegistryClient(HttpClient http, Uri repository, string server, ImageLimits limits)
 {
     const int ErrorBytes = 64 * 1024;
-    const int Redirects = 5;
-    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+    const string ManifestTypes =
+        $"{MediaTypes.OciManifest}, {MediaTypes.OciIndex}, {MediaTypes.DockerManifest}, {MediaTypes.DockerList}";
 
-    readonly RegistryOptions _options;
-    readonly ImageLimits _limits;
-    readonly HttpClient _http;
-    readonly RegistryTokens _tokens;
+    internal RegistryTokens? Tokens { get; init; }
 
-    public RegistryClient(RegistryOptions options, ImageLimits limits, SslClientAuthenticationOptions? tls = null)
-    {
-        _options = options;
-        _limits = limits;
-        SocketsHttpHandler handler = new()
-        {
-            ConnectTimeout = ConnectTimeout,
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            MaxAutomaticRedirections = Redirects,
-            // Bytes must arrive as they are stored, or their digest is another.
-            AutomaticDecompression = DecompressionMethods.None,
-        };
-        if (tls is not null)
-            handler.SslOptions = tls;
-        _http = new HttpClient(handler, disposeHandler: true) { Timeout = Timeout.InfiniteTimeSpan };
-        _http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("orch", "0.1"));
-        _tokens = new RegistryTokens(_http, options, limits);
-    }
+    internal RateLimits? RateLimits { get; init; }
+
+    internal string Query { get; init; } = "";
+
+    /// <summary>The digest that a response to HEAD names; null if it names none.</summary>
+    public static Digest? DigestOf(HttpResponseMessage response) =>
+        response.IsSuccessStatusCode
+        && response.Headers.TryGetValues("Docker-Content-Digest", out var values)
+        && Digest.TryParse(values.First(), out var digest)
+            ? digest
+            : null;
+
+    /// <summary>Asks for a manifest's digest, which Docker Hub does not count against its rate limit.</summary>
+    public Task<HttpResponseMessage> HeadManifestAsync(string reference, CancellationToken cancel) =>
+        SendAsync(HttpMethod.Head, $"manifests/{reference}", AcceptManifests, cancel);
 
     /// <summary>Fetches a manifest or index by tag or digest, with the type the registry says it has.</summary>
-    public async Task<(byte[] Content, string? MediaType)> GetManifestAsync(ImageName name, string reference, CancellationToken cancel)
+    public async Task<(byte[] Content, string? MediaType)> GetManifestAsync(string reference, CancellationToken cancel)
     {
-        using var response = await GetAsync(name, $"manifests/{reference}", manifests: true, cancel);
-        var content = await BoundedBody.ReadAsync(response, _limits.ManifestBytes, $"manifest of {name}", cancel);
-        return (content, response.Content.Headers.ContentType?.MediaType);
+        using var response = await SendAsync(HttpMethod.Get, $"manifests/{reference}", AcceptManifests, cancel);
+        if (!response.IsSuccessStatusCode)
+            throw await ErrorAsync(response, cancel);
+        var what = $"manifest {reference} from {server}";
+        return (
+            await BoundedBody.ReadAsync(response, limits.ManifestBytes, limits.StallTimeout, what, cancel),
+            response.Content.Headers.ContentType?.MediaType
+        );
     }
 
-    /// <summary>Opens a blob's bytes as they come. The response ends with the stream.</summary>
-    public async Task<Stream> OpenBlobAsync(ImageName name, Digest digest, CancellationToken cancel)
+    /// <summary>Opens a blob, from an offset if the server supports ranges.</summary>
+    /// <returns>The bytes, and the offset at which they really start.</returns>
+    public async Task<(Stream Content, long Offset)> OpenBlobAsync(Digest digest, long offset, CancellationToken cancel)
     {
-        var response = await GetAsync(name, $"blobs/{digest}", manifests: false, cancel);
-        return new StallGuard(await response.Content.ReadAsStreamAsync(cancel), _limits.StallTimeout, $"{name.Registry}: blob {digest}");
+        var response = await SendAsync(
+            HttpMethod.Get,
+            $"blobs/{digest}",
+            request => request.Headers.Range = offset > 0 ? new RangeHeaderValue(offset, null) : null,
+            cancel
+        );
+        if (!response.IsSuccessStatusCode)
+        {
+            using (response)
+                throw await ErrorAsync(response, cancel);
+        }
+
+        var start =
+            response.StatusCode == HttpStatusCode.PartialContent ? response.Content.Headers.ContentRange?.From : 0;
+        return (new StallGuard(await response.Content.ReadAsStreamAsync(cancel), limits.StallTimeout), start ?? offset);
     }
 
-    async Task<HttpResponseMessage> GetAsync(ImageName name, string what, bool manifests, CancellationToken cancel)
+    /// <summary>Sends a request with authentication, and honours Retry-After. Any status is returned.</summary>
+    /// <param name="path">Relative to the repository, or a URL that the server gave.</param>
+    /// <param name="prepare">Sets headers and content, once for each attempt.</param>
+    /// <exception cref="ImageException">No response came.</exception>
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        string path,
+        Action<HttpRequestMessage> prepare,
+        CancellationToken cancel
+    )
     {
-        Uri at = new(_options.BaseOf(name.Registry), $"{name.Repository}/{what}");
+        Uri url = new(repository, path + Query);
+        var limited = $"{method} {Tokens?.User}@{url.Authority}";
         try
         {
-            var response = await SendAsync(at, manifests, _tokens.Known(name), cancel);
-            if (response.StatusCode == HttpStatusCode.Unauthorized)
+            for (var (attempt, challenged) = (1, false); ; attempt++)
             {
-                var answer = await _tokens.AnswerAsync(name, response.Headers.WwwAuthenticate, cancel);
-                if (answer is not null)
+                if (RateLimits is not null && await RateLimits.WaitAsync(limited, cancel) is { } left)
+                    throw new ImageException(
+                        ImageFault.Unreachable,
+                        $"{server} is rate limiting this node or is overloaded; next try in {left.TotalSeconds:0} s or later (Retry-After)"
+                    );
+                var response = await SendOnceAsync(method, url, prepare, cancel);
+                if (response.StatusCode == HttpStatusCode.Unauthorized && Tokens is not null && !challenged)
                 {
-                    response.Dispose();
-                    response = await SendAsync(at, manifests, answer, cancel);
+                    challenged = true;
+                    if (!await Tokens.RefreshAsync(response, cancel))
+                        return response;
                 }
+                else if (
+                    response.StatusCode is not (HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable)
+                    || RateLimits?.Note(limited, response) != true
+                    || attempt > limits.Tries
+                )
+                    return response;
+                response.Dispose();
             }
-
-            if (response.IsSuccessStatusCode)
-                return response;
-            using (response)
-                throw await RefusalAsync(name, response, cancel);
         }
         catch (HttpRequestException e)
         {
-            throw new ImageException(ImageFault.Unreachable, $"image {name}: registry {name.Registry} can't be reached: {Innermost(e)}", e);
+            throw new ImageException(
+                ImageFault.Unreachable,
+                $"{server} can't be reached: {e.GetBaseException().Message}",
+                e
+            );
         }
         catch (OperationCanceledException e) when (!cancel.IsCancellationRequested)
         {
-            throw new ImageException(ImageFault.Unreachable, $"image {name}: registry {name.Registry} did not answer in {_limits.AnswerTimeout.TotalSeconds} s", e);
+            throw new ImageException(ImageFault.Unreachable, $"{server} did not respond in time", e);
         }
     }
 
-    async Task<HttpResponseMessage> SendAsync(Uri at, bool manifests, AuthenticationHeaderValue? authorization, CancellationToken cancel)
+    /// <summary>The error for a response that is no success, with the registry's own explanation.</summary>
+    public async Task<ImageException> ErrorAsync(HttpResponseMessage response, CancellationToken cancel)
     {
-        using HttpRequestMessage request = new(HttpMethod.Get, at);
-        if (manifests)
-        {
-            foreach (var type in (string[])[MediaTypes.OciManifest, MediaTypes.OciIndex, MediaTypes.DockerManifest, MediaTypes.DockerList])
-                request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue(type));
-        }
-
-        request.Headers.Authorization = authorization;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(_limits.AnswerTimeout);
-        return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token);
-    }
-
-    static async Task<ImageException> RefusalAsync(ImageName name, HttpResponseMessage response, CancellationToken cancel)
-    {
-        var said = await ReasonAsync(response, cancel);
+        var reason = await ReasonAsync(response, cancel);
         return response.StatusCode switch
         {
-            HttpStatusCode.NotFound => new ImageException(ImageFault.NotFound, $"image {name} not found: {said}"),
-            HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden =>
-                new ImageException(ImageFault.Unauthorized, $"image {name}: registry {name.Registry} refuses: {said}"),
-            _ => new ImageException(ImageFault.Unreachable, $"image {name}: registry {name.Registry} answered {(int)response.StatusCode}: {said}"),
+            HttpStatusCode.NotFound => new(ImageFault.NotFound, $"not found: {reason}"),
+            HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new(
+                ImageFault.Unauthorized,
+                $"{server} denied access: {reason}"
+            ),
+            var status => new(ImageFault.Unreachable, $"{server} responded with {(int)status}: {reason}"),
         };
     }
 
-    static async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancel)
+    static void AcceptManifests(HttpRequestMessage request) => request.Headers.Add("Accept", ManifestTypes);
+
+    async Task<HttpResponseMessage> SendOnceAsync(
+        HttpMethod method,
+        Uri url,
+        Action<HttpRequestMessage> prepare,
+        CancellationToken cancel
+    )
+    {
+        using HttpRequestMessage request = new(method, url);
+        (request.Version, request.VersionPolicy) = (http.DefaultRequestVersion, http.DefaultVersionPolicy);
+        if (url.GetLeftPart(UriPartial.Authority) == repository.GetLeftPart(UriPartial.Authority))
+            request.Headers.Authorization = Tokens?.Current;
+        prepare(request);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        if (request.Content is null) // an upload takes as long as it is large
+            timeout.CancelAfter(limits.AnswerTimeout);
+        return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token);
+    }
+
+    async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancel)
     {
         try
         {
-            var body = await BoundedBody.ReadAsync(response, ErrorBytes, "error answer", cancel);
-            var errors = ImageJson.Read(body, ImageJson.Default.RegistryErrors, "error answer").Errors;
-            if (errors is { Count: > 0 })
-                return string.Join("; ", errors.Select(e => e.Message is { Length: > 0 } message ? message : e.Code));
+            var body = await BoundedBody.ReadAsync(response, ErrorBytes, limits.StallTimeout, "error", cancel);
+            if (ImageJson.Read(body, ImageJson.Default.RegistryErrors, "error").Errors is { Count: > 0 } errors)
+                return string.Join("; ", errors.Select(e => e?.Message is { Length: > 0 } message ? message : e?.Code));
         }
         catch (ImageException)
         {
@@ -127,8 +168,4 @@ public sealed class RegistryClient : IDisposable
 
         return response.ReasonPhrase ?? response.StatusCode.ToString();
     }
-
-    static string Innermost(Exception e) => e.InnerException is { } inner ? Innermost(inner) : e.Message;
-
-    public void Dispose() => _http.Dispose();
 }

@@ -1,19 +1,19 @@
 namespace Orchestrator.Oci.Client;
 
-/// <summary>A name and password for one registry host.</summary>
-public sealed record RegistryCredential(string Username, string Password);
-
-/// <summary>
-/// How registries are reached: where plain HTTP is allowed, who we are there, and the mirror a host stands for.
-/// </summary>
+/// <summary>How registries outside the cluster are reached.</summary>
 public sealed record RegistryOptions
 {
     /// <summary>Hosts (host or host:port) spoken to in plain HTTP. Loopback addresses always are allowed it.</summary>
     public IReadOnlySet<string> Insecure { get; init; } = new HashSet<string>();
 
-    /// <summary>Credentials by registry host as it stands in image names.</summary>
-    public IReadOnlyDictionary<string, RegistryCredential> Credentials { get; init; } =
-        new Dictionary<string, RegistryCredential>();
+    /// <summary>A <see cref="DockerConfig"/> file. It is read for each pull, because some passwords last only hours.</summary>
+    public string? AuthFile { get; init; }
+
+    /// <summary>Tried in order before the registry itself.</summary>
+    public IReadOnlyList<RegistryMirror> Mirrors { get; init; } = [];
+
+    /// <summary>Private CAs and client certificates: see <see cref="RegistryCertificates"/>.</summary>
+    public string? CertificateDirectory { get; init; }
 
     /// <summary>Where the name "docker.io" is served: its API has another host than its name.</summary>
     public string DockerIoHost { get; init; } = "registry-1.docker.io";
@@ -29,6 +29,9 @@ public sealed record RegistryOptions
     internal Uri BaseOf(string registry)
     {
         var host = registry == "docker.io" ? DockerIoHost : registry;
-        return new Uri($"{(IsPlain(host) ? "http" : "https")}://{host}/v2/");
+        // A loopback registry that has certificates of its own speaks TLS.
+        var hasCertificates = CertificateDirectory is not null
+            && Directory.Exists(Path.Combine(CertificateDirectory, host));
+        return new Uri($"{(Insecure.Contains(host) || (IsPlain(host) && !hasCertificates) ? "http" : "https")}://{host}/v2/");
     }
 }

@@ -1,72 +1,110 @@
-using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 
 namespace Orchestrator.Oci.Client;
 
 /// <summary>
-/// Answers a registry's challenge: basic credentials, or a bearer token fetched from the realm it names
-/// (distribution specification, "Token Authentication"). Tokens are kept per host and repository.
+/// Answers a registry's challenge with one login: basic authentication, or a bearer token from the realm that it names
+/// (distribution, "Token Authentication" and "OAuth2 Token Authentication").
 /// </summary>
-sealed class RegistryTokens(HttpClient http, RegistryOptions options, ImageLimits limits)
+/// <param name="mayBePlain">Whether a token server, as host:port, may be used without TLS.</param>
+sealed class RegistryTokens(
+    HttpClient http,
+    RegistryCredential? credential,
+    string scope,
+    Func<string, bool> mayBePlain,
+    ImageLimits limits
+)
 {
     const int TokenBytes = 64 * 1024;
 
-    readonly ConcurrentDictionary<(string Host, string Repository), AuthenticationHeaderValue> _known = new();
+    public string User => credential?.Username ?? "";
 
-    public AuthenticationHeaderValue? Known(ImageName name) => _known.GetValueOrDefault((name.Registry, name.Repository));
+    /// <summary>What the last challenge was answered with.</summary>
+    public AuthenticationHeaderValue? Current { get; private set; }
 
-    /// <summary>Gets what the challenge asks for. Null: we have nothing to answer with.</summary>
-    public async Task<AuthenticationHeaderValue?> AnswerAsync(ImageName name, HttpHeaderValueCollection<AuthenticationHeaderValue> challenges, CancellationToken cancel)
+    /// <returns>False if there is nothing to answer with.</returns>
+    public async Task<bool> RefreshAsync(HttpResponseMessage refusal, CancellationToken cancel)
     {
-        var credential = options.Credentials.GetValueOrDefault(name.Registry);
-        foreach (var header in challenges)
+        foreach (var header in refusal.Headers.WwwAuthenticate)
         {
-            var challenge = AuthChallenge.Parse(header.Scheme, header.Parameter);
-            AuthenticationHeaderValue? answer = null;
-            if (challenge.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
-                answer = await FetchTokenAsync(name, challenge, credential, cancel);
-            else if (challenge.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) && credential is not null)
-                answer = Basic(credential);
-            if (answer is not null)
-                return _known[(name.Registry, name.Repository)] = answer;
+            var authorization = header.Scheme.ToUpperInvariant() switch
+            {
+                "BEARER" => await BearerAsync(AuthChallenge.Parse(header.Scheme, header.Parameter), cancel),
+                "BASIC" => Basic(),
+                _ => null,
+            };
+            if (authorization is null)
+                continue;
+            Current = authorization;
+            return true;
         }
 
-        return null;
+        return false;
     }
 
-    async Task<AuthenticationHeaderValue?> FetchTokenAsync(ImageName name, AuthChallenge challenge, RegistryCredential? credential, CancellationToken cancel)
+    async Task<AuthenticationHeaderValue?> BearerAsync(AuthChallenge challenge, CancellationToken cancel)
     {
-        if (!challenge.Parameters.TryGetValue("realm", out var realm) || !Uri.TryCreate(realm, UriKind.Absolute, out var at))
+        if (credential?.RegistryToken is { } given)
+            return new AuthenticationHeaderValue("Bearer", given);
+        if (!Uri.TryCreate(challenge.Parameters.GetValueOrDefault("realm"), UriKind.Absolute, out var realm))
             return null;
         // A password never travels in plain text because a registry said so.
-        if (at.Scheme != Uri.UriSchemeHttps && !(at.Scheme == Uri.UriSchemeHttp && options.IsPlain(at.Authority)))
-            throw new ImageException(ImageFault.Unauthorized, $"registry {name.Registry} names a token server without TLS: {at.Authority}");
+        if (realm.Scheme != Uri.UriSchemeHttps && !(realm.Scheme == Uri.UriSchemeHttp && mayBePlain(realm.Authority)))
+            throw new ImageException(ImageFault.Unauthorized, $"token server {realm.Authority} does not use TLS");
 
-        StringBuilder query = new(at.Query.TrimStart('?'));
-        Append(query, "service", challenge.Parameters.GetValueOrDefault("service"));
-        Append(query, "scope", challenge.Parameters.GetValueOrDefault("scope") ?? $"repository:{name.Repository}:pull");
-        using HttpRequestMessage request = new(HttpMethod.Get, new UriBuilder(at) { Query = query.ToString() }.Uri);
-        if (credential is not null)
-            request.Headers.Authorization = Basic(credential);
-
+        using var request = Request(realm, challenge);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(limits.AnswerTimeout);
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token);
         if (!response.IsSuccessStatusCode)
-            throw new ImageException(ImageFault.Unauthorized, $"token server {at.Authority} answered {(int)response.StatusCode} for {name.Registry}/{name.Repository}");
-        var body = await BoundedBody.ReadAsync(response, TokenBytes, "token answer", timeout.Token);
-        var answer = ImageJson.Read(body, ImageJson.Default.TokenAnswer, "token answer");
-        var token = answer.Token ?? answer.AccessToken;
+            throw new ImageException(
+                response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError
+                    ? ImageFault.Unreachable
+                    : ImageFault.Unauthorized,
+                $"token server {realm.Authority} responded with {(int)response.StatusCode} for {scope}"
+            );
+        var body = await BoundedBody.ReadAsync(response, TokenBytes, limits.StallTimeout, "token response", cancel);
+        var issued = ImageJson.Read(body, ImageJson.Default.TokenAnswer, "token response");
+        var token = string.IsNullOrEmpty(issued.Token) ? issued.AccessToken : issued.Token;
         return string.IsNullOrEmpty(token) ? null : new AuthenticationHeaderValue("Bearer", token);
     }
 
-    static void Append(StringBuilder query, string name, string? value)
+    HttpRequestMessage Request(Uri realm, AuthChallenge challenge)
     {
-        if (value is not null)
-            query.Append(query.Length > 0 ? "&" : "").Append(name).Append('=').Append(Uri.EscapeDataString(value));
+        List<KeyValuePair<string, string>> fields = [];
+        if (challenge.Parameters.TryGetValue("service", out var service))
+            fields.Add(new("service", service));
+        string[] scopes =
+        [
+            .. challenge.Parameters.GetValueOrDefault("scope", scope).Split(' ').Append(scope).Distinct(),
+        ];
+        if (credential?.IdentityToken is { } refresh)
+        {
+            fields.AddRange(
+                new("scope", string.Join(' ', scopes)),
+                new("grant_type", "refresh_token"),
+                new("refresh_token", refresh),
+                new("client_id", "orch")
+            );
+            return new HttpRequestMessage(HttpMethod.Post, realm) { Content = new FormUrlEncodedContent(fields) };
+        }
+
+        fields.AddRange(scopes.Select(each => KeyValuePair.Create("scope", each)));
+        var query = fields.Select(field => $"{field.Key}={Uri.EscapeDataString(field.Value)}");
+        UriBuilder url = new(realm)
+        {
+            Query = string.Join('&', query.Prepend(realm.Query.TrimStart('?'))).TrimStart('&'),
+        };
+        return new HttpRequestMessage(HttpMethod.Get, url.Uri) { Headers = { Authorization = Basic() } };
     }
 
-    static AuthenticationHeaderValue Basic(RegistryCredential credential) =>
-        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{credential.Username}:{credential.Password}")));
+    AuthenticationHeaderValue? Basic() =>
+        credential is null
+            ? null
+            : new(
+                "Basic",
+                Convert.ToBase64String(Encoding.UTF8.GetBytes($"{credential.Username}:{credential.Password}"))
+            );
 }

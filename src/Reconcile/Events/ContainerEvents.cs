@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.Reconcile.Events;
 
@@ -60,7 +61,8 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
 
     static bool LacksImage(Pod pod, ContainerStatus? status) =>
         pod.Status.StartTime is not null
-        && status is { ImageId: null, State.Waiting: { Message: null } waiting }
+        && status is { ImageId: null, State.Waiting: { } waiting }
+        && (waiting.Message is null || PodEvent.Pulling.Reports(waiting.Message))
         && waiting.Reason
             == (
                 pod.Spec.InitContainers.Any(each => each.Name == status.Name) ? "PodInitializing" : "ContainerCreating"
@@ -121,7 +123,8 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
             case "ErrImagePull":
                 yield return PullFailed();
                 break;
-            case "ImagePullBackOff":
+            case "ImagePullBackOff"
+                when waiting.Message?.Contains(PodEvent.Pulling.Retrying, StringComparison.Ordinal) != true:
                 if (before?.State.Waiting?.Reason != "ErrImagePull")
                     yield return PullFailed();
                 yield return Normal("BackOff", $"Back-off pulling image \"{now.Image}\"");

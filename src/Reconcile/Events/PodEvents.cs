@@ -2,6 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.Reconcile.Events;
 
@@ -90,5 +91,6 @@ static class PodEvents
         pod
             .Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
             .Select(each => each.State.Waiting is { Reason: "ContainerCreating" } waiting ? waiting.Message : null)
+            .Where(message => !PodEvent.Pulling.Reports(message))
             .FirstOrDefault(message => message is not null);
 }

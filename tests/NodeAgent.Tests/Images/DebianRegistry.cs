@@ -14,7 +14,7 @@ sealed class DebianRegistry : IAsyncDisposable
     readonly TemporaryDirectory _directory = new();
     readonly Process _process;
 
-    DebianRegistry(int port)
+    DebianRegistry(int port, string? tls)
     {
         Host = $"127.0.0.1:{port}";
         var config = _directory["config.yml"];
@@ -25,6 +25,7 @@ sealed class DebianRegistry : IAsyncDisposable
                 rootdirectory: {_directory["data"]}
             http:
               addr: {Host}
+              tls: {tls ?? "{}"}
             """);
         _process = Process.Start(new ProcessStartInfo("docker-registry", ["serve", config]) { RedirectStandardError = true, RedirectStandardOutput = true })!;
         _process.BeginErrorReadLine();
@@ -33,28 +34,30 @@ sealed class DebianRegistry : IAsyncDisposable
 
     public string Host { get; }
 
-    public static async Task<DebianRegistry> StartAsync()
+    /// <param name="tls">Its TLS settings as YAML; null for plain HTTP.</param>
+    public static async Task<DebianRegistry> StartAsync(string? tls = null)
     {
         using TcpListener free = new(IPAddress.Loopback, 0);
         free.Start();
         var port = ((IPEndPoint)free.LocalEndpoint).Port;
         free.Stop();
-        DebianRegistry registry = new(port);
+        DebianRegistry registry = new(port, tls);
         using HttpClient http = new();
         await Eventually.HoldsAsync(() => Answers(http, registry.Host), "the registry answers");
         return registry;
     }
 
     /// <summary>Pushes an OCI layout, optionally converted to docker's schema 2.</summary>
-    public Task PushAsync(string layout, string name, bool asDocker = false) => Given.RunAsync(
-        ["skopeo", "copy", "--quiet", "--insecure-policy", "--dest-tls-verify=false", .. asDocker ? (string[])["--format", "v2s2"] : [], $"oci:{layout}", $"docker://{Host}/{name}"]);
+    public Task PushAsync(string layout, string name, bool asDocker = false, string? certificates = null) => Given.RunAsync(
+        ["skopeo", "copy", "--quiet", "--insecure-policy", certificates is null ? "--dest-tls-verify=false" : $"--dest-cert-dir={certificates}",
+            .. asDocker ? (string[])["--format", "v2s2"] : [], $"oci:{layout}", $"docker://{Host}/{name}"]);
 
     static bool Answers(HttpClient http, string host)
     {
         try
         {
             using var response = http.Send(new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{host}/v2/")));
-            return response.IsSuccessStatusCode;
+            return true; // with TLS it is a 400
         }
         catch (HttpRequestException)
         {

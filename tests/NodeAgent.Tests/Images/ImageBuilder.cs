@@ -154,7 +154,7 @@ sealed class TarBytes : IDisposable
     public TarBytes WithXattr(string name, string key, string value) =>
         Add(new PaxTarEntry(TarEntryType.RegularFile, name, new Dictionary<string, string> { ["SCHILY.xattr." + key] = value }) { DataStream = new MemoryStream() });
 
-    TarBytes Add(TarEntry entry)
+    public TarBytes Add(TarEntry entry)
     {
         _writer.WriteEntry(entry);
         return this;

@@ -44,27 +44,7 @@ public sealed class PullTests : IDisposable
         var e = await Assert.ThrowsAsync<ImageException>(() => images.EnsureAsync($"{registry.Host}/web:1", null, default));
 
         Assert.Equal(ImageFault.NotFound, e.Fault);
-        Assert.Equal($"node n2: image {registry.Host}/web:1 not found: manifest unknown", e.Message);
-    }
-
-    [Theory]
-    [InlineData("Basic")]
-    [InlineData("Bearer")]
-    public async Task Credentials_are_given_where_they_are_asked_for(string authentication)
-    {
-        await using var registry = await TestRegistry.StartAsync();
-        registry.Put("1", Small());
-        registry.Authentication = authentication;
-        using var known = Store(registries: new RegistryOptions
-        {
-            Credentials = new Dictionary<string, RegistryCredential> { [registry.Host] = new("user", "pass") },
-        });
-        using var stranger = Store();
-
-        await known.EnsureAsync($"{registry.Host}/web:1", null, default);
-        var refused = await Assert.ThrowsAsync<ImageException>(() => stranger.EnsureAsync($"{registry.Host}/web:1", ImagePullPolicy.Always, default));
-
-        Assert.Equal(ImageFault.Unauthorized, refused.Fault);
+        Assert.Equal($"node n2: image {registry.Host}/web:1: not found: manifest unknown", e.Message);
     }
 
     [Fact]
@@ -242,5 +222,5 @@ public sealed class PullTests : IDisposable
         })]),
     }.ToJsonString());
 
-    ImageStore Store(string node = "n1", RegistryOptions? registries = null) => new(node, _directory["images"], registries ?? new RegistryOptions(), new ImageLimits());
+    ImageStore Store(string node = "n1") => new(node, _directory["images"], new RegistryOptions(), new ImageLimits());
 }

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Orchestrator.NodeAgent.Tests.Images;
@@ -15,8 +16,8 @@ sealed class TestRegistry : IAsyncDisposable
 {
     const string Token = "secret-token";
     readonly WebApplication _app;
-    readonly Dictionary<string, byte[]> _blobs = [];
-    readonly Dictionary<string, (byte[] Content, string Type)> _manifests = [];
+    readonly ConcurrentDictionary<string, byte[]> _blobs = [];
+    readonly ConcurrentDictionary<string, (byte[] Content, string Type)> _manifests = [];
 
     TestRegistry(WebApplication app) => _app = app;
 
@@ -27,11 +28,16 @@ sealed class TestRegistry : IAsyncDisposable
 
     public ConcurrentQueue<string> Requests { get; } = new();
 
-    public static async Task<TestRegistry> StartAsync()
+    /// <summary>Sees each request first, with the blob that it asks for. True if it has responded.</summary>
+    public Func<HttpContext, byte[]?, Task<bool>>? Intercept { get; set; }
+
+    /// <param name="asServer">Speaks HTTP/2, as the cluster's servers do.</param>
+    public static async Task<TestRegistry> StartAsync(bool asServer = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0,
+            port => port.Protocols = asServer ? HttpProtocols.Http2 : HttpProtocols.Http1));
         var app = builder.Build();
         TestRegistry registry = new(app);
         app.Run(registry.AnswerAsync);
@@ -42,7 +48,9 @@ sealed class TestRegistry : IAsyncDisposable
     /// <summary>Puts an image up under a reference; hands back its manifest's digest.</summary>
     public string Put(string reference, ImageBuilder image)
     {
-        var manifest = image.Manifest(_blobs);
+        Dictionary<string, byte[]> blobs = [];
+        var manifest = image.Manifest(blobs);
+        foreach (var (digest, blob) in blobs) _blobs[digest] = blob;
         return PutManifest(reference, manifest, "application/vnd.oci.image.manifest.v1+json");
     }
 
@@ -70,7 +78,10 @@ sealed class TestRegistry : IAsyncDisposable
     async Task AnswerAsync(HttpContext context)
     {
         var path = context.Request.Path.Value!;
-        Requests.Enqueue(path);
+        Requests.Enqueue($"{context.Request.Method} {path}{context.Request.QueryString}");
+        context.Response.Headers["Docker-Distribution-API-Version"] = "registry/2.0";
+        if (Intercept is { } intercept && await intercept(context, _blobs.GetValueOrDefault(path[(path.LastIndexOf('/') + 1)..])))
+            return;
         if (path == "/token")
             await TokenAsync(context);
         else if (!IsAllowed(context))
@@ -100,7 +111,9 @@ sealed class TestRegistry : IAsyncDisposable
 
     async Task TokenAsync(HttpContext context)
     {
-        var right = context.Request.Query["service"] == "a, \"quoted\" service" && context.Request.Query["scope"] == "repository:web:pull"
+        var form = context.Request.HasFormContentType ? await context.Request.ReadFormAsync() : FormCollection.Empty;
+        var refreshes = form["grant_type"] == "refresh_token" && form["refresh_token"] == "refresh" && form["scope"] == "repository:web:pull";
+        var right = refreshes || context.Request.Query["service"] == "a, \"quoted\" service" && context.Request.Query["scope"] == "repository:web:pull"
             && context.Request.Headers.Authorization == "Basic " + Convert.ToBase64String("user:pass"u8);
         context.Response.StatusCode = right ? 200 : 401;
         await SendAsync(context, Encoding.UTF8.GetBytes($$"""{"token":"{{(right ? Token : "")}}"}"""), "application/json");
@@ -115,6 +128,7 @@ sealed class TestRegistry : IAsyncDisposable
     static async Task SendAsync(HttpContext context, byte[] content, string type)
     {
         context.Response.ContentType = type;
+        context.Response.Headers["Docker-Content-Digest"] = ImageBuilder.DigestOf(content);
         await context.Response.Body.WriteAsync(content);
     }
 
