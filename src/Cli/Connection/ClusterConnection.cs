@@ -107,6 +107,16 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         return call;
     });
 
+    /// <summary>The same for an image build.</summary>
+    public Task<AsyncDuplexStreamingCall<BuildRequest, BuildReply>> OpenBuildAsync(CancellationToken token) =>
+        FirstAsync(async server =>
+        {
+            var call = new Builds.BuildsClient(At(server)).Build(cancellationToken: token);
+            await call.ResponseHeadersAsync;
+            ThrowIfRefused(call.GetStatus);
+            return call;
+        });
+
     // A refusal before the first answer comes with the headers, which say nothing of it by themselves.
     static void ThrowIfRefused(Func<Status> statusOf)
     {

@@ -76,7 +76,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
-        Call.RequestOneofCase.None => throw new NotSupportedException("this version does not know what is asked"),
+        Call.RequestOneofCase.None or Call.RequestOneofCase.Build => throw new NotSupportedException("this version does not know what is asked"),
     };
 
     PodRunner Find(string @namespace, string pod) => pods.Find(@namespace, pod) ?? throw new FileNotFoundException($"pod {@namespace}/{pod} is not on this node");
