@@ -8,6 +8,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Acme;
+using Orchestrator.ControlPlane.Builds;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
@@ -92,6 +93,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<ClusterService>(),
             endpoints.MapGrpcService<PlannerService>(),
             endpoints.MapGrpcService<AccessService>(),
+            endpoints.MapGrpcService<BuildsService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<RoutesService>(),

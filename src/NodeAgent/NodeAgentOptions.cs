@@ -58,6 +58,12 @@ public sealed record NodeAgentOptions
     /// <summary>What an image may cost.</summary>
     public ImageLimits ImageLimits { get; init; } = new();
 
+    /// <summary>The most that the build cache keeps; null for a tenth of the disk, up to 20 GiB.</summary>
+    public long? BuildCacheBytes { get; init; }
+
+    /// <summary>The memory limit of a build's RUN step; null for half of the machine's.</summary>
+    public long? BuildMemoryBytes { get; init; }
+
     /// <summary>Unused images are removed when their disk is fuller than this, in percent. The default is Kubernetes'.</summary>
     public int ImageGcHighPercent { get; init; } = 85;
 

@@ -19,6 +19,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["Cluster"] = ([User], "Version"),
         ["Planner"] = ([User], "Why"),
         ["Access"] = ([User], "ListTokens"),
+        ["Builds"] = ([User], "Build"),
         ["Maintenance"] = ([User, Server], "Status"),
         ["Nodes"] = ([Agent, Server], "Withdrawn"),
         ["Routes"] = ([Ingress, Server], "Watch"),

@@ -28,7 +28,7 @@ static class ImageCommand
             foreach (var image in reply.Images) Console.WriteLine($"{image.Name} imported on {image.Node} ({image.Digest})");
             return 0;
         });
-        return new Command("image", "Work with images.") { import };
+        return new Command("image", "Work with images.") { Images.BuildCommand.Create(shared), import };
     }
 
     static async Task<ImportImageReply> SendAsync(Cluster.ClusterClient client, ImportImageStart start, string path, CancellationToken token)

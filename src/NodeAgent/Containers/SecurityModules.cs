@@ -52,9 +52,15 @@ static class SecurityModules
 
     /// <summary>The container's profile, loaded; null for none.</summary>
     /// <exception cref="ContainerConfigException">The node can't enforce the profile that it asks for.</exception>
-    public static async Task<string?> LoadAppArmorAsync(Pod pod, Container container, CancellationToken cancel)
+    public static Task<string?> LoadAppArmorAsync(Pod pod, Container container, CancellationToken cancel) =>
+        LoadAsync(AppArmorProfileOf(pod, container, isEnabled: Parser.Value is not null), cancel);
+
+    /// <summary>The default profile, loaded; null on a node without AppArmor.</summary>
+    public static Task<string?> LoadDefaultAppArmorAsync(CancellationToken cancel) =>
+        LoadAsync(Parser.Value is null ? null : DefaultProfile, cancel);
+
+    static async Task<string?> LoadAsync(string? name, CancellationToken cancel)
     {
-        var name = AppArmorProfileOf(pod, container, isEnabled: Parser.Value is not null);
         if (name is null || File.ReadLines(Loaded).Any(line => line.StartsWith($"{name} (", StringComparison.Ordinal)))
             return name;
         if (name != DefaultProfile)

@@ -21,12 +21,7 @@ static class RootFilesystem
     /// <param name="users">The container's own users: the image's files are theirs, by mapped mounts of the layers (mount_setattr(2)), and so is what it writes. Null for the node's users.</param>
     public static string Mount(IReadOnlyList<string> layersLowestFirst, string directory, PodUsers? users = null)
     {
-        var upper = PrivateDirectory.Make(Path.Combine(directory, "upper"));
-        var work = PrivateDirectory.Make(Path.Combine(directory, "work"));
-        var rootfs = Path.Combine(directory, "rootfs");
-        Directory.CreateDirectory(rootfs);
-        // The merged root shows the upper directory's mode: a private one would shut out every user but root.
-        File.SetUnixFileMode(upper, (UnixFileMode)0x1ED);
+        var (upper, work, rootfs) = MakeDirectories(directory);
         if (MountTable.IsMountPoint(rootfs))
             return rootfs;
 
@@ -42,6 +37,26 @@ static class RootFilesystem
         using var mapped = MappedLayers.Make(layersLowestFirst, Path.Combine(directory, MappedDirectory), users);
         Overlay(mapped.Paths, upper, work, rootfs);
         return rootfs;
+    }
+
+    /// <summary>The same for a build step, whose changes in DIRECTORY/upper become a layer.</summary>
+    public static (string Rootfs, string Upper) MountForLayer(IReadOnlyList<string> layersLowestFirst, string directory)
+    {
+        // With redirects or metadata-only copies the upper directory would not be a layer by itself.
+        const string SelfContained = ",redirect_dir=off,metacopy=off,index=off";
+        var (upper, work, rootfs) = MakeDirectories(directory);
+        var layers = ShortNames(layersLowestFirst, directory);
+        try
+        {
+            // Without "volatile", each unmount waits for everything that is unwritten on the disk.
+            Overlay(layers, upper, work, rootfs, SelfContained + ",volatile");
+        }
+        catch (SyscallException beforeLinux510) when (beforeLinux510.Errno == Errno.Einval)
+        {
+            Overlay(layers, upper, work, rootfs, SelfContained);
+        }
+
+        return (rootfs, upper);
     }
 
     /// <summary>Unmounts and removes everything of it. Nothing there is no error.</summary>
@@ -60,6 +75,17 @@ static class RootFilesystem
         Tree.Delete(directory);
     }
 
+    static (string Upper, string Work, string Rootfs) MakeDirectories(string directory)
+    {
+        var upper = PrivateDirectory.Make(Path.Combine(directory, "upper"));
+        var work = PrivateDirectory.Make(Path.Combine(directory, "work"));
+        var rootfs = Path.Combine(directory, "rootfs");
+        Directory.CreateDirectory(rootfs);
+        // The merged root shows the upper directory's mode: a private one would shut out every user but root.
+        File.SetUnixFileMode(upper, (UnixFileMode)0x1ED);
+        return (upper, work, rootfs);
+    }
+
     // Many layers, or layers from several directories, are mounted through numbered links.
     static IReadOnlyList<string> ShortNames(IReadOnlyList<string> layers, string directory)
     {
@@ -72,12 +98,13 @@ static class RootFilesystem
         return [.. layers.Select((layer, i) => File.CreateSymbolicLink(Path.Combine(links, $"{i}"), layer).FullName)];
     }
 
-    static void Overlay(IReadOnlyList<string> layersLowestFirst, string upper, string work, string rootfs)
+    static void Overlay(IReadOnlyList<string> layersLowestFirst, string upper, string work, string rootfs,
+        string more = "")
     {
         // All layers stand in one directory: named relative to it, many fit into the page.
         var common = Path.GetDirectoryName(layersLowestFirst[0])!;
         var lower = string.Join(':', layersLowestFirst.Reverse().Select(layer => Path.GetFileName(layer)));
-        var options = $"lowerdir={lower},upperdir={Escape(upper)},workdir={Escape(work)}";
+        var options = $"lowerdir={lower},upperdir={Escape(upper)},workdir={Escape(work)}{more}";
         if (System.Text.Encoding.UTF8.GetByteCount(options) >= OptionBytes)
             throw new ImageException(ImageFault.Invalid, $"the image has too many layers for one mount: {layersLowestFirst.Count}");
         KernelThread.Run(() =>

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Logs;
 using Orchestrator.NodeAgent.Pods;
@@ -15,7 +16,8 @@ namespace Orchestrator.NodeAgent.Session;
 /// Answers what servers ask of this node, each on a stream of its own that the agent opens: a container's log, a command in
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
-sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard, ILogger log)
+sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
+    BuildService builds, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -76,7 +78,8 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
-        Call.RequestOneofCase.None or Call.RequestOneofCase.Build => throw new NotSupportedException("this version does not know what is asked"),
+        Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
+        Call.RequestOneofCase.None => throw new NotSupportedException("this version does not know what is asked"),
     };
 
     PodRunner Find(string @namespace, string pod) => pods.Find(@namespace, pod) ?? throw new FileNotFoundException($"pod {@namespace}/{pod} is not on this node");

@@ -1,0 +1,183 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Nodes;
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Registry;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Oci;
+using Orchestrator.Store;
+
+namespace Orchestrator.ControlPlane.Builds;
+
+/// <summary>Authorizes a build, relays it between the user and a node, and stores the result in the registry.</summary>
+sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegistry registry)
+    : Contracts.Builds.BuildsBase
+{
+    /// <summary>Each that does not respond costs seconds.</summary>
+    const int MaxNodesTried = 10;
+
+    public override Task Build(
+        IAsyncStreamReader<BuildRequest> requestStream,
+        IServerStreamWriter<BuildReply> responseStream,
+        ServerCallContext context
+    ) =>
+        RpcErrors.Translated(async () =>
+        {
+            var (user, token) = (context.User(), context.CancellationToken);
+            await context.WriteResponseHeadersAsync([]);
+            var start = (await requestStream.MoveNext(token) ? requestStream.Current.Start : null) ?? new BuildStart();
+            var tags = Authorize(user, start);
+            start.User = user.Name;
+            var (call, node) = await StartAsync(start, token);
+            await using (call)
+            {
+                user.Audit?.Annotate("orchestrator/build", $"{string.Join(' ', start.Tags)} on {node}");
+                await responseStream.WriteAsync(new BuildReply { Node = node }, token);
+                await call.WriteAsync(new BuildRequest { Start = start }.ToByteString(), token);
+                await RelayAsync(
+                    call,
+                    requestStream,
+                    reply => responseStream.WriteAsync(reply, token),
+                    user,
+                    tags,
+                    token
+                );
+            }
+
+            return true;
+        });
+
+    /// <returns>The tags by repository.</returns>
+    ILookup<string, string> Authorize(Caller user, BuildStart start)
+    {
+        if (start.Tags.Count == 0)
+        {
+            Authorization.Require(store.Current, user, RegistryAccess.Push(""));
+            throw RpcErrors.Invalid("the first message of a build must name the image");
+        }
+
+        try
+        {
+            var tags = start
+                .Tags.Select(ImageName.Parse)
+                .ToLookup(RepositoryNames.Of, name =>
+                    name.Digest is null ? name.Reference : throw RpcErrors.Invalid($"{name} has a digest; give a tag")
+                );
+            foreach (var repository in tags)
+                registry.RequirePush(user, repository.Key);
+            return tags;
+        }
+        catch (ImageException invalid)
+        {
+            throw RpcErrors.Invalid(invalid.Message);
+        }
+    }
+
+    /// <summary>Goes on to the next node if one can't be reached, or is of a release that can't build.</summary>
+    async Task<(NodeCall Call, string Node)> StartAsync(BuildStart start, CancellationToken token)
+    {
+        var state = await store.ReadAsync(token);
+        if (new ResourceKey(Node.KindName, "", start.Node) is { Name.Length: > 0 } key && state.Find(key) is null)
+            throw RpcErrors.NotFound(key);
+        List<string> failures = [];
+        foreach (
+            var node in start.Node.Length > 0
+                ? [start.Node]
+                : BuildNodes.InOrder(state.All<Node>(Node.KindName), start).Take(MaxNodesTried)
+        )
+        {
+            NodeCall? call = null;
+            try
+            {
+                call = await nodes.StartAsync(node, new Call { Build = new BuildCall() }, token);
+                await call.ReceiveAsync(token); // its name
+                return (call, node);
+            }
+            catch (RpcException failure)
+            {
+                failures.Add(failure.Status.Detail);
+                await (call?.DisposeAsync() ?? ValueTask.CompletedTask);
+            }
+        }
+
+        var why =
+            failures.Count > 0
+                ? string.Join("; ", failures)
+                : "none is ready, schedulable and free of taints; name one with --node";
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, $"no node can build: {why}"));
+    }
+
+    async Task RelayAsync(
+        NodeCall call,
+        IAsyncStreamReader<BuildRequest> requests,
+        Func<BuildReply, Task> respond,
+        Caller user,
+        ILookup<string, string> tags,
+        CancellationToken token
+    )
+    {
+        BuildReply? result = null;
+        try
+        {
+            await call.RelayAsync(SendAsync, ReceiveAsync, token);
+        }
+        catch (RpcException) when (result is not null)
+        {
+            // The node failed while it cleaned up. The result stands.
+        }
+        catch (RpcException lost) when (lost.StatusCode == StatusCode.Unavailable)
+        {
+            throw RpcErrors.Unavailable($"the build was interrupted: {lost.Status.Detail}; build again");
+        }
+
+        await respond(result ?? new BuildReply { Failure = "the node ended the build without a result" });
+
+        // Only the context passes, so a user can't speak for the server.
+        async Task SendAsync(CancellationToken over)
+        {
+            while (await requests.MoveNext(over))
+            {
+                if (requests.Current.PartCase is BuildRequest.PartOneofCase.Entries or BuildRequest.PartOneofCase.File)
+                    await call.WriteAsync(requests.Current.ToByteString(), over);
+            }
+        }
+
+        async Task ReceiveAsync(ByteString data)
+        {
+            var reply = BuildReply.Parser.ParseFrom(data);
+            if (reply.HasBaseImage)
+                await call.WriteAsync(
+                    new BuildRequest { BaseAllowed = MayPull(user, reply.BaseImage) }.ToByteString(),
+                    token
+                );
+            else if (reply.HasManifest)
+                result ??= new BuildReply
+                {
+                    Digest =
+                        $"{await new BuildUpload(registry, user, call, respond, token).RunAsync(reply.Manifest.ToByteArray(), tags)}",
+                };
+            else if (reply.HasFailure)
+                result ??= reply;
+            else if (reply.HasStep || reply.HasNote || reply.HasOutput || reply.Query is not null)
+                await respond(reply);
+        }
+    }
+
+    /// <summary>The node pulls with its own rights. Names that the cluster's registry lacks are not its to guard.</summary>
+    bool MayPull(Caller user, string image)
+    {
+        try
+        {
+            return ImageName.Parse(image).ClusterRepository is not { } repository
+                || Authorization.Allows(store.Current, user, RegistryAccess.Pull(repository))
+                || !new RegistryIndex(store.Current).Blobs(repository).Any();
+        }
+        catch (ImageException)
+        {
+            return true; // the node rejects the name, with its line
+        }
+    }
+}

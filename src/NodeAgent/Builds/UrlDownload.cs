@@ -1,0 +1,116 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
+using Orchestrator.Dockerfiles.Planning;
+using Orchestrator.NodeAgent.Networking;
+
+namespace Orchestrator.NodeAgent.Builds;
+
+/// <summary>Fetches a URL for ADD. It connects from the build's network, and so can't reach the node's loopback.</summary>
+static class UrlDownload
+{
+    /// <returns>The content's Last-Modified time, if it has one.</returns>
+    public static async Task<DateTimeOffset?> RunAsync(CopyInput.Download download, string path, BuildJob job)
+    {
+        if (job.Start.NoNetwork)
+            throw new BuildException("a URL can't be downloaded with --network none");
+        NetworkNamespace network = new(job.Sandbox.Connect(job.Cancel));
+        var limits = job.Options.ImageLimits;
+        using HttpClient client = new(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = (context, cancel) => ConnectAsync(network, context.DnsEndPoint, job, cancel),
+                UseProxy = download.Proxy is not null,
+                Proxy = download.Proxy is { } proxy ? ProxyAt(proxy) : null,
+            }
+        );
+        using HttpRequestMessage request = new(HttpMethod.Get, download.Url);
+        request.Headers.UserAgent.Add(new ProductInfoHeaderValue("orchd", null));
+        if (Uri.UnescapeDataString(download.Url.UserInfo) is { Length: > 0 } login)
+            request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
+        var shown = download.Url.GetComponents(
+            UriComponents.SchemeAndServer | UriComponents.Path,
+            UriFormat.UriEscaped
+        );
+        using var stall = CancellationTokenSource.CreateLinkedTokenSource(job.Cancel);
+        try
+        {
+            stall.CancelAfter(limits.StallTimeout);
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stall.Token);
+            if (!response.IsSuccessStatusCode)
+                throw new BuildException($"{shown} responded with {(int)response.StatusCode} {response.StatusCode}");
+            var algorithm = download.Checksum?.Split(':')[0] ?? "sha256";
+            using var hash = IncrementalHash.CreateHash(new HashAlgorithmName(algorithm.ToUpperInvariant()));
+            await using var body = await response.Content.ReadAsStreamAsync(stall.Token);
+            await using var file = File.Create(path);
+            var buffer = new byte[128 << 10];
+            for (
+                int read;
+                (read = await body.ReadAsync(buffer, stall.Token)) > 0;
+                stall.CancelAfter(limits.StallTimeout)
+            )
+            {
+                if (file.Position + read > limits.LayerBytes)
+                    throw new BuildException($"{shown} is larger than {limits.LayerBytes} bytes");
+                hash.AppendData(buffer, 0, read);
+                await file.WriteAsync(buffer.AsMemory(0, read), job.Cancel);
+            }
+
+            var found = $"{algorithm}:{Convert.ToHexStringLower(hash.GetHashAndReset())}";
+            return download.Checksum is null || download.Checksum == found
+                ? response.Content.Headers.LastModified
+                : throw new BuildException($"{shown} has the checksum {found}, not {download.Checksum}");
+        }
+        catch (HttpRequestException failure)
+        {
+            throw new BuildException($"{shown} can't be downloaded: {failure.GetBaseException().Message}");
+        }
+        catch (OperationCanceledException) when (!job.Cancel.IsCancellationRequested)
+        {
+            throw new BuildException($"{shown} sent nothing for {limits.StallTimeout.TotalSeconds} s");
+        }
+    }
+
+    static WebProxy ProxyAt(string text)
+    {
+        var full = text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text;
+        if (
+            !Uri.TryCreate(full, UriKind.Absolute, out var address)
+            || address.Scheme is not ("http" or "https" or "socks5")
+        )
+            throw new BuildException("the proxy of the build arguments is not an http, https or socks5 URL");
+        var login = Uri.UnescapeDataString(address.UserInfo).Split(':', 2);
+        return new WebProxy(address)
+        {
+            Credentials = login is [var user, var password] ? new NetworkCredential(user, password) : null,
+        };
+    }
+
+    static async ValueTask<Stream> ConnectAsync(
+        NetworkNamespace network,
+        DnsEndPoint server,
+        BuildJob job,
+        CancellationToken cancel
+    )
+    {
+        var addresses = await Dns.GetHostAddressesAsync(
+            job.Start.Hosts.GetValueOrDefault(server.Host, server.Host),
+            cancel
+        );
+        var socket = network.Run(() => new Socket(SocketType.Stream, ProtocolType.Tcp));
+        try
+        {
+            // One address: for a second attempt the framework may open a socket of its own, in the node's network.
+            var address = addresses.OrderBy(each => each.AddressFamily != AddressFamily.InterNetwork).First();
+            await socket.ConnectAsync(address, server.Port, cancel);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}
