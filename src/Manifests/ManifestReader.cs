@@ -106,7 +106,7 @@ public sealed partial class ManifestReader
             return;
         }
 
-        if (AutoscalerV1.Convert(mapping, path, _problems) is not { } converted) return;
+        if (StoredVersions.Convert(mapping, path, _problems) is not { } converted) return;
         mapping = converted;
         var before = _problems.Count;
         if (KindOf(mapping, path) is not { } kind) return;

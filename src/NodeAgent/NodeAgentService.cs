@@ -88,8 +88,9 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         DiskWatch diskWatch = new(options, new ClaimMeter(options, pods, volumes, contents, log), reserve, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
+        HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, fencing, builds.RunAsync(cancel),
+        await Task.WhenAll(session, fencing, builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
             network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));
     }
 

@@ -40,7 +40,7 @@ public sealed class DifferencesPageTests
             "csi nfs fc iscsi ephemeral volumeDevices fsType dataSource dataSourceRef volumeAttributesClassName "
                 + "mountOptions allowVolumeExpansion parameters seLinuxChangePolicy"
         ),
-        ("needs another ingress or load balancer", "IngressBackend.resource healthCheckNodePort"),
+        ("only for the ingress controllers of cloud providers", "IngressBackend.resource"),
     ];
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class AdmissionChain
         _policies = draft
             .Steps.Select(step => step.Resource)
             .Where(resource =>
-                resource is LimitRange or PriorityClass
+                resource is LimitRange or PriorityClass or StorageClass
                 || resource?.Key.Kind == PodIdentity.AccountKind
                 || (resource?.Key.Kind == RuntimeClass.StorageName && RuntimeClassValidation.Check(resource).Count == 0)
                 || (resource is Namespace && draft.State.Find(resource.Key) is null)
@@ -128,7 +128,8 @@ public sealed class AdmissionChain
         created = created switch
         {
             Pod pod => PodAdmission.Mutate(_policies, pod),
-            PersistentVolumeClaim claim => claim.Unbound(),
+            PersistentVolumeClaim claim when step.IsRestored => claim.Unbound(),
+            PersistentVolumeClaim claim => VolumeChoice.WithDefaultClass(_policies, claim).Unbound(),
             ReplicationController controller => controller.WithDefaultSelector(),
             PersistentVolume volume => volume with
             {

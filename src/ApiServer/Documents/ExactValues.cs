@@ -15,7 +15,7 @@ static class ExactValues
     const string Omitted = "$omitted";
 
     /// <summary>Values of the client's object that the record does not have.</summary>
-    const string Restored = "$restored";
+    const string Restored = Model.Schema.ExtensionValues.Restored;
 
     public static bool MayBeIn(ReadOnlySpan<byte> json) =>
         json.IndexOf("\"$omitted\""u8) >= 0 || json.IndexOf("\"$restored\""u8) >= 0;

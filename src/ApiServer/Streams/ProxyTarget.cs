@@ -59,7 +59,7 @@ sealed record ProxyTarget(string Scheme, Pod Pod, int Port)
         [
             .. from slice in state.In<EndpointSlice>(EndpointSlice.KindName, service.Namespace)
             where slice.Service == service.Name
-            from target in slice.Ports
+            from target in slice.RoutedPorts()
             where (target.Name ?? "") == name
             from endpoint in slice.Endpoints
             where endpoint.Conditions.Ready != false

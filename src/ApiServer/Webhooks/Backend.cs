@@ -26,7 +26,7 @@ sealed record Backend(string Host, int Port, Pod? Pod = null)
         var ready =
             from slice in state.In<EndpointSlice>(EndpointSlice.KindName, service.Namespace)
             where slice.Service == service.Name
-            from port in slice.Ports
+            from port in slice.RoutedPorts()
             where (port.Name ?? "") == (served.Name ?? "")
             from endpoint in slice.Endpoints
             where endpoint.Conditions.Ready != false

@@ -19,7 +19,8 @@ public static class KindNames
         name is "ClusterRole" or "ClusterRoleBinding" or "CustomResourceDefinition" or "IngressClass" or "Role" or "RoleBinding" or "ServiceAccount";
 
     /// <summary>Whether a manifest may hold one.</summary>
-    public static bool IsUserWritten(ResourceDefinition kind) => Kinds.Find(kind.ApiVersion, kind.Kind)?.UserWritten ?? kind.Verbs.Contains("update");
+    public static bool IsUserWritten(ResourceDefinition kind) => kind.Kind == Model.Workloads.ControllerRevision.KindName
+        || (Kinds.Find(kind.ApiVersion, kind.Kind)?.UserWritten ?? kind.Verbs.Contains("update"));
 
     public static string Unknown(string name, ResourceRegistry registry)
     {

@@ -15,7 +15,9 @@ static class AutoscalerValidation
     public static void Check(Findings findings, HorizontalPodAutoscalerSpec spec)
     {
         var target = spec.ScaleTargetRef;
-        findings.Require(Scaled.Contains(target.Kind), "spec.scaleTargetRef.kind", $"must be one of {string.Join(", ", Scaled)}: only these have replicas");
+        Segment(findings, "spec.scaleTargetRef.kind", target.Kind);
+        findings.Supported(Scaled.Contains(target.Kind) || target.Kind.Length == 0 || target.IsCustom(), "spec.scaleTargetRef.kind",
+            $"is not scaled: only {string.Join(", ", Scaled)} and custom resources have replicas");
         findings.Require(target.Name.Length > 0, "spec.scaleTargetRef.name", "is required");
         var least = spec.MinReplicas ?? 1;
         findings.Require(least >= 0, "spec.minReplicas", "must not be negative");

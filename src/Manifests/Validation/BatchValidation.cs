@@ -41,6 +41,8 @@ static class BatchValidation
         findings.Require(name.Length <= MaxCronJobName, "metadata.name", $"must be at most {MaxCronJobName} characters, as the jobs' names are longer");
         if (spec.Schedule.Length == 0) findings.Add("spec.schedule", "is required, such as \"0 3 * * *\" for every day at three");
         else if (CronSchedule.Problem(spec.Schedule) is { } wrong) findings.Add("spec.schedule", $"\"{spec.Schedule}\" is no schedule: {wrong}");
+        findings.Supported(!(CronText.IntervalOf(spec.Schedule) < CronText.MinInterval), "spec.schedule",
+            "runs once a minute: jobs are named by their minute");
         if (spec.TimeZone is { } zone) findings.Require(CronSchedule.ZoneOf(zone) is not null, "spec.timeZone", $"\"{zone}\" is no time zone; write a name such as Europe/Berlin or Etc/UTC");
         NotNegative(findings, "spec.startingDeadlineSeconds", spec.StartingDeadlineSeconds);
         NotNegative(findings, "spec.successfulJobsHistoryLimit", spec.SuccessfulJobsHistoryLimit);

@@ -10,8 +10,7 @@ static class CronSchedule
     public static string? Problem(string schedule)
     {
         if (schedule.Contains("TZ=", StringComparison.Ordinal)) return "a time zone goes into spec.timeZone";
-        if (CronText.IntervalOf(schedule) is { } interval)
-            return interval < CronText.MinInterval ? "the interval must be at least one minute" : null;
+        if (CronText.IntervalOf(schedule) is not null) return null;
         try
         {
             CronExpression.Parse(CronText.WithoutLargeSteps(schedule), CronFormat.Standard);

@@ -67,7 +67,8 @@ static class PodValidation
     static void Container(Findings findings, string path, Container container, IReadOnlyList<Volume> volumes)
     {
         Names.Label(findings, $"{path}.name", container.Name);
-        findings.Require(container.Image.Length > 0 && !container.Image.Any(char.IsWhiteSpace), $"{path}.image", "must name an image such as busybox:1.36");
+        findings.Require(!string.IsNullOrWhiteSpace(container.Image), $"{path}.image", "must name an image such as busybox:1.36");
+        findings.Supported(!container.Image.Any(char.IsWhiteSpace), $"{path}.image", "has white space, so no node can pull it");
         EnvironmentValidation.Container(findings, path, container);
         for (var i = 0; i < container.Ports.Count; i++)
         {
@@ -84,8 +85,7 @@ static class PodValidation
         {
             var mount = container.VolumeMounts[i];
             findings.Require(volumes.Any(volume => volume.Name == mount.Name), $"{path}.volumeMounts[{i}].name", $"there is no volume {mount.Name} in this pod");
-            if (IsRelative(mount.MountPath)) findings.Supported(false, $"{path}.volumeMounts[{i}].mountPath", "is taken as relative to /");
-            else findings.Require(IsAbsolute(mount.MountPath), $"{path}.volumeMounts[{i}].mountPath", "must be an absolute path without ..");
+            InContainer(findings, $"{path}.volumeMounts[{i}].mountPath", mount.MountPath);
             if (mount.SubPath is { } sub) findings.Require(IsRelative(sub), $"{path}.volumeMounts[{i}].subPath", "must be a path inside the volume, without ..");
             if (mount.SubPathExpr is { } named) findings.Require(IsRelative(named), $"{path}.volumeMounts[{i}].subPathExpr", "must be a path inside the volume, without ..");
             findings.Require(mount.SubPath is null || mount.SubPathExpr is null, $"{path}.volumeMounts[{i}]", "has a subPath and a subPathExpr; keep one");
@@ -93,7 +93,7 @@ static class PodValidation
 
         findings.Unique(container.VolumeMounts, mount => mount.MountPath, i => $"{path}.volumeMounts[{i}].mountPath");
         PodActionValidation.Lifecycle(findings, $"{path}.lifecycle", container.Lifecycle);
-        if (container.TerminationMessagePath is { } message) findings.Require(IsAbsolute(message), $"{path}.terminationMessagePath", "must be an absolute path without ..");
+        if (container.TerminationMessagePath is { } message) InContainer(findings, $"{path}.terminationMessagePath", message);
         Seccomp(findings, $"{path}.securityContext.seccompProfile", container.SecurityContext?.SeccompProfile);
         Probe(findings, $"{path}.startupProbe", container.StartupProbe, mustSucceedOnce: true);
         Probe(findings, $"{path}.readinessProbe", container.ReadinessProbe, mustSucceedOnce: false);
@@ -150,6 +150,12 @@ static class PodValidation
             findings.Require(profile.LocalhostProfile is { } file && IsRelative(file), $"{path}.localhostProfile", "must be a path below the agent's directory of profiles, without ..");
         else
             findings.Require(profile.LocalhostProfile is null, $"{path}.localhostProfile", "is only for the type Localhost");
+    }
+
+    static void InContainer(Findings findings, string path, string value)
+    {
+        findings.Require(value.Length > 0 && !value.Contains('\0'), path, "must be a path in the container");
+        findings.Supported(value.Length == 0 || value.StartsWith('/'), path, "is taken as relative to /");
     }
 
     internal static bool IsAbsolute(string path) => path.StartsWith('/') && !path.Split('/').Contains("..") && !path.Contains('\0');

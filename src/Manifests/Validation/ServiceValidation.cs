@@ -43,6 +43,12 @@ static class ServiceValidation
 
     public static void EndpointSlice(Findings findings, EndpointSlice slice)
     {
+        if (slice.AddressType == Model.Services.EndpointSlice.Fqdn)
+        {
+            findings.Supported(false, "addressType", "FQDN is deprecated, and no traffic is routed to its endpoints");
+            return;
+        }
+
         findings.Supported(slice.Service is not null, "metadata.labels", $"belongs to no Service without {Model.Services.EndpointSlice.ServiceLabel}");
         findings.Require(slice.AddressType is nameof(IpFamily.IPv4) or nameof(IpFamily.IPv6), "addressType", $"is {slice.AddressType}, but only IPv4 and IPv6 addresses are served");
         for (var i = 0; i < slice.Endpoints.Count; i++)
@@ -55,7 +61,11 @@ static class ServiceValidation
             }
         }
 
-        for (var i = 0; i < slice.Ports.Count; i++) Names.Port(findings, $"ports[{i}].port", slice.Ports[i].Port);
+        for (var i = 0; i < slice.Ports.Count; i++)
+        {
+            if (slice.Ports[i].Port == 0) findings.Supported(false, $"ports[{i}].port", "is not set, so no traffic is routed to it");
+            else Names.Port(findings, $"ports[{i}].port", slice.Ports[i].Port);
+        }
     }
 
     static void Routing(Findings findings, ServiceSpec spec)

@@ -15,8 +15,8 @@ static class VolumeValidation
         findings.Require(sources <= 1, path, "has more than one source; keep one");
         if (volume.HostPath is { } relative && PodValidation.IsRelative(relative.Path)) findings.Supported(false, $"{path}.hostPath.path", "is not an absolute path, so no node starts the pod");
         else if (volume.HostPath is { } host) findings.Require(PodValidation.IsAbsolute(host.Path), $"{path}.hostPath.path", "must be an absolute path without ..");
-        if (volume.EmptyDir is { } empty) findings.Require(empty.Medium is null or "" or "Memory", $"{path}.emptyDir.medium", "must be empty or Memory");
-        if (volume.PersistentVolumeClaim is { } claim) Names.Subdomain(findings, $"{path}.persistentVolumeClaim.claimName", claim.ClaimName);
+        if (volume.EmptyDir is { } empty) findings.Supported(empty.Medium is null or "" or "Memory", $"{path}.emptyDir.medium", "is neither empty nor Memory, so no node starts the pod");
+        if (volume.PersistentVolumeClaim is { } claim) ClaimName(findings, $"{path}.persistentVolumeClaim.claimName", claim.ClaimName);
         if (volume.ConfigMap is { } map)
         {
             Mode(findings, $"{path}.configMap.defaultMode", map.DefaultMode);
@@ -73,6 +73,8 @@ static class VolumeValidation
         if (!volume.IsUsable() && (spec.Local is null || spec.NodeAffinity?.Required is not null))
             findings.Warnings.Add(("spec", "no claim is bound to this volume: only filesystems with hostPath, or with "
                 + $"local and {OneNode}, are supported"));
+        if (!volume.IsStatic() && spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Recycle)
+            findings.Warnings.Add(("spec.persistentVolumeReclaimPolicy", "Recycle is deprecated, and taken as Retain"));
         if (volume.IsStatic() && spec.PersistentVolumeReclaimPolicy != ReclaimPolicy.Retain)
             findings.Warnings.Add(("spec.persistentVolumeReclaimPolicy",
                 "is taken as Retain: the cluster removes no directory that it has not made"));
@@ -81,6 +83,7 @@ static class VolumeValidation
     public static void Class(Findings findings, StorageClass storageClass)
     {
         findings.Require(storageClass.Provisioner.Length > 0, "provisioner", "is required; all volumes are directories of a node here, so any word will do, such as orchestrator/local");
+        findings.Require(storageClass.ReclaimPolicy != ReclaimPolicy.Recycle, "reclaimPolicy", "must be Retain or Delete");
         if (storageClass.VolumeBindingMode == VolumeBindingMode.Immediate)
             findings.Warnings.Add(("volumeBindingMode",
                 "Immediate holds for hostPath volumes only; other claims are bound when their first pod is scheduled"));
@@ -95,7 +98,7 @@ static class VolumeValidation
             findings.Require(token.ExpirationSeconds is >= TokenProjection.MinSeconds and <= TokenProjection.MaxSeconds, $"{path}.{TokenProjection.Field}.expirationSeconds", "must be from 600 to 2^32 seconds");
         }
 
-        if (source is { ConfigMap: null, Secret: null, DownwardApi: null, OtherFields.Count: > 0 }) return; // one that has no effect, which is warned of
+        if (source is { ConfigMap: null, Secret: null, DownwardApi: null }) return; // empty, or one that has no effect, which is warned of
         PodActionValidation.OneOf(findings, path, ("configMap", source.ConfigMap), ("secret", source.Secret), ("downwardAPI", source.DownwardApi));
         if (source.ConfigMap is { } map) Items(findings, $"{path}.configMap", map.Items);
         if (source.Secret is { } secret) Items(findings, $"{path}.secret", secret.Items);
@@ -110,7 +113,7 @@ static class VolumeValidation
             if (items[i].Mode is { } mode) Mode(findings, $"{path}.items[{i}].mode", mode);
         }
 
-        findings.Unique(items, item => item.Path, i => $"{path}.items[{i}].path");
+        Repeated(findings, path, items.Select(item => item.Path));
     }
 
     static void Files(Findings findings, string path, IReadOnlyList<DownwardApiFile> files)
@@ -124,7 +127,22 @@ static class VolumeValidation
             if (files[i].Mode is { } mode) Mode(findings, $"{path}.items[{i}].mode", mode);
         }
 
-        findings.Unique(files, file => file.Path, i => $"{path}.items[{i}].path");
+        Repeated(findings, path, files.Select(file => file.Path));
+    }
+
+    static void Repeated(Findings findings, string path, IEnumerable<string> files)
+    {
+        HashSet<string> seen = [];
+        foreach (var (i, file) in files.Index())
+            findings.Supported(seen.Add(file), $"{path}.items[{i}].path", $"{file} is repeated; the last one counts");
+    }
+
+    static void ClaimName(Findings findings, string path, string name)
+    {
+        Findings asName = new();
+        Names.Subdomain(asName, path, name);
+        findings.Require(name.Length > 0, path, "is required");
+        findings.Supported(name.Length == 0 || asName.All.Count == 0, path, "is no valid name of a claim, so the pod waits");
     }
 
     // What begins with two dots is how an update is put in place at once.

@@ -9,7 +9,12 @@ public sealed record HorizontalPodAutoscaler() : Resource<HorizontalPodAutoscale
     public const string KindName = "HorizontalPodAutoscaler";
 
     /// <summary>What is scaled.</summary>
-    public ResourceKey Target() => new(Spec.ScaleTargetRef.Kind, Namespace, Spec.ScaleTargetRef.Name);
+    public ResourceKey Target() => new(
+        Spec.ScaleTargetRef is { ApiVersion: { } version } custom && custom.IsCustom()
+            ? Kinds.StorageName(version, custom.Kind)
+            : Spec.ScaleTargetRef.Kind,
+        Namespace,
+        Spec.ScaleTargetRef.Name);
 }
 
 public sealed record HorizontalPodAutoscalerSpec : Extensible
@@ -36,6 +41,9 @@ public sealed record CrossVersionObjectReference : Extensible
     public string Kind { get; init => field = value ?? ""; } = "";
 
     public string Name { get; init => field = value ?? ""; } = "";
+
+    /// <summary>The group of a CRD has a dot; those of the built-in workloads, old ones included, have none.</summary>
+    public bool IsCustom() => ApiVersion?.Split('/') is [var group, _] && group.Contains('.', StringComparison.Ordinal);
 }
 
 /// <summary>How fast it goes up and down.</summary>

@@ -5,6 +5,14 @@ namespace Orchestrator.Model.Schema;
 /// <summary>Reads the fields that <see cref="ExtensionFieldsAttribute"/> names.</summary>
 public static class ExtensionValues
 {
+    /// <summary>Holds the values that a client of the Kubernetes API wrote and that the record leaves out.</summary>
+    public const string Restored = "$restored";
+
+    /// <summary>Whether such a client set the field to an empty value, which is not stored.</summary>
+    public static bool HasExplicitEmpty(this Extensible part, string name) =>
+        part.OtherFields?.GetValueOrDefault(Restored) is { ValueKind: JsonValueKind.Object } values
+        && values.TryGetProperty(name, out _);
+
     /// <summary>Null if it is absent, empty or no string.</summary>
     public static string? ExtensionText(this Extensible part, string name) =>
         part.OtherFields?.GetValueOrDefault(name) is { ValueKind: JsonValueKind.String } value

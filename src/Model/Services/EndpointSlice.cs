@@ -28,6 +28,9 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
     /// <summary>Likewise for the slices that mirror an Endpoints object.</summary>
     public const string ManagedByMirror = "endpointslicemirroring-controller.k8s.io";
 
+    /// <summary>The deprecated address type of host names.</summary>
+    public const string Fqdn = "FQDN";
+
     /// <summary>Addresses in a slice: a change rewrites one slice, not the whole of a large service. Upstream's default.</summary>
     public const int MaxEndpoints = 100;
 
@@ -45,9 +48,12 @@ public sealed record EndpointSlice() : Resource("discovery.k8s.io/v1", KindName)
     [JsonPropertyOrder(3)]
     public IReadOnlyList<EndpointPort> Ports { get; init => field = value ?? []; } = [];
 
-    /// <summary>The service it belongs to; null when its label is missing.</summary>
+    /// <summary>The ports that have a number.</summary>
+    public IEnumerable<EndpointPort> RoutedPorts() => Ports.Where(port => port.Port > 0);
+
+    /// <summary>The service it belongs to; null when its label is missing, and for names, which nothing routes to.</summary>
     [JsonIgnore]
-    public string? Service => Metadata.Labels.GetValueOrDefault(ServiceLabel);
+    public string? Service => AddressType == Fqdn ? null : Metadata.Labels.GetValueOrDefault(ServiceLabel);
 
     public override bool SameSpecAs(Resource other) =>
         other is EndpointSlice same && ModelJson.Same(this with { Metadata = new ObjectMeta() }, same with { Metadata = new ObjectMeta() });
@@ -97,7 +103,8 @@ public sealed record EndpointPort : Extensible
 {
     public string? Name { get; init; }
 
-    public required int Port { get; init; }
+    /// <summary>0 where the manifest has none. As with kube-proxy, nothing is routed to such a port.</summary>
+    public int Port { get; init; }
 
     public PortProtocol Protocol { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
@@ -18,10 +19,11 @@ public sealed record Service() : Resource<ServiceSpec, ServiceStatus>("v1", Kind
     public bool Chooses(Pods.Pod pod) => Spec.Selector.Count > 0 && Spec.Selector.All(pair => pod.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value);
 }
 
-[ExtensionFields(ClassField, AllocateField, DistributionField, ExternalIpsField)]
+[ExtensionFields(ClassField, AllocateField, DistributionField, ExternalIpsField, HealthCheckField)]
 public sealed record ServiceSpec : Extensible
 {
     const string ExternalIpsField = "externalIPs";
+    const string HealthCheckField = "healthCheckNodePort";
     const string ClassField = "loadBalancerClass";
     const string AllocateField = "allocateLoadBalancerNodePorts";
     const string DistributionField = "trafficDistribution";
@@ -65,7 +67,11 @@ public sealed record ServiceSpec : Extensible
     public string? LoadBalancerIp { get; init; }
 
     /// <summary>Of type LoadBalancer: who may connect to its addresses on the nodes' link, as ranges like <c>10.0.0.0/8</c>. Empty means everybody.</summary>
-    public IReadOnlyList<string> LoadBalancerSourceRanges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> LoadBalancerSourceRanges
+    {
+        get;
+        init => field = [.. (value ?? []).Select(range => range.Trim())];
+    } = [];
 
     /// <summary>Local: connections from within the cluster go to pods of the same node only.</summary>
     [Default("\"Cluster\"")]
@@ -105,7 +111,22 @@ public sealed record ServiceSpec : Extensible
 
     /// <summary>False for a LoadBalancer that has only the node ports that it names.</summary>
     public bool AllocatesNodePorts() => Type != ServiceType.LoadBalancer
-        || OtherFields?.GetValueOrDefault(AllocateField).ValueKind != System.Text.Json.JsonValueKind.False;
+        || OtherFields?.GetValueOrDefault(AllocateField).ValueKind != JsonValueKind.False;
+
+    /// <summary>Whether a load balancer has to learn which nodes have endpoints.</summary>
+    public bool NeedsHealthCheck() => Type == ServiceType.LoadBalancer && ExternalTrafficPolicy == TrafficPolicy.Local;
+
+    /// <summary>The port at which each node tells whether it has one; null if none is set or needed.</summary>
+    public int? HealthCheckNodePort() => NeedsHealthCheck()
+        && OtherFields?.GetValueOrDefault(HealthCheckField) is { ValueKind: JsonValueKind.Number } number
+        && number.TryGetInt32(out var port) && port != 0 ? port : null;
+
+    public ServiceSpec WithHealthCheckNodePort(int? port)
+    {
+        var fields = (OtherFields ?? []).Where(each => each.Key != HealthCheckField).ToDictionary();
+        if (port is not null) fields[HealthCheckField] = JsonElement.Parse($"{port}");
+        return this with { OtherFields = fields.Count == 0 ? null : fields };
+    }
 
     /// <summary>PreferSameNode, PreferSameZone or its older name PreferClose; null for any endpoint.</summary>
     public string? TrafficDistribution() => this.ExtensionText(DistributionField);

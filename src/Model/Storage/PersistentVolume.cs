@@ -95,6 +95,9 @@ public enum ReclaimPolicy
 
     /// <summary>The directory goes with all that is in it, and the volume after it.</summary>
     Delete,
+
+    /// <summary>Deprecated in Kubernetes, and taken as <see cref="Retain"/>.</summary>
+    Recycle,
 }
 
 public sealed record ClaimReference : Extensible

@@ -32,6 +32,10 @@ public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
     [Default("\"WaitForFirstConsumer\"")]
     public VolumeBindingMode VolumeBindingMode { get; init; } = VolumeBindingMode.WaitForFirstConsumer;
 
+    public bool IsDefault() =>
+        Metadata.Annotations.GetValueOrDefault("storageclass.kubernetes.io/is-default-class") == "true"
+        || Metadata.Annotations.GetValueOrDefault("storageclass.beta.kubernetes.io/is-default-class") == "true";
+
     /// <summary>Whether it allows volumes on some nodes only.</summary>
     public bool HasTopologies() => this.ExtensionItems(TopologiesField).Any();
 

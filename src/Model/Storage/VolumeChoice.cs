@@ -1,4 +1,5 @@
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Model.Storage;
@@ -22,6 +23,15 @@ public static class VolumeChoice
     public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
         claim.Spec.Selector is null && !claim.Spec.IsBlock()
         && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner;
+
+    /// <summary>A new claim without a class gets the newest one that is marked as the default.</summary>
+    public static PersistentVolumeClaim WithDefaultClass(ClusterState state, PersistentVolumeClaim claim) =>
+        claim.Spec.StorageClassName is null && !claim.Spec.HasExplicitEmpty("storageClassName")
+        && state.All<StorageClass>(StorageClass.KindName).Where(each => each.IsDefault())
+            .OrderByDescending(each => each.Metadata.CreationTimestamp ?? DateTimeOffset.MaxValue)
+            .ThenBy(each => each.Name, StringComparer.Ordinal).FirstOrDefault() is { } chosen
+            ? claim with { Spec = claim.Spec with { StorageClassName = chosen.Name } }
+            : claim;
 
     /// <summary>Null when the claim names none, or one that is not there.</summary>
     public static StorageClass? ClassOf(ClusterState state, PersistentVolumeClaim claim) =>

@@ -27,7 +27,8 @@ public static partial class CronText
                     {
                         "h" => 3600,
                         "m" => 60,
-                        _ => 1,
+                        "s" => 1,
+                        _ => 0.001,
                     }
                 )
             );
@@ -49,7 +50,7 @@ public static partial class CronText
                     : range.First.ToString(CultureInfo.InvariantCulture));
     }
 
-    [GeneratedRegex(@"\A@every (?:(?<amount>[0-9]{1,9}(?:\.[0-9]{1,9})?)(?<unit>[hms]))+\z")]
+    [GeneratedRegex(@"\A@every (?:(?<amount>[0-9]{1,9}(?:\.[0-9]{1,9})?)(?<unit>ms|[hms]))+\z")]
     private static partial Regex Every();
 
     [GeneratedRegex(@"(?<=\A|,)(?:[*?]|(?<first>\w+)(?:-\w+)?)/(?<step>[0-9]{1,9})(?=,|\z)")]

@@ -75,7 +75,11 @@ public sealed record JobSpec : Extensible
     public int? Parallelism { get; init; }
 
     /// <summary>Pods that must end well; null is done when one has, and all others have ended.</summary>
-    public int? Completions { get; init; }
+    public int? Completions
+    {
+        get => field ?? (CompletionMode == CompletionMode.Indexed && Parallelism is null or 1 ? 1 : null);
+        init;
+    }
 
     [Immutable]
     [Default("\"NonIndexed\"")]

@@ -31,6 +31,7 @@ sealed record NetworkObjects(ImmutableDictionary<ServiceName, KnownService> All,
         Service service => Set(new ServiceName(service.Namespace, service.Name), known => known with { Service = service }, touched),
         EndpointSlice { Service: { } owner } slice => WithoutSlice(slice.Namespace, slice.Name, except: owner, touched)
             .Set(new ServiceName(slice.Namespace, owner), known => known with { Slices = known.Slices.SetItem(slice.Name, slice) }, touched),
+        EndpointSlice slice => WithoutSlice(slice.Namespace, slice.Name, except: null, touched),
         NetworkPolicy policy => this with { Policies = Policies.SetItem((policy.Namespace, policy.Name), policy) },
         _ => this,
     };

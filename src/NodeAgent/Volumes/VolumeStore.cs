@@ -83,7 +83,7 @@ sealed class VolumeStore(string directory, string claims)
             mounts.Add(
                 new ContainerMount(
                     source,
-                    Path.Combine("/", mount.MountPath),
+                    Path.GetFullPath(mount.MountPath, "/"),
                     mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true
                 )
             {
@@ -171,6 +171,8 @@ sealed class VolumeStore(string directory, string claims)
 
     static void MakeEmpty(string path, EmptyDirVolume volume, uint? group)
     {
+        if (volume.Medium is not (null or "" or Memory))
+            throw new NotSupportedException($"emptyDir medium {volume.Medium} is not supported; use Memory or none");
         if (Directory.Exists(path) && (volume.Medium != Memory || MountTable.IsMountPoint(path)))
             return;
         MakeDirectory(path);

@@ -35,8 +35,8 @@ public static class Autoscaler
         public (Plan, AutoscalerMemory) Decide()
         {
             var target = autoscaler.Target();
-            if (Scale.Of(state.Find(target)) is not { } scale)
-                return Told(null, 0, 0, new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.False, Reason = "FailedGetScale", Message = $"{target} is not there" });
+            if (Scale.Of(state, target) is not { } scale)
+                return Told(null, 0, 0, new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.False, Reason = "FailedGetScale", Message = state.Find(target) is null ? $"{target} is not there" : $"{target} has no scale subresource" });
             var present = scale.Replicas;
             var able = new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.True, Reason = "SucceededGetScale", Message = $"{target} keeps {present}" };
             var (least, most) = (_spec.MinReplicas ?? 1, _spec.MaxReplicas);
@@ -45,6 +45,9 @@ public static class Autoscaler
             if (present > most) return Told(scale, present, most, able, Limited(ConditionStatus.True, "TooManyReplicas", $"maxReplicas is {most}"));
             if (present < least) return Told(scale, present, least, able, Limited(ConditionStatus.True, "TooFewReplicas", $"minReplicas is {least}"));
 
+            if (scale.Selector.IsEmpty)
+                return Told(scale, present, present, able,
+                    Active(ConditionStatus.False, "InvalidSelector", $"{target} reports no selector for its pods"));
             var pods = state.In<Pod>(Pod.KindName, autoscaler.Namespace).Where(pod => scale.Selector.Matches(pod.Metadata.Labels)).ToList();
             var readings = (_spec.Metrics.Count > 0 ? _spec.Metrics : [UsualMetric])
                 .Select(metric => MetricReading.Of(state, metric, scale, pods, usage, now)).ToList();

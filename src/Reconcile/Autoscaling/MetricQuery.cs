@@ -16,7 +16,7 @@ public sealed record MetricQuery(string Group, string Path)
 
     /// <summary>What an autoscaler needs to know from those APIs.</summary>
     public static IEnumerable<MetricQuery> All(ClusterState state, HorizontalPodAutoscaler autoscaler) =>
-        Scale.Of(state.Find(autoscaler.Target())) is { } scale
+        Scale.Of(state, autoscaler.Target()) is { } scale
             ? autoscaler.Spec.Metrics.Select(metric => Of(state, scale, metric)).OfType<MetricQuery>()
             : [];
 

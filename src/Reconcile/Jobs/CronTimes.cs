@@ -12,7 +12,9 @@ sealed class CronTimes(CronJob cron)
     const int DayOfMonth = 2, DayOfWeek = 4, Fields = 5;
 
     readonly IReadOnlyList<CronExpression> _schedules = Parsed(CronText.WithoutLargeSteps(cron.Spec.Schedule));
-    readonly TimeSpan? _interval = CronText.IntervalOf(cron.Spec.Schedule);
+    readonly TimeSpan? _interval = CronText.IntervalOf(cron.Spec.Schedule) is { } written
+        ? TimeSpan.FromTicks(Math.Max(written.Ticks, CronText.MinInterval.Ticks))
+        : null;
     readonly TimeZoneInfo _zone = cron.Spec.TimeZone is { } name && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var found) ? found : TimeZoneInfo.Utc;
 
     /// <summary>The last time that is due and has had no job; null when there is none.</summary>

@@ -123,7 +123,7 @@ public static class RouteReconciler
     {
         var there = from slice in slices[(service.Namespace, service.Name)]
                     where slice.Family == service.Spec.Families[0] // a pod of both families is one destination
-                    from target in slice.Ports
+                    from target in slice.RoutedPorts()
                     where target.Name == port.Name
                     from endpoint in slice.Endpoints
                     where !wakes || EndpointSliceReconciler.IsReady(endpoint)

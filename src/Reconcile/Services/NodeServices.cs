@@ -84,7 +84,7 @@ public static class NodeServices
     static List<Target> TargetsOf(ServicePort port, List<EndpointSlice> slices, TrafficPolicy policy, string node)
     {
         var there = from slice in slices
-                    from target in slice.Ports
+                    from target in slice.RoutedPorts()
                     where target.Name == port.Name && target.Protocol == port.Protocol
                     from endpoint in slice.Endpoints
                     where policy == TrafficPolicy.Cluster || endpoint.NodeName == node

@@ -18,13 +18,19 @@ public static class ServiceNumbers
     {
         List<(string, string)> problems = [];
         var spec = ServiceAddresses.Given(state.Claims, wanted, stored is { Spec.Type: not ServiceType.ExternalName } ? stored.Spec : null, ipv6, problems);
-        return (wanted with { Spec = spec.Type == ServiceType.ExternalName ? spec : spec with { Ports = Ports(state.Claims, wanted.Key, spec, stored, problems) } }, problems);
+        if (spec.IsOnNodes)
+            spec = spec with { Ports = Ports(state.Claims, HealthCheckPorts.Taken(state, wanted), wanted.Key, spec, stored, problems) };
+        // A server of an earlier release could not store the port.
+        if (ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
+            spec = HealthCheckPorts.Given(state, wanted with { Spec = spec }, stored, problems);
+        return (wanted with { Spec = spec }, problems);
     }
 
-    static IReadOnlyList<ServicePort> Ports(ServiceClaims claims, ResourceKey key, ServiceSpec spec, Service? stored, List<(string, string)> problems)
+    static List<ServicePort> Ports(
+        ServiceClaims claims, HashSet<int> healthChecks, ResourceKey key, ServiceSpec spec, Service? stored, List<(string, string)> problems)
     {
-        if (!spec.IsOnNodes) return spec.Ports;
-        var own = spec.Ports.Select(port => port.NodePort).OfType<int>().ToHashSet();
+        var own = spec.Ports.Select(port => port.NodePort).Append(spec.HealthCheckNodePort())
+            .Append(stored?.Spec.HealthCheckNodePort()).OfType<int>().Concat(healthChecks).ToHashSet();
         var ports = new List<ServicePort>(spec.Ports.Count);
         for (var i = 0; i < spec.Ports.Count; i++)
         {
@@ -38,6 +44,8 @@ public static class ServiceNumbers
             var before = stored?.Spec.Ports.FirstOrDefault(old => old.Port == port.Port && old.Protocol == port.Protocol)?.NodePort;
             if (port.NodePort is { } asked && HolderBeside(asked) is { } holder)
                 problems.Add(($"spec.ports[{i}].nodePort", $"{asked} belongs to service {holder.Namespace}/{holder.Name}"));
+            if (port.NodePort is { } chosen && chosen != before && healthChecks.Contains(chosen))
+                problems.Add(($"spec.ports[{i}].nodePort", $"{chosen} is the healthCheckNodePort of another service"));
             var number = port.NodePort ?? before ?? Enumerable.Range(ServiceNetwork.FirstNodePort, ServiceNetwork.LastNodePort - ServiceNetwork.FirstNodePort + 1)
                 .Where(each => HolderBeside(each) is null && !own.Contains(each)).Cast<int?>().FirstOrDefault();
             if (number is { } given) own.Add(given);

@@ -31,8 +31,9 @@ static class KnownDifferences
         ("HorizontalPodAutoscaler", @"f:targetCPUUtilizationPercentage"),
         // A headless Service without a selector has the cluster's IP families, not both.
         ("Service", @"\.spec\.ipFamil\w+: upstream (""RequireDualStack""|\[""IPv4"",""IPv6""\])"),
-        // Load balancers get no health check port, and deprecated AppArmor annotations are not copied to fields.
-        ("Service", @"\.spec\.healthCheckNodePort: only upstream"),
+        // Each server picks its own health check port.
+        ("Service", @"\.spec\.healthCheckNodePort: upstream 3\d{4}\b"),
+        // Deprecated AppArmor annotations are not copied to fields.
         ("Pod", @"securityContext(\.appArmorProfile)?: only upstream, .*(appArmorProfile|localhostProfile)"),
         // The scheduler sets this condition, a moment later.
         ("Pod", @"\.status\.conditions: only upstream, .*SchedulingGated"),

@@ -12,24 +12,6 @@ namespace Orchestrator.ApiServer.Tests.Differential;
 /// <summary>Collects objects that kube-apiserver accepts and that <c>orch apply</c> rejects or reads differently.</summary>
 sealed class OrchInput(HttpClient upstream)
 {
-    /// <summary>Rejected on purpose; docs/differences.md lists the same.</summary>
-    static readonly string[] Stricter =
-    [
-        "emptyDir.medium: must be empty or Memory",
-        "projected.sources[0]: needs exactly one",
-        "items[1].path: x is there already",
-        "claimName: \"Upper\"",
-        "there is no field spec.host",
-        "image: must name an image",
-        "mountPath: must be an absolute path without ..",
-        "loadBalancerSourceRanges[0]: \" 192.0.2.0/24 \"",
-        "completions: is required when completionMode is Indexed",
-        "addressType: is FQDN",
-        "addresses[0]: \"a.example.com\"",
-        "EndpointSlice ports[0].port: is required",
-        "scaleTargetRef.kind: must be one of",
-    ];
-
     readonly List<string> _differences = [];
     int _compared;
 
@@ -59,7 +41,6 @@ sealed class OrchInput(HttpClient upstream)
 
     public void AssertSame()
     {
-        _differences.RemoveAll(each => Stricter.Any(each.Contains));
         Assert.True(_differences.Count == 0, string.Join('\n', _differences.Distinct().Take(100)));
         Assert.True(_compared > 20, $"only {_compared} objects were compared");
     }

@@ -174,3 +174,15 @@
 {kind: EndpointSlice, addressType: IPv4, endpoints: null, ports: [{}]}
 ---
 {kind: HorizontalPodAutoscaler, apiVersion: autoscaling/v2, spec: {scaleTargetRef: {apiVersion: example.com/v1, kind: Custom, name: a}, maxReplicas: 1, metrics: [], behavior: {scaleUp: {}, scaleDown: {selectPolicy: Disabled}}}}
+---
+{kind: CronJob, spec: {schedule: "@every 1500ms", jobTemplate: {metadata: {name: a}, spec: {template: {spec: {restartPolicy: Never}}}}}}
+---
+{kind: PersistentVolume, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, hostPath: {path: /a}, persistentVolumeReclaimPolicy: Recycle}}
+---
+{kind: Pod, spec: {containers: [{terminationMessagePath: ../relative}]}}
+---
+{kind: HorizontalPodAutoscaler, apiVersion: autoscaling/v2, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: DaemonSet, name: a}, maxReplicas: 1}}
+---
+{kind: ControllerRevision, revision: 1, data: {any: thing}}
+---
+{kind: Event, apiVersion: events.k8s.io/v1, eventTime: "2026-01-01T00:00:00.000000Z", reportingController: a, reportingInstance: a, action: a, reason: a, type: Normal, note: a, regarding: {kind: Pod, name: a, namespace: default}}

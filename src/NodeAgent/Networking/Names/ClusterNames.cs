@@ -83,7 +83,7 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
         List<(DomainName Target, string Address, int Port)> found = service.Spec.HasAddress
             ? [.. from port in service.Spec.Ports where wanted((port.Name, port.Protocol.ToString())) from address in service.Spec.Addresses select (full, address, port.Port)]
             : [.. from each in Ready(known)
-                  from port in each.Slice.Ports
+                  from port in each.Slice.RoutedPorts()
                   where wanted((port.Name, port.Protocol.ToString()))
                   select (DomainName.Parse(HostOf(each.Endpoint)) + full, each.Endpoint.Addresses[0], port.Port)];
         return new NameAnswer(ReturnCode.NoError, [.. found.Select(each => (each.Target, each.Port)).Distinct().Select(each => new SrvRecord(name, Ttl, 0, Weight, (ushort)each.Port, each.Target))],

@@ -156,7 +156,7 @@ sealed partial class ServiceMaps(NetworkNamespace home, string node, Func<Addres
     /// <param name="leaving">Only those that take no connections any more and may still serve the ones that they have.</param>
     static IEnumerable<Target> Listed(KnownService known, bool leaving) =>
         from slice in known.Slices.Values
-        from port in slice.Ports
+        from port in slice.RoutedPorts()
         where port.Protocol == PortProtocol.TCP
         from endpoint in slice.Endpoints
         where (!leaving || endpoint.Conditions.Terminating == true) && endpoint.Addresses.Count > 0 && IPAddress.TryParse(endpoint.Addresses[0], out _)

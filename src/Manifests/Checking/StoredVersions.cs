@@ -3,24 +3,23 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Conversion;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Text;
-using Orchestrator.Model.Autoscaling;
 
 namespace Orchestrator.Manifests.Checking;
 
-/// <summary>Reads a HorizontalPodAutoscaler of autoscaling/v1 as the v2 that is stored.</summary>
-static class AutoscalerV1
+/// <summary>Reads an object of a built-in kind's other version as the version that is stored.</summary>
+static class StoredVersions
 {
-    const string Version = "autoscaling/v1";
-
     /// <summary>Any other document as it is; null if there are problems.</summary>
     public static MappingNode? Convert(MappingNode document, string path, List<Problem> problems)
     {
         if (
             (document.Find("apiVersion"), document.Find("kind"))
-            is not
-            (ScalarNode { Text: Version }, ScalarNode { Text: HorizontalPodAutoscaler.KindName })
+                is not
+                (ScalarNode { Text: var version }, ScalarNode { Text: var kind })
+            || BuiltInResources.Registry.FindByKind(version, kind)?.StoredAs is not { } stored
         )
             return document;
         try
@@ -30,19 +29,19 @@ static class AutoscalerV1
             List<string> unknown = [];
             var decoded = ObjectDecoder.Decode(
                 (JsonObject)NodeJson.From(document)!,
-                UpstreamSchemas.Find(Version, HorizontalPodAutoscaler.KindName)!,
+                UpstreamSchemas.Find(version, kind)!,
                 unknown
             ); // a mapping, of a built-in kind
             problems.AddRange(
                 unknown.Select(field => new Problem(
                     Places.Nearest(document, field),
                     Field.Below(path, field),
-                    $"there is no such field in {Version}"
+                    $"there is no such field in {version}"
                 ))
             );
             if (unknown.Count > 0)
                 return null;
-            var converted = VersionConversion.Convert(decoded, "autoscaling/v2");
+            var converted = VersionConversion.Convert(decoded, stored);
             converted.Remove("status"); // decoding adds an empty one
             return (MappingNode)JsonText.Read(document.Place, Encoding.UTF8.GetBytes(converted.ToJsonString()));
         }
