@@ -94,6 +94,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<PlannerService>(),
             endpoints.MapGrpcService<AccessService>(),
             endpoints.MapGrpcService<BuildsService>(),
+            endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<RoutesService>(),

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Store;
@@ -40,7 +41,10 @@ public sealed partial class ClusterStore
         {
             await Task.Run(() => SnapshotFile.Write(path, index, term: 0, stream => StateSnapshot.Write(stream, state, kept, encryption)), token);
             Failpoints.Reach(Failpoint.BackupWritten);
-            return new Backup(state.Revision, state.Count, encryption is not null, new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.DeleteOnClose));
+            return new Backup(state.Revision, state.Count, encryption is not null, new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.DeleteOnClose))
+            {
+                State = state,
+            };
         }
         catch
         {
@@ -78,6 +82,9 @@ public sealed record StoreFigures(long Term, long AppliedIndex, long SnapshotInd
 /// <param name="Content">The file; it goes when this is disposed of.</param>
 public sealed record Backup(long Revision, int Objects, bool Encrypted, Stream Content) : IDisposable
 {
+    /// <summary>The present state in it.</summary>
+    public ClusterState State { get; init; } = ClusterState.Empty;
+
     /// <inheritdoc/>
     public void Dispose() => Content.Dispose();
 }

@@ -31,12 +31,15 @@ public static class OfflineStore
     public static Task<StoreContent> RestoreAsync(string backup, StoreOptions options, CancellationToken token) => RestoreAsync(backup, options, new([]), token);
 
     /// <summary>The same, with other keys than the server's own. The restored store is encrypted with a new key.</summary>
-    public static async Task<StoreContent> RestoreAsync(string backup, StoreOptions options, SnapshotDecryption decryption, CancellationToken token)
+    /// <param name="prepare">Runs once the backup is known to be usable, and returns the state to restore.</param>
+    public static async Task<StoreContent> RestoreAsync(string backup, StoreOptions options, SnapshotDecryption decryption, CancellationToken token,
+        Func<ClusterState, Task<ClusterState>>? prepare = null)
     {
         ArgumentNullException.ThrowIfNull(options);
         var content = Inspect(backup, options.Keys is { } own ? decryption with { KeyFiles = [.. decryption.KeyFiles, own] } : decryption);
         if (Directory.Exists(options.DataDirectory) && Directory.EnumerateFileSystemEntries(options.DataDirectory).Any())
             throw new IOException($"there are data in {options.DataDirectory} already; move them away, or choose another --data-dir");
+        if (prepare is not null) content = content with { State = await prepare(content.State) };
 
         using var held = DataDirectoryLock.Take(options.DataDirectory);
         var restored = content.State with { Revision = content.State.Revision + RevisionBump };

@@ -15,18 +15,24 @@ public sealed partial class ClusterService
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
         var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true));
         RollbackReply reply = new();
+        List<string> pinned = [];
         var write = Write(context, request.RequestId, draft =>
         {
             var then = store.StateAt(PointOf(request.To));
             RefuseDerived(scope, draft.State, then);
-            var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString());
+            pinned.Clear();
+            Resource Pin(Resource past, Resource? live, Action<string> warn) =>
+                images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
+            var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
+                (past, live) => Pin(past, live, pinned.Add));
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) } };
-            if (!draft.Caller.IsAdministrator && Grpc.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "").Steps.Count > decision.Steps.Count)
+            if (!draft.Caller.IsAdministrator && Grpc.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
+                    (past, live) => Pin(past, live, static _ => { })).Steps.Count > decision.Steps.Count)
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
             draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
-        Warn(context, outcome);
+        Warn(context, outcome, pinned);
         reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
         return reply;
     });

@@ -17,9 +17,10 @@ public sealed partial class ClusterService
         MaxWarningLength = 1024;
 
     /// <summary>For writes whose response has no field for warnings. A trailer takes printable ASCII only.</summary>
-    static void Warn(ServerCallContext context, WriteOutcome outcome)
+    static void Warn(ServerCallContext context, WriteOutcome outcome, params IEnumerable<string> more)
     {
-        foreach (var warning in outcome.Decision.Steps.SelectMany(step => step.Warnings).Distinct().Take(MaxWarnings))
+        var warnings = more.Concat(outcome.Decision.Steps.SelectMany(step => step.Warnings));
+        foreach (var warning in warnings.Distinct().Take(MaxWarnings))
             context.ResponseTrailers.Add(
                 ResponseWarnings.Trailer,
                 string.Concat(warning.Take(MaxWarningLength).Select(each => each is < ' ' or > '~' ? '?' : each))

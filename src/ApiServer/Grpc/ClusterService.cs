@@ -13,7 +13,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Grpc;
 
 /// <summary>The gRPC API for users and their tools.</summary>
-public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStore store, INodeGateway calls, IClusterMetrics metrics, ApiServerOptions options, TimeProvider clock) : Cluster.ClusterBase
+public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStore store, INodeGateway calls, IClusterMetrics metrics, ApiServerOptions options, TimeProvider clock,
+    IClusterImages? images = null) : Cluster.ClusterBase
 {
     const int LongestName = 253;
 

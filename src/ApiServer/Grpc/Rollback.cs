@@ -43,8 +43,11 @@ static class Rollback
         && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
-    public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid)
+    /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
+    public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
+        Func<Resource, Resource?, Resource>? pin = null)
     {
+        pin ??= static (past, _) => past;
         var steps = new List<Step>();
         var operations = new List<Operation>();
 
@@ -57,7 +60,7 @@ static class Rollback
                     steps.Add(new Step(Action.Left, difference.Before, past, "its values of that time were purged"));
                     break;
                 case { Before: null, After: { } lost }:
-                    var created = Anew(lost, newUid());
+                    var created = Anew(pin(lost, null), newUid());
                     if (created is PersistentVolumeClaim claim && claim.NodeName() is not null) created = Asking(now, claim);
                     steps.Add(new Step(Action.Created, null, created));
                     operations.Add(new Create(created));
@@ -67,7 +70,8 @@ static class Rollback
                     operations.Add(new Expect(added.Key, added.Metadata.Revision()));
                     operations.Add(new Delete(added.Key, added.Metadata.Uid));
                     break;
-                case { Before: { } live, After: { } past } when Apply.WithOwn(past, live) is var old && !SaysTheSame(live, old):
+                case { Before: { } live, After: { } past } when Apply.WithOwn(pin(past, live), live) is var old
+                    && !SaysTheSame(live, old):
                     Change(live, old);
                     break;
             }

@@ -26,6 +26,14 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
          "rules":[{"verbs":["get","list"],"apiGroups":["metrics.k8s.io"],"resources":["pods","nodes"]}]}
         """;
 
+    /// <summary>For the cluster's registry. No default role includes them, since images belong to no namespace.</summary>
+    static string ImageRole(string name, string verbs) =>
+        $$"""
+            {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
+             "metadata":{"name":"orchestrator:{{name}}","labels":{"kubernetes.io/bootstrapping":"rbac-defaults"} },
+             "rules":[{"verbs":{{verbs}},"apiGroups":["orchestrator"],"resources":["images"]}]}
+            """;
+
     protected override bool Concerns(Change change) =>
         change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } };
 
@@ -77,6 +85,8 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             .Split('\n')
             .Where(line => line.StartsWith('{'))
             .Append(MetricsReader)
+            .Append(ImageRole("image-puller", """["get","list"]"""))
+            .Append(ImageRole("image-pusher", """["create","get","list"]"""))
             .Select(json => (Unstructured)ModelJson.DecodeResource(Encoding.UTF8.GetBytes(json)));
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 
@@ -23,6 +24,10 @@ static class BackupCommand
             Description =
                 "store the key in the backup: it restores on its own, and anyone who has it can read its Secrets",
         };
+        var includeImages = new Option<bool>("--include-images")
+        {
+            Description = "also store the images of the cluster's registry; the backup is then as large as they are",
+        };
         var command = new Command(
             "backup",
             "Write everything the cluster holds into a file, for `orchd server restore`."
@@ -31,6 +36,7 @@ static class BackupCommand
             file,
             keyFile,
             includeKey,
+            includeImages,
         };
         command.SetAction(
             async (parsed, token) =>
@@ -48,10 +54,18 @@ static class BackupCommand
                     throw new CliException("the backup and its key need a file name each");
                 var keys = parsed.GetValue(includeKey) ? null : new KeyFile(named ?? path + ".key");
                 using var cluster = shared.Connect(parsed);
-                var summary = await cluster.MaintainAsync(client => SaveAsync(client, path, keys, token));
+                var summary = await cluster.MaintainAsync(client =>
+                    SaveAsync(client, path, keys, parsed.GetValue(includeImages), token)
+                );
                 Console.WriteLine(
                     $"{path}: revision {summary.Revision}, {summary.Objects} objects, sha256 {Convert.ToHexStringLower(summary.Sha256.Span)}"
                 );
+                if (summary.Images > 0)
+                    await Console.Error.WriteLineAsync(
+                        summary.ImagesIncluded
+                            ? $"Images included: {summary.Images}."
+                            : $"Images not included: {summary.Images}; pass --include-images to back them up too."
+                    );
                 await Console.Error.WriteLineAsync(
                     !summary.Encrypted
                         ? "Warning: the Secrets in this backup are not encrypted, because the cluster does not encrypt until all servers are upgraded. Restoring needs only this file."
@@ -70,16 +84,23 @@ static class BackupCommand
         Maintenance.MaintenanceClient client,
         string path,
         KeyFile? keys,
+        bool includeImages,
         CancellationToken token
     )
     {
         var key = keys?.Keys is [.., var last] ? last : EncryptionKey.Generate();
-        var request = new BackupRequest { Key = keys is null ? ByteString.Empty : ByteString.CopyFrom(key.Bytes) };
+        var request = new BackupRequest
+        {
+            Key = keys is null ? ByteString.Empty : ByteString.CopyFrom(key.Bytes),
+            IncludeImages = includeImages,
+        };
         var partial = path + ".partial";
         try
         {
             using var call = client.Backup(request, cancellationToken: token);
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            using var progress = ProgressDisplay.OnConsole();
+            using var bar = progress.Start(path, totalBytes: null);
             BackupSummary? summary = null;
             await using (
                 var saved = new FileStream(
@@ -98,6 +119,7 @@ static class BackupCommand
                     summary = part.Summary ?? summary;
                     hash.AppendData(part.Data.Span);
                     await saved.WriteAsync(part.Data.Memory, token);
+                    bar.Advance(part.Data.Length);
                 }
 
                 saved.Flush(flushToDisk: true);
@@ -105,6 +127,10 @@ static class BackupCommand
 
             if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
                 throw new CliException("the backup did not arrive whole; nothing was written");
+            if (includeImages && !summary.ImagesIncluded)
+                throw new CliException(
+                    "the server is of a release without a registry; upgrade it, or omit --include-images"
+                );
             // Before the backup gets its name. The file is read again, since another backup may have created it.
             if (summary.Encrypted && keys is not null)
                 new KeyFile(keys.Path).Add([key]);

@@ -51,6 +51,11 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskAccessAsync<T>(Func<Access.AccessClient, Task<T>> ask) => FirstAsync(server => ask(new Access.AccessClient(At(server))));
 
+    /// <summary>The same of the cluster's registry.</summary>
+    /// <exception cref="CliException">No server answers.</exception>
+    public Task<T> AskRegistryAsync<T>(Func<ImageRegistry.ImageRegistryClient, Task<T>> ask) =>
+        FirstAsync(server => ask(new ImageRegistry.ImageRegistryClient(At(server))));
+
     /// <summary>A new certificate for who asks, from the server that answered last.</summary>
     /// <returns>Null where there is none to replace.</returns>
     /// <exception cref="RpcException">It is not given.</exception>

@@ -37,7 +37,7 @@ static class Failures
         {
             return await program();
         }
-        catch (Exception failure) when (failure is CliException or ApiException)
+        catch (Exception failure) when (failure is CliException or ApiException or Oci.ImageException)
         {
             await Console.Error.WriteLineAsync($"error: {failure.Message}");
             return failed;

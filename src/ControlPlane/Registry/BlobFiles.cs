@@ -18,6 +18,7 @@ sealed class BlobFiles
     readonly long _minFreeBytes;
     readonly Lock _lock = new();
     readonly HashSet<ContentDigest> _claimed = [];
+    int _holds;
 
     public BlobFiles(RegistryStorage storage)
     {
@@ -125,10 +126,27 @@ sealed class BlobFiles
         foreach (var digest in present.Except(await readWanted()))
         {
             lock (_lock)
-                if (!_claimed.Contains(digest))
+                if (_holds == 0 && !_claimed.Contains(digest))
                     Remove(digest);
         }
     }
 
+    /// <summary>No sweep removes a file until this is disposed.</summary>
+    public IDisposable Hold()
+    {
+        lock (_lock)
+            _holds++;
+        return new Holder(this);
+    }
+
     string PathOf(ContentDigest digest) => Path.Combine(_root, "blobs", digest.Algorithm, digest.Hex);
+
+    sealed class Holder(BlobFiles files) : IDisposable
+    {
+        public void Dispose()
+        {
+            lock (files._lock)
+                files._holds--;
+        }
+    }
 }

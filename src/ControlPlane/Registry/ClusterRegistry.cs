@@ -65,11 +65,27 @@ sealed class ClusterRegistry(
     /// <summary>Adds a blob of another repository without a transfer.</summary>
     /// <param name="from">Null for any repository.</param>
     /// <returns>False if no repository that the caller may pull has it.</returns>
-    public async Task<bool> MountAsync(
+    public Task<bool> MountAsync(
         Caller caller,
         string repository,
         ContentDigest digest,
         string? from,
+        CancellationToken token
+    ) =>
+        LinkAsync(
+            repository,
+            digest,
+            from,
+            source => Authorization.Allows(store.Current, caller, RegistryAccess.Pull(source)),
+            token
+        );
+
+    /// <inheritdoc cref="MountAsync"/>
+    public async Task<bool> LinkAsync(
+        string repository,
+        ContentDigest digest,
+        string? from,
+        Func<string, bool> mayPull,
         CancellationToken token
     )
     {
@@ -90,11 +106,7 @@ sealed class ClusterRegistry(
         BlobEntry? SourceIn(RegistryIndex index) =>
             index
                 .Blobs(from)
-                .FirstOrDefault(blob =>
-                    blob.Digest == digest
-                    && blob.Replicated
-                    && Authorization.Allows(index.State, caller, RegistryAccess.Pull(blob.Repository))
-                );
+                .FirstOrDefault(blob => blob.Digest == digest && blob.Replicated && mayPull(blob.Repository));
     }
 
     /// <summary>Reads a blob to its end, and stores it if it has this digest.</summary>

@@ -18,7 +18,13 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
     /// <summary>For `orch image prune`, and when the quota is reached.</summary>
     public static GarbageCollection Immediate { get; } = new(TimeSpan.Zero, Reservation);
 
-    public static GarbageCollection Forced { get; } = new(TimeSpan.Zero, TimeSpan.Zero);
+    public static GarbageCollection Forced { get; } = new(TimeSpan.Zero, TimeSpan.Zero) { IgnoresHistory = true };
+
+    /// <summary>Whether what only `orch rollback` needs is garbage.</summary>
+    public bool IgnoresHistory { get; init; }
+
+    /// <summary>Manifests that stay in any case.</summary>
+    public Func<ManifestEntry, bool> Spares { get; init; } = static _ => false;
 
     /// <summary>Indexes come before their entries and manifests before their blobs, so any prefix can be removed.</summary>
     public List<ContentEntry> Find(RegistryIndex index, ImageUsage usage, DateTimeOffset now)
@@ -30,7 +36,11 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
             .Concat(usage.References)
             .Select(image => index.Resolve(image.Repository, image.Reference))
             .OfType<ManifestEntry>()
-            .Concat(manifests.Where(each => IsReserved(each) || IsWithin(each.Changed, UntaggedFor)));
+            .Concat(
+                manifests.Where(each =>
+                    Spares(each) || IsReserved(each) || IsWithin(each.Untagged ?? each.Pushed, UntaggedFor)
+                )
+            );
 
         // A signature or another referrer lives as long as its subject.
         var referrers = manifests

@@ -11,12 +11,12 @@ namespace Orchestrator.ControlPlane.Registry;
 sealed record ImageReference(string Repository, string Reference)
 {
     /// <summary>Null for a name that the registry can't have.</summary>
-    public static ImageReference? Parse(string? image)
+    public static ImageReference? Parse(string? image, RegistryIndex index)
     {
         try
         {
             return ImageName.Parse(image ?? "") is { ClusterRepository: { } repository } name
-                ? new(repository, name.Reference)
+                ? new(index.RepositoryFor(repository), name.Reference)
                 : null;
         }
         catch (ImageException)
@@ -51,6 +51,15 @@ sealed class ImageUsage
     /// <summary>The first object that needs it; null if none does.</summary>
     public Resource? UserOf(string repository, object reference) =>
         _users.GetValueOrDefault(new(repository, $"{reference}"));
+
+    /// <summary>The same for a manifest, by its digest or any of its tags.</summary>
+    public Resource? UserOf(RegistryIndex index, ManifestEntry manifest) =>
+        index
+            .Tags(manifest.Repository)
+            .Where(tag => tag.Digest == manifest.Digest)
+            .Select(tag => UserOf(tag.Repository, tag.Tag))
+            .Append(UserOf(manifest.Repository, manifest.Digest))
+            .FirstOrDefault(user => user is not null);
 
     public static ImageUsage Of(ClusterState state)
     {
@@ -89,6 +98,10 @@ sealed class ImageUsage
             _ => WorkloadTraits.TemplateOf(resource)?.Spec,
         };
 
+    /// <summary>The manifest that a container was started from; null before that.</summary>
+    public static string? RunningDigest(Pod pod, Container container) =>
+        pod.Status.AllContainers().FirstOrDefault(each => each.Name == container.Name)?.ImageId?.Split('@')[^1];
+
     void Add(Resource resource, RegistryIndex index)
     {
         foreach (var container in SpecOf(resource)?.AllContainers() ?? [])
@@ -96,7 +109,7 @@ sealed class ImageUsage
             if (container.Image is not { } name)
                 continue;
             if (!_parsed.TryGetValue(name, out var image))
-                _parsed[name] = image = ImageReference.Parse(name);
+                _parsed[name] = image = ImageReference.Parse(name, index);
             if (image is null)
                 continue;
             _users.TryAdd(image, resource);
@@ -107,8 +120,7 @@ sealed class ImageUsage
 
     // The tag may have moved since a container started or a revision was rolled out.
     static string? DigestInUse(Resource resource, Container container, ImageReference image, RegistryIndex index) =>
-        resource is Pod pod
-            ? pod.Status.AllContainers().FirstOrDefault(each => each.Name == container.Name)?.ImageId?.Split('@')[^1]
+        resource is Pod pod ? RunningDigest(pod, container)
         : WorkloadRevision.Of(resource) is { } revision
             ? index.Tag(image.Repository, image.Reference)?.Revisions.GetValueOrDefault(revision.Id)?.ToString()
         : null;

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -26,6 +27,9 @@ sealed partial class RegistryApi(
     ILogger<RegistryApi> log
 )
 {
+    // Clients print the message, often undecoded.
+    static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     enum Right
     {
         Login,
@@ -53,9 +57,19 @@ sealed partial class RegistryApi(
             var route = RegistryRoute.Parse(http.Request.Path.Value ?? "");
             var (right, serve) = Handler(route.Endpoint, http.Request.Method);
             if (machine is not null && Allows(machine.Purpose, route.Endpoint, right))
+            {
                 isAudited = false; // like the rest of the cluster's own traffic
+                if (right == Right.Pull)
+                    route = route with
+                    {
+                        Repository = new RegistryIndex(store.Current).RepositoryFor(route.Repository),
+                    };
+            }
             else
+            {
                 Authorize(caller, right, route.Repository);
+            }
+
             if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
                 limit.MaxRequestBodySize = null; // each endpoint has its own
             await serve(new(http, caller, route) { IsMachine = machine is not null });
@@ -205,7 +219,8 @@ sealed partial class RegistryApi(
         if (failure.RetryAfterSeconds is { } seconds)
             response.Headers.RetryAfter = $"{seconds}";
         var body = JsonSerializer.SerializeToUtf8Bytes(
-            new { errors = new[] { new { code = failure.Reason, message = failure.Message } } }
+            new { errors = new[] { new { code = failure.Reason, message = failure.Message } } },
+            Readable
         );
         response.ContentType = "application/json";
         response.ContentLength = body.Length;

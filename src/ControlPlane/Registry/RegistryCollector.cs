@@ -39,12 +39,7 @@ sealed partial class RegistryCollector(
         }
     }
 
-    /// <param name="scope">Limits it to some of the garbage. An entry's parts may only be in scope with the entry.</param>
-    public async Task<Collected> CollectAsync(
-        GarbageCollection rule,
-        CancellationToken token,
-        Func<ContentEntry, bool>? scope = null
-    )
+    public async Task<Collected> CollectAsync(GarbageCollection rule, CancellationToken token)
     {
         Collected total = new([], [], 0);
         for (var more = true; more; )
@@ -53,7 +48,7 @@ sealed partial class RegistryCollector(
                 transaction =>
                 {
                     var before = transaction.Index;
-                    var garbage = Find(rule, before, transaction.Now).Where(scope ?? (_ => true)).ToList();
+                    var garbage = Find(rule, before, transaction.Now);
                     foreach (var entry in garbage.Take(GarbageCollection.BatchSize))
                         transaction.Remove(entry);
                     GarbageCollection.ForgetRevisions(transaction);
@@ -77,12 +72,11 @@ sealed partial class RegistryCollector(
     public RegistryIndex Preview(GarbageCollection rule, RegistryIndex index) =>
         new(Find(rule, index, clock.GetUtcNow()).Aggregate(index.State, (state, entry) => state.Without(entry.Key())));
 
+    public ImageUsage UsageFor(GarbageCollection rule, RegistryIndex index) =>
+        rule.IgnoresHistory ? ImageUsage.Of(index.State) : log.UsageWithHistory(index.State);
+
     List<ContentEntry> Find(GarbageCollection rule, RegistryIndex index, DateTimeOffset now) =>
-        rule.Find(
-            index,
-            rule == GarbageCollection.Forced ? ImageUsage.Of(index.State) : log.UsageWithHistory(index.State),
-            now
-        );
+        rule.Find(index, UsageFor(rule, index), now);
 
     [LoggerMessage(
         EventIds.ImagesCollected,

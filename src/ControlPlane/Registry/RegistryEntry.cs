@@ -67,14 +67,8 @@ sealed record BlobEntry(string Repository, ContentDigest Digest, long Size) : Co
     public override ResourceKey Key() => KeyOf(Kind, Repository, Digest);
 }
 
-/// <param name="Changed">When it was last pushed, or lost a tag.</param>
-sealed record ManifestEntry(
-    string Repository,
-    ContentDigest Digest,
-    long Size,
-    string MediaType,
-    DateTimeOffset Changed
-) : ContentEntry(Repository, Digest, Size)
+sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, string MediaType, DateTimeOffset Pushed)
+    : ContentEntry(Repository, Digest, Size)
 {
     public const string Kind = Prefix + "manifest/";
 
@@ -85,6 +79,9 @@ sealed record ManifestEntry(
 
     /// <summary>0 for a manifest; for an index, one more than its deepest entry.</summary>
     public int Depth { get; init; }
+
+    /// <summary>When a tag was last removed from it, or moved on.</summary>
+    public DateTimeOffset? Untagged { get; init; }
 
     public ContentDigest? Subject { get; init; }
 

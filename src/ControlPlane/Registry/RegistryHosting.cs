@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ControlPlane.Registry;
@@ -19,6 +20,9 @@ static class RegistryHosting
             .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<RegistryCollector>())
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
+            .AddSingleton<RegistryBackup>()
+            .AddSingleton<ImageRemoval>()
+            .AddSingleton<IClusterImages, ClusterImages>()
             .AddSingleton<UploadSessions>()
             .AddSingleton<BlobEndpoints>()
             .AddSingleton<UploadEndpoints>()

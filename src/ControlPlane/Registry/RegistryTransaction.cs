@@ -121,11 +121,11 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
         if (old is not null)
         {
             // A revision without an entry was rolled out since the tag last moved.
-            foreach (var revision in WorkloadRevision.All(state).Where(each => each.Names(repository, tag)))
+            foreach (var revision in WorkloadRevision.All(state).Where(each => each.Names(new(repository, tag), Index)))
                 if ((old.Revisions.GetValueOrDefault(revision.Id) ?? old.Digest) is { } rolledOut)
                     revisions[revision.Id] = rolledOut;
             if (old.Digest is not null && Index.Manifest(repository, old.Digest) is { } previous)
-                Put(previous with { Changed = now });
+                Put(previous with { Untagged = now });
         }
 
         PutTag(new TagEntry(repository, tag, digest, now) { Revisions = revisions });

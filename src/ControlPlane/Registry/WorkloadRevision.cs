@@ -26,7 +26,6 @@ sealed record WorkloadRevision(Resource Resource, long Number, PodSpec Spec)
             .Select(Of)
             .OfType<WorkloadRevision>();
 
-    public bool Names(string repository, string tag) =>
-        Spec.AllContainers()
-            .Any(container => ImageReference.Parse(container.Image) == new ImageReference(repository, tag));
+    public bool Names(ImageReference image, RegistryIndex index) =>
+        Spec.AllContainers().Any(container => ImageReference.Parse(container.Image, index) == image);
 }

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Registry;
 
 namespace Orchestrator.ControlPlane.Servers;
 
@@ -18,19 +19,23 @@ sealed partial class MaintenanceService
 
         // An earlier orch sends no key and saves one file, which must be enough to restore.
         var key = request.Key.IsEmpty ? null : KeyExchange.KeyOf(request.Key);
-        var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token));
+        using var held = request.IncludeImages ? images.HoldFiles() : null;
+        using var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token));
         if (backup.Encrypted && key is null) KeyIncluded();
-        await using var content = backup.Content;
+        await using var content = request.IncludeImages
+            ? await RpcErrors.Translated(() => images.OpenAsync(backup, token))
+            : backup.Content;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[PartBytes];
         int read;
-        while ((read = await content.ReadAsync(buffer, token)) > 0)
+        while ((read = await RpcErrors.Translated(() => content.ReadAsync(buffer, token).AsTask())) > 0)
         {
             hash.AppendData(buffer, 0, read);
             await responseStream.WriteAsync(new BackupPart { Data = ByteString.CopyFrom(buffer, 0, read) }, token);
         }
 
         var summary = new BackupSummary { Revision = backup.Revision, Objects = backup.Objects, Encrypted = backup.Encrypted, Sha256 = ByteString.CopyFrom(hash.GetHashAndReset()) };
+        (summary.Images, summary.ImagesIncluded) = (new RegistryIndex(backup.State).Tags().Count(), request.IncludeImages);
         await responseStream.WriteAsync(new BackupPart { Summary = summary }, token);
     }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -13,7 +14,8 @@ namespace Orchestrator.ControlPlane.Servers;
 
 /// <summary>The servers themselves: how they are, who takes part, and the backup of what they hold.</summary>
 sealed partial class MaintenanceService(
-    ClusterStore store, PeerClients peers, ControlPlaneOptions options, TimeProvider clock, ILogger<MaintenanceService> log) : Maintenance.MaintenanceBase
+    ClusterStore store, PeerClients peers, ControlPlaneOptions options, TimeProvider clock, ILogger<MaintenanceService> log,
+    BlobReplicas replicas, RegistryBackup images) : Maintenance.MaintenanceBase
 {
     /// <summary>A server that does not answer within this is not counted on.</summary>
     static readonly TimeSpan AliveTimeout = TimeSpan.FromSeconds(2);
@@ -81,6 +83,9 @@ sealed partial class MaintenanceService(
         if (info.Votes(store))
         {
             await CheckMajorityWithoutAsync(state, info, context.CancellationToken);
+            if (await replicas.CountOnlyOnAsync(info, new(state), context.CancellationToken) is > 0 and var blobs)
+                throw Refused($"server {info.Name} has the only copy of {blobs} image blobs; the others are copying "
+                    + "them, so try again in a moment. If their disks are full, `orch image prune` first");
             await ChangeAsync(info, add: false, context.CancellationToken);
         }
 

@@ -63,7 +63,7 @@ static class RecoverCommand
         Directory.Move(directory, before);
         try
         {
-            var recovered = await OfflineStore.RestoreAsync(backup, options, token);
+            var recovered = await RestoreCommand.RestoreAsync(backup, settings, new([]), token);
             Console.WriteLine($"\nThis server is a cluster of one from now on; the revision goes on from {recovered.Revision}. What it had before is in {before}");
             Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}");
             return 0;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Orchestrator.Contracts.Security;
+using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Store;
 
@@ -26,7 +27,7 @@ static class RestoreCommand
             var decryption = new SnapshotDecryption([new KeyFile(named ?? file + ".key")], parsed.GetValue(skip) ? secret => skipped.Add(secret) : null);
             Machine.CheckDirectory(settings.DataDirectory);
             Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            var restored = await RestoreAsync(file, StoreSettings.Of(settings), decryption, token);
+            var restored = await RestoreAsync(file, settings, decryption, token);
             foreach (var secret in skipped) await Console.Error.WriteLineAsync($"Warning: {secret} is not restored");
             Console.WriteLine($"restored {restored.Objects} objects into {StoreSettings.DirectoryOf(settings)}; the revision goes on from {restored.Revision}");
             Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}; the others join it anew, with `orch token create`");
@@ -35,11 +36,22 @@ static class RestoreCommand
         return command;
     }
 
-    static async Task<StoreContent> RestoreAsync(string file, StoreOptions options, SnapshotDecryption decryption, CancellationToken token)
+    /// <summary>Restores the state, and of the registry the images whose blobs the backup or this machine has.</summary>
+    public static async Task<StoreContent> RestoreAsync(
+        string file, ServerSettings settings, SnapshotDecryption decryption, CancellationToken token)
     {
         try
         {
-            return await OfflineStore.RestoreAsync(file, options, decryption, token);
+            var (restored, missing) = await RegistryRestore.RunAsync(
+                file, StoreSettings.Of(settings), StoreSettings.RegistryOf(settings), decryption, token);
+            foreach (var image in missing)
+                await Console.Error.WriteLineAsync(
+                    $"Warning: image {image} is not restored, because its content is not here; push it again");
+            return restored;
+        }
+        catch (Oci.ImageException damaged)
+        {
+            throw new StartException($"nothing was restored, because {file} is damaged: {damaged.Message}");
         }
         catch (MissingKeyException missing)
         {

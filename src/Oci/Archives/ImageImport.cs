@@ -17,6 +17,8 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         var found = source.Has("index.json") ? await LayoutAsync(cancel)
             : source.Has("manifest.json") ? await DockerAsync(cancel)
             : throw new ImageException(ImageFault.Invalid, "neither an OCI layout (index.json) nor a docker archive (manifest.json)");
+        foreach (var (named, manifest) in found)
+            RequirePlatform(name ?? named, manifest);
         if (name is null)
             return [.. found.Select(image => (image.Item1 ?? throw new ImageException(ImageFault.BadName, $"image {image.Item2} has no name in the archive: give one"), image.Item2))];
         return found.Select(image => image.Item2).Distinct().ToList() switch
@@ -26,12 +28,25 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         };
     }
 
+    void RequirePlatform(ImageName? name, Digest manifest)
+    {
+        var digest = ImageContent.Read(blobs, manifest, limits).Config;
+        var config = ImageJson.Read(
+            blobs.Read(digest, limits.ConfigBytes), ImageJson.Default.ConfigDocument, $"configuration {digest}");
+        var platform = new Platform(config.Architecture, config.Os, config.Variant);
+        const string Here = HostPlatform.Os;
+        if (!HostPlatform.Runs(platform))
+            throw new ImageException(ImageFault.Invalid,
+                $"image {(object?)name ?? manifest} is for {platform}, which this {Here}/{HostPlatform.Architecture} "
+                + $"machine can't run; build or save it with --platform {Here}/{HostPlatform.Architecture}");
+    }
+
     async Task<IReadOnlyList<(ImageName?, Digest)>> LayoutAsync(CancellationToken cancel)
     {
         var index = ImageJson.Read(source.Read("index.json", limits.ManifestBytes), ImageJson.Default.ManifestDocument, "index.json");
         List<(ImageName?, Digest)> found = [];
         foreach (var entry in index.Manifests ?? [])
-            found.Add((NameOf(entry), await ManifestAsync(Digest.Parse(entry.Digest), depth: 0, cancel)));
+            found.Add((NameOf(entry ?? throw NullIn("index.json")), await ManifestAsync(Digest.Parse(entry.Digest), depth: 0, cancel)));
         return found;
     }
 
@@ -40,7 +55,9 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         if (depth > limits.IndexDepth)
             throw new ImageException(ImageFault.Invalid, $"indexes are nested more than {limits.IndexDepth} deep");
         await CopyAsync(digest, null, limits.ManifestBytes, cancel);
-        var document = ImageContent.ReadManifest(blobs.Read(digest, limits.ManifestBytes), null, digest);
+        var content = blobs.Read(digest, limits.ManifestBytes);
+        ManifestOutline.Parse(content); // what a registry would reject
+        var document = ImageContent.ReadManifest(content, null, digest);
         if (document.Manifests is not null)
             return await ManifestAsync(Digest.Parse(HostPlatform.Choose(document, digest.ToString()).Digest), depth + 1, cancel);
         await CopyAsync(Digest.Parse(document.Config?.Digest), document.Config!.Size, limits.ConfigBytes, cancel);
@@ -63,7 +80,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         List<(ImageName?, Digest)> found = [];
         foreach (var entry in entries)
         {
-            var config = await AddFileAsync(entry.Config, "application/vnd.oci.image.config.v1+json", limits.ConfigBytes, cancel);
+            var config = await AddFileAsync((entry ?? throw NullIn("manifest.json")).Config, "application/vnd.oci.image.config.v1+json", limits.ConfigBytes, cancel);
             List<Descriptor> layers = [];
             foreach (var layer in entry.Layers ?? [])
                 layers.Add(await AddFileAsync(layer, "application/vnd.oci.image.layer.v1.tar", limits.LayerBytes, cancel));
@@ -73,13 +90,15 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
             using MemoryStream content = new(manifest);
             await blobs.AddAsync(digest, manifest.Length, limits.ManifestBytes, content, cancel);
             if (entry.RepoTags is { Count: > 0 } tags)
-                found.AddRange(tags.Select(tag => ((ImageName?)ImageName.Parse(tag), digest)));
+                found.AddRange(tags.Select(tag => ((ImageName?)ImageName.Parse(tag ?? ""), digest)));
             else
                 found.Add((null, digest));
         }
 
         return found;
     }
+
+    static ImageException NullIn(string file) => new(ImageFault.Invalid, $"{file} has an entry that is null");
 
     // A present null would make the manifest ambiguous to other readers.
     static readonly ImageJson WithoutNulls = new(new JsonSerializerOptions
@@ -104,7 +123,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         if (entry.Annotations is null)
             return null;
         if (entry.Annotations.TryGetValue(ContainerdName, out var full))
-            return ImageName.Parse(full);
+            return ImageName.Parse(full ?? "");
         // The layout's own annotation may be a bare tag, which names nothing by itself.
         return entry.Annotations.TryGetValue(RefName, out var name) && name.AsSpan().ContainsAny('/', ':') ? ImageName.Parse(name) : null;
     }

@@ -1,45 +1,55 @@
 namespace Orchestrator.Oci.Archives;
 
 /// <summary>
-/// The files of an image archive by their name in it, whether it is a directory or a tar. A tar's files are set
-/// down under numbers of ours, so that no name of the archive ever reaches the file system.
+/// The files of an image archive by their name in it, whether it is a directory or a tar. A tar's files are read in
+/// place, so that no name of the archive ever reaches the file system.
 /// </summary>
 public sealed class ImportSource : IDisposable
 {
     const int CopyBytes = 128 * 1024;
     // An archive with more files than this is no image: 128 layers need a few hundred.
-    const int MaxFiles = 10_000;
+    const int MaxImageFiles = 10_000;
     const int LinkDepth = 8;
 
-    readonly Dictionary<string, string> _files = [];
+    readonly Dictionary<string, (string Path, long Offset, long Length)> _files = [];
     readonly Dictionary<string, string> _links = [];
-    string? _staging;
+    readonly int _maxFiles;
+    string? _decompressed;
 
-    public static ImportSource Open(string path, ImageLimits limits)
+    ImportSource(int maxFiles) => _maxFiles = maxFiles;
+
+    /// <summary>Of all its files.</summary>
+    public long TotalBytes => _files.Values.Sum(file => file.Length);
+
+    /// <param name="requireRoom">Is asked before bytes are written beside a compressed archive, and may throw.</param>
+    public static ImportSource Open(
+        string path, ImageLimits limits, Action<long>? requireRoom = null, int maxFiles = MaxImageFiles)
     {
-        ImportSource source = new();
+        ImportSource source = new(maxFiles);
         try
         {
             if (Directory.Exists(path))
                 source.AddDirectory(path);
             else if (File.Exists(path))
-                source.AddTar(path, limits);
+                source.AddTar(source.Decompress(path, limits, requireRoom));
             else
                 throw new ImageException(ImageFault.NotFound, $"{path} does not exist");
             return source;
         }
-        catch
+        catch (Exception failure)
         {
             source.Dispose();
+            if (failure is ImageException { Fault: ImageFault.Invalid })
+                throw new ImageException(ImageFault.Invalid, $"the file is no intact tar archive: {failure.Message}");
             throw;
         }
     }
 
     public bool Has(string name) => Find(name) is not null;
 
-    public FileStream OpenRead(string name) => new(
-        Find(name) ?? throw new ImageException(ImageFault.Invalid, $"the archive has no {name}"),
-        FileMode.Open, FileAccess.Read, FileShare.Read, CopyBytes);
+    public Stream OpenRead(string name) => Find(name) is var (path, offset, length)
+        ? new FileSlice(path, offset, length)
+        : throw new ImageException(ImageFault.Invalid, $"the archive has no {name}");
 
     public byte[] Read(string name, int limitBytes)
     {
@@ -51,13 +61,13 @@ public sealed class ImportSource : IDisposable
         return content;
     }
 
-    string? Find(string name)
+    (string Path, long Offset, long Length)? Find(string name)
     {
         // docker save once wrote equal layers as symbolic links to the first.
         for (var depth = 0; depth < LinkDepth; depth++)
         {
-            if (_files.TryGetValue(name, out var path))
-                return path;
+            if (_files.TryGetValue(name, out var file))
+                return file;
             if (!_links.TryGetValue(name, out var target))
                 return null;
             name = Path.GetFullPath(Path.Combine("/", Path.GetDirectoryName(name) ?? "", target))[1..];
@@ -70,26 +80,38 @@ public sealed class ImportSource : IDisposable
     {
         EnumerationOptions walk = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint, MaxRecursionDepth = 4 };
         foreach (var file in Directory.EnumerateFiles(path, "*", walk))
-            Add(Path.GetRelativePath(path, file), file);
+            Add(Path.GetRelativePath(path, file), (file, 0, new FileInfo(file).Length));
     }
 
-    void AddTar(string path, ImageLimits limits)
+    string Decompress(string path, ImageLimits limits, Action<long>? requireRoom)
     {
-        // Beside the archive's reader, not in /tmp, which may be small memory: the system's temporary directory is set by TMPDIR.
-        _staging = Directory.CreateTempSubdirectory("orch-import-").FullName;
-        using var unpacked = UnpackStream.Open(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, CopyBytes), limits);
-        TarStream tar = new(unpacked);
-        var buffer = new byte[CopyBytes];
-        while (tar.Next() is { } entry)
+        using FileStream archive = new(path, FileMode.Open, FileAccess.Read, FileShare.Read, CopyBytes);
+        using var unpacked = UnpackStream.Open(archive, limits);
+        if (!unpacked.IsCompressed)
+            return path;
+        using FileStream tar = new(_decompressed = $"{path}.{Guid.NewGuid():N}", FileMode.CreateNew);
+        var buffer = new byte[CopyBytes * 8];
+        for (int read; (read = unpacked.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)) > 0;)
         {
+            requireRoom?.Invoke(read);
+            tar.Write(buffer, 0, read);
+        }
+
+        return _decompressed;
+    }
+
+    void AddTar(string path)
+    {
+        using FileStream archive = new(path, FileMode.Open, FileAccess.Read, FileShare.Read, CopyBytes);
+        TarStream tar = new(archive);
+        for (var entries = 1; tar.Next() is { } entry; entries++)
+        {
+            if (entries > 2 * _maxFiles)
+                throw new ImageException(ImageFault.Invalid, $"the archive has more than {2 * _maxFiles} entries");
             var name = entry.Path.StartsWith("./", StringComparison.Ordinal) ? entry.Path[2..] : entry.Path;
             if (entry.Kind == TarKind.File)
             {
-                var staged = Path.Combine(_staging, _files.Count.ToString(System.Globalization.CultureInfo.InvariantCulture));
-                using FileStream file = new(staged, FileMode.CreateNew);
-                for (int read; (read = tar.Read(buffer)) > 0;)
-                    file.Write(buffer, 0, read);
-                Add(name, staged);
+                Add(name, (path, archive.Position, entry.SizeBytes));
             }
             else if (entry.Kind == TarKind.SymbolicLink)
             {
@@ -102,16 +124,16 @@ public sealed class ImportSource : IDisposable
         }
     }
 
-    void Add(string name, string path)
+    void Add(string name, (string, long, long) file)
     {
-        if (_files.Count >= MaxFiles)
-            throw new ImageException(ImageFault.Invalid, $"the archive has more than {MaxFiles} files");
-        _files[name] = path;
+        if (_files.Count >= _maxFiles)
+            throw new ImageException(ImageFault.Invalid, $"the archive has more than {_maxFiles} files");
+        _files[name] = file;
     }
 
     public void Dispose()
     {
-        if (_staging is not null)
-            Directory.Delete(_staging, recursive: true);
+        if (_decompressed is not null)
+            File.Delete(_decompressed);
     }
 }

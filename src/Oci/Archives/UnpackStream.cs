@@ -35,6 +35,8 @@ public sealed class UnpackStream : Stream
         return new UnpackStream(blob, tar, limits);
     }
 
+    public bool IsCompressed => _tar != _source;
+
     public override bool CanRead => true;
     public override bool CanSeek => false;
     public override bool CanWrite => false;

@@ -32,7 +32,9 @@ public sealed class AddMemberTests
             null!,
             options,
             TimeProvider.System,
-            NullLogger<MaintenanceService>.Instance
+            NullLogger<MaintenanceService>.Instance,
+            null!,
+            null!
         ); // no server is called
         var call = new DirectCall();
         call.GetHttpContext().Items[typeof(Identity)] = new Identity(Purpose.Server, "s2", "");

@@ -97,6 +97,7 @@ static class RolloutCommand
                 }
 
                 if (changed is not null) await Console.Error.WriteLineAsync($"Warning: what is in {changed} has changed since revision {found.Number} and stays as it is; apply the earlier content to go back there too");
+                found = await RevisionImages.PinAsync(cluster, found, token);
                 if (!parsed.GetValue(dryRun))
                     await cluster.ReplaceAsync<Model.Meta.Resource>(each.KeyIn(shared.Namespace(parsed)), (live, json) => new Workload(live).GoBack(json, found), token);
                 Console.WriteLine($"{each.Kind.Singular}/{each.Name} rolled back to revision {found.Number}{(parsed.GetValue(dryRun) ? " (dry run)" : "")}");

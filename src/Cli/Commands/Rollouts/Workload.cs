@@ -10,7 +10,7 @@ namespace Orchestrator.Cli.Commands.Rollouts;
 
 /// <param name="Cause">What its maker said of it, or null.</param>
 /// <param name="Content">Stands for the versions of the ConfigMaps and Secrets that it was made with; null when it refers to none.</param>
-sealed record Revision(long Number, string? Cause, PodTemplate Template, string? Content);
+sealed record Revision(long Number, string? Cause, PodTemplate Template, string? Content, ResourceKey Key);
 
 /// <summary>Anything that makes pods of a template and keeps its revisions.</summary>
 sealed record Workload(Resource Resource)
@@ -63,7 +63,7 @@ sealed record Workload(Resource Resource)
                 ControllerRevision revision => (revision.Revision, revision.Data.Spec.Template),
                 _ => throw new System.Diagnostics.UnreachableException($"{kept.Kind} is no revision"),
             };
-            return new Revision(number, cause, WithoutHash(template), template.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content));
+            return new Revision(number, cause, WithoutHash(template), template.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content), kept.Key);
         }
     }
 
