@@ -16,7 +16,8 @@ static class ContainerUser
         var pods = place.Pod.Spec.SecurityContext;
         var uid = own?.RunAsUser ?? pods?.RunAsUser;
         var gid = own?.RunAsGroup ?? pods?.RunAsGroup;
-        var user = ImageUser.Resolve(place.Rootfs, uid is null ? place.Image.Content.Process.User : $"{uid}");
+        var named = place.Pod.Metadata.Annotations.GetValueOrDefault(ContainerAnnotations.User);
+        var user = ImageUser.Resolve(place.Rootfs, uid is null ? named ?? place.Image.Content.Process.User : $"{uid}");
         if (gid is { } group)
             user = user with { Gid = checked((uint)group) };
         if (pods?.SupplementalGroupsPolicy == SupplementalGroupsPolicy.Strict)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -22,16 +23,51 @@ sealed class AddressPool(string directory)
     // What the files say: only this agent writes them.
     readonly Dictionary<IPAddress, string> _held = Read(PrivateDirectory.Make(directory));
 
-    /// <summary>The pod's address: the one it holds already, else the next free one.</summary>
+    // Of each address's last pod. Not kept on disk: after a restart of the agent a pod just gets another address.
+    readonly Dictionary<IPAddress, string?> _lineages = [];
+
+    /// <summary>
+    /// What a pod shares with those whose address it may take over; null if it does not ask for that. With the same
+    /// labels it is in the same Services and policies, so it gets nothing that was meant for another.
+    /// </summary>
+    public static string? LineageOf(Pod pod) => !ContainerAnnotations.KeepsState(pod) ? null : string.Join(
+        ',',
+        pod.Metadata.Labels
+            .Where(label => label.Key is not ("pod-template-hash" or "controller-revision-hash"))
+            .Select(label => $"{label.Key}={label.Value}")
+            .Order(StringComparer.Ordinal)
+            .Prepend(pod.Namespace)
+    );
+
+    /// <summary>The pod's address: the one it holds already, else its predecessor's, else the next free one.</summary>
     /// <exception cref="InvalidOperationException">All are taken.</exception>
-    public IPAddress Take(AddressRange range, string owner)
+    public IPAddress Take(AddressRange range, string owner, string? lineage = null)
     {
-        var address = Claim(range, owner);
+        IPAddress address;
+        lock (_lock)
+            _lineages[address = Inherit(range, owner, lineage) ?? Claim(range, owner)] = lineage;
 
         // Pods that begin together wait for the disk together.
         using (var claim = File.OpenHandle(Path.Combine(_directory, address.ToString()), access: FileAccess.Write)) RandomAccess.FlushToDisk(claim);
         DirectoryFlush.Flush(_directory);
         return address;
+    }
+
+    IPAddress? Inherit(AddressRange range, string owner, string? lineage)
+    {
+        if (lineage is null || _held.ContainsValue(owner))
+            return null;
+        foreach (var (address, _) in _lineages.Where(each => each.Value == lineage))
+        {
+            if (range.OffsetOf(address) is null || _held.GetValueOrDefault(address) is [not RestMark, ..])
+                continue;
+            var claim = Path.Combine(_directory, address.ToString());
+            PrivateDirectory.WriteFile(claim, System.Text.Encoding.UTF8.GetBytes(owner));
+            _held[address] = owner;
+            return address;
+        }
+
+        return null;
     }
 
     IPAddress Claim(AddressRange range, string owner)

@@ -123,9 +123,15 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     }
 
     /// <summary>Gives a pod its addresses and connects it. Already connected: nothing changes.</summary>
-    public PodAddresses Attach(string podUid, PodNamespaces namespaces, AddressRange range, Bandwidth? bandwidth = null)
+    public PodAddresses Attach(
+        string podUid,
+        PodNamespaces namespaces,
+        AddressRange range,
+        Bandwidth? bandwidth = null,
+        string? lineage = null
+    )
     {
-        var address = addresses.Take(range, podUid);
+        var address = addresses.Take(range, podUid, lineage);
         lock (_lock)
         {
             // The number is the same in both, so that it is held, rests and is free in both at once.

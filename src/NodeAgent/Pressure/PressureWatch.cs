@@ -168,7 +168,8 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     string[] OwnPlacesOf(PodRunner runner, string container)
     {
         var newest = runner.Facts.Of(container).Instances - 1;
-        return [places.LayersOf(runner.Uid, PodPlaces.IdOf(runner.Uid, container, newest)), Path.GetDirectoryName(places.LogOf(runner.Uid, container, newest))!]; // a path of ours has a parent
+        return [places.KeptOf(runner.Uid, container),
+            places.LayersOf(runner.Uid, PodPlaces.IdOf(runner.Uid, container, newest)), Path.GetDirectoryName(places.LogOf(runner.Uid, container, newest))!]; // a path of ours has a parent
     }
 
     void Evict(PodRunner runner, string message, DateTimeOffset now)

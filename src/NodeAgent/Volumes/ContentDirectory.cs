@@ -10,7 +10,8 @@ namespace Orchestrator.NodeAgent.Volumes;
 /// </summary>
 static class ContentDirectory
 {
-    const string Link = "..data", NewLink = "..data_tmp";
+    public const string Link = "..data";
+    const string NewLink = "..data_tmp";
     const UnixFileMode Searchable = (UnixFileMode)0x1ED;
 
     /// <summary>Has the directory show these files and no others.</summary>

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
@@ -6,7 +8,7 @@ namespace Orchestrator.NodeAgent.Volumes;
 
 /// <summary>
 /// The directories that an image declares with VOLUME: writable under a read-only root, and on no overlay. Each starts
-/// as a copy of what the image has there, and ends with its container.
+/// as a copy of what the image has there, and usually ends with its container.
 /// </summary>
 static class ImageVolumes
 {
@@ -17,7 +19,7 @@ static class ImageVolumes
     /// <summary>An image must not decide what covers the kernel's file systems.</summary>
     static readonly string[] Reserved = ["/proc", "/sys", "/dev"];
 
-    /// <param name="directory">The container's own, which is removed with it.</param>
+    /// <param name="directory">Volumes that an earlier run of the container left in it are used again.</param>
     public static async Task<List<ContainerMount>> MakeAsync(
         ContainerPlace place,
         string directory,
@@ -45,15 +47,26 @@ static class ImageVolumes
                 || (content is not null && !FileKinds.IsDirectory(content))
             )
                 continue;
-            var source = PrivateDirectory.Make(Path.Combine(directory, "volumes", $"{mounts.Count}"));
-            await FillAsync(source, content, users, cancel);
+            var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)))[..16];
+            var source = Path.Combine(PrivateDirectory.Make(Path.Combine(directory, "volumes")), name);
+            if (!Directory.Exists(source))
+            {
+                Tree.Delete($"{source}.new");
+                await FillAsync(PrivateDirectory.Make($"{source}.new"), content, users, cancel);
+                Directory.Move($"{source}.new", source);
+            }
             mounts.Add(new ContainerMount(source, path, ReadOnly: false) { HasMappedOwners = true });
         }
 
         return mounts;
     }
 
-    static async Task FillAsync(string directory, SafeFileHandle? content, PodUsers? users, CancellationToken cancel)
+    public static async Task FillAsync(
+        string directory,
+        SafeFileHandle? content,
+        PodUsers? users,
+        CancellationToken cancel
+    )
     {
         // cp follows no link below its source, and nothing runs in the root filesystem yet.
         if (content is not null && PathOf(content) is var from && Directory.EnumerateFileSystemEntries(from).Any())
@@ -63,6 +76,11 @@ static class ImageVolumes
                 throw new IOException($"failed to copy a volume of the image: {result.Output}");
         }
 
+        CopyPermissions(directory, content, users);
+    }
+
+    public static void CopyPermissions(string directory, SafeFileHandle? content, PodUsers? users)
+    {
         var root = users?.First ?? 0;
         var (owner, group, mode) = content is null ? (root, root, DefaultMode) : FileKinds.Permissions(content);
         using RootedTree made = new(directory);
@@ -85,5 +103,5 @@ static class ImageVolumes
         static string Target(SafeFileHandle file) => $"{new FileInfo(PathOf(file)).LinkTarget}";
     }
 
-    static string PathOf(SafeFileHandle file) => $"/proc/{Environment.ProcessId}/fd/{file.DangerousGetHandle()}";
+    public static string PathOf(SafeFileHandle file) => $"/proc/{Environment.ProcessId}/fd/{file.DangerousGetHandle()}";
 }

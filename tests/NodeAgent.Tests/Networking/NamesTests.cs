@@ -84,12 +84,28 @@ public sealed class NamesTests
             Slice("pair", Endpoint("10.244.1.5", "pair-0"), Endpoint("10.244.1.6")),
             Slice("pair", Endpoint("fd6a:52c1:90e7:1::5", "pair-0"), Endpoint("fd6a:52c1:90e7:1::6")) with { AddressType = "IPv6", Metadata = Slice("pair").Metadata with { Name = "pair-0.ipv6" } },
             Slice("web", Endpoint("10.244.1.9")),
+            Aliased("old-db", "Old_DB, sql.shop.example, web"),
+            Aliased("new-db", "sql.shop.example"),
+            Slice("old-db", Endpoint("10.244.3.1")),
+            Slice("new-db", Endpoint("10.244.3.2")),
             Slice("db", Endpoint("10.244.1.5", "db-0"), Endpoint("10.244.2.5", "db-1"), Endpoint("10.244.2.6"), Endpoint("10.244.2.7", "db-2") with { Conditions = new EndpointConditions { Ready = false } }),
         ];
         return all.Aggregate(NetworkObjects.Empty, (known, each) => known.With(each, touched));
     }
 
     static Service Service(string name, ServiceSpec spec) => new() { Metadata = new ObjectMeta { Name = name, Namespace = "shop" }, Spec = spec };
+
+    static Service Aliased(string name, string aliases) =>
+        new()
+        {
+            Metadata = new ObjectMeta
+            {
+                Name = name,
+                Namespace = "shop",
+                Annotations = new Dictionary<string, string> { [ServiceAliases.Annotation] = aliases },
+            },
+            Spec = new ServiceSpec { ClusterIp = "None" },
+        };
 
     static Endpoint Endpoint(string address, string? hostname = null) => new() { Addresses = [address], Hostname = hostname };
 

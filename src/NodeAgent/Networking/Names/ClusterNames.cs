@@ -24,6 +24,11 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
 
     readonly Lazy<HashSet<string>> _namespaces = new(() => [.. services.All.Keys.Select(name => name.Namespace)]);
     readonly Lazy<Dictionary<IPAddress, DomainName>> _back = new(() => Back(services));
+    readonly Lazy<ILookup<ServiceName, KnownService>> _aliases = new(() => services.All
+        .Where(each => each.Value.Service?.Metadata.Annotations.ContainsKey(ServiceAliases.Annotation) == true)
+        .OrderBy(each => each.Key.Name, StringComparer.Ordinal)
+        .SelectMany(each => ServiceAliases.Of(each.Value.Service!), (each, alias) => (each.Key, each.Value, alias))
+        .ToLookup(each => each.Key with { Name = each.alias }, each => each.Value));
 
     /// <summary>What says that the cluster's zone is ours, and how long "there is none" may be kept.</summary>
     public static SoaRecord Authority { get; } = new(Zone, Ttl, DomainName.Parse("dns." + ServiceNetwork.Domain), DomainName.Parse("hostmaster." + ServiceNetwork.Domain), 1, 7200, 1800, 86400, Ttl);
@@ -34,7 +39,7 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
         if (name.IsEqualOrSubDomainOf(ReverseZone) || name.IsEqualOrSubDomainOf(Ipv6ReverseZone)) return AddressOf(name) is { } address && IsOurs(address) ? Named(name, type, address) : null;
         if (!name.IsEqualOrSubDomainOf(Zone)) return null;
         var labels = name.Labels[..(name.LabelCount - Zone.LabelCount)].Select(label => label.ToLowerInvariant()).ToArray();
-        return labels switch
+        var answer = labels switch
         {
             [] => type == RecordType.Soa ? NameAnswer.Of(Authority) : NameAnswer.Nothing,
             ["dns-version"] => type == RecordType.Txt ? NameAnswer.Of(new TxtRecord(name, Ttl, "1.1.0")) : NameAnswer.Nothing,
@@ -44,7 +49,18 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
             [.. var below, var service, var home, "svc"] when services.Of(new ServiceName(home, service)) is { Service: { } found } known => Below(name, type, below, found, known),
             _ => NameAnswer.NoSuchName,
         };
+        return answer.Code == ReturnCode.NxDomain && labels is [.. var alias, var space, "svc"]
+            ? Aliased(name, type, new ServiceName(space, string.Join('.', alias))) ?? answer
+            : answer;
     }
+
+    /// <summary>The addresses of all services that have this alias; null if none has.</summary>
+    NameAnswer? Aliased(DomainName name, RecordType type, ServiceName alias) => _aliases.Value.Contains(alias)
+        ? Addresses(name, type, _aliases.Value[alias].SelectMany(known => AddressesOf(known.Service!, known)))
+        : null;
+
+    static IEnumerable<string> AddressesOf(Service service, KnownService known) =>
+        service.Spec.HasAddress ? service.Spec.Addresses : Ready(known).SelectMany(each => each.Endpoint.Addresses);
 
     static NameAnswer Below(DomainName name, RecordType type, string[] below, Service service, KnownService known)
     {
@@ -54,7 +70,7 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
         {
             [] => type switch
             {
-                RecordType.A or RecordType.Aaaa or RecordType.Any => Addresses(name, type, service.Spec.HasAddress ? service.Spec.Addresses : Ready(known).SelectMany(each => each.Endpoint.Addresses)),
+                RecordType.A or RecordType.Aaaa or RecordType.Any => Addresses(name, type, AddressesOf(service, known)),
                 RecordType.Srv => Ports(name, full, service, known, static _ => true),
                 _ => NameAnswer.Nothing,
             },
