@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Orchestrator.Cli.Commands;
+using Orchestrator.Cli.Commands.Compose;
 using Orchestrator.Cli.Commands.Copying;
 using Orchestrator.Cli.Commands.Rollouts;
 using Orchestrator.Cli.Commands.Sim;
@@ -55,6 +56,7 @@ static class CommandLine
             TokenCommand.Create(shared),
             CaCommand.Create(shared),
             ImageCommand.Create(shared),
+            ComposeCommand.Create(shared),
             SimCommand.Create(),
             ConfigCommand.Create(),
             KubeconfigCommand.Create(shared),
@@ -71,7 +73,7 @@ static class CommandLine
     static async Task<int> ParsedAsync(string[] words)
     {
         var shared = new SharedOptions();
-        var parsed = Create(shared).Parse(DryRun.Plain(words));
+        var parsed = Create(shared).Parse(ComposeLogs.Plain(DryRun.Plain(words)));
         Connection.KindDiscovery.Use(() => shared.Connect(parsed));
         if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
         if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpAction().Invoke(parsed);

@@ -18,7 +18,7 @@ public sealed class ArrowTests
         ["Contracts"] = ["Model"],
         ["Oci"] = ["Contracts"],
         ["Dockerfiles"] = [],
-        ["Compose"] = ["Model", "Manifests"],
+        ["Compose"] = ["Model", "ApiMachinery", "Manifests"],
         ["Store"] = ["Model", "Contracts"],
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
         ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci"],

@@ -12,10 +12,14 @@ sealed class LogOutput(bool prefix) : IAsyncDisposable
     readonly Stream _output = Console.OpenStandardOutput();
     readonly SemaphoreSlim _turn = new(1);
 
-    public async Task CopyAsync(ClusterConnection cluster, LogsRequest request, CancellationToken token)
+    public Task CopyAsync(ClusterConnection cluster, LogsRequest request, CancellationToken token) =>
+        CopyAsync(cluster, request, $"[pod/{request.Pod}/{request.Container}] ", token);
+
+    /// <param name="label">The prefix of its lines.</param>
+    public async Task CopyAsync(ClusterConnection cluster, LogsRequest request, string label, CancellationToken token)
     {
         using var call = await cluster.OpenAsync(client => client.Logs(request, cancellationToken: token));
-        var source = Encoding.UTF8.GetBytes($"[pod/{request.Pod}/{request.Container}] ");
+        var source = Encoding.UTF8.GetBytes(label);
         var within = false;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
         {

@@ -1,0 +1,1 @@
+CREATE TABLE IF NOT EXISTS visits (number serial, at timestamptz DEFAULT now());

@@ -1,0 +1,169 @@
+using System.CommandLine;
+using System.Globalization;
+using Grpc.Core;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Output;
+using Orchestrator.Compose;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Cli.Commands.Compose;
+
+/// <summary><c>orch compose logs</c>: the logs of all services, and when following, also of later pods and restarts.</summary>
+/// <param name="services">All if empty.</param>
+sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services, LogsRequest template, bool withPrefix)
+{
+    int _width;
+
+    public static Command Create(ComposeOptions options)
+    {
+        var services = ComposeOptions.Services();
+        Option<bool> follow = new("--follow")
+        {
+            Description = "go on with what is written from now on; also -f, unless a .yaml file follows it",
+        };
+        Option<bool> timestamps = new("--timestamps", "-t") { Description = "with the time of each line" };
+        Option<bool> bare = new("--no-log-prefix") { Description = "without the service's name before each line" };
+        Option<bool> plain = new("--no-color") { Hidden = true }; // there is none anyway
+        Option<string> tail = new("--tail") { Description = "the last so many lines of each pod, or all" };
+        Option<string> since = new("--since") { Description = "not older than, such as 30s, 5m or 1h30m" };
+        Command command = new(
+            "logs",
+            "Show what the project's services have written.\nExample: orch compose logs -f --tail 20 web"
+        )
+        {
+            services,
+            follow,
+            timestamps,
+            bare,
+            plain,
+            tail,
+            since,
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                LogsRequest request = new()
+                {
+                    Follow = parsed.GetValue(follow),
+                    Timestamps = parsed.GetValue(timestamps),
+                };
+                if (parsed.GetValue(tail) is not (null or "all") and var lines)
+                    request.TailLines = long.TryParse(
+                        lines,
+                        NumberStyles.None,
+                        CultureInfo.InvariantCulture,
+                        out var count
+                    )
+                        ? count
+                        : throw new CliException("--tail takes a number or all");
+                if (parsed.GetValue(since) is { } age)
+                    request.SinceSeconds = LogsCommand.SecondsOf(age);
+                var project = options.Load(parsed);
+                using var objects = options.Connect(parsed, project);
+                ProjectObjects.CheckServices(project, parsed.GetValue(services) ?? []);
+                return await new ComposeLogs(
+                    objects,
+                    parsed.GetValue(services) ?? [],
+                    request,
+                    !parsed.GetValue(bare)
+                ).ShowAsync(token);
+            }
+        );
+        return command;
+    }
+
+    /// <summary>After <c>compose logs</c>, <c>-f</c> means <c>--follow</c> as in Compose, unless it names a YAML file.</summary>
+    public static string[] Plain(string[] words)
+    {
+        if (
+            Array.IndexOf(words, "compose") is not (>= 0 and var compose)
+            || words.AsSpan(0, compose).ContainsAny("logs", "--")
+        )
+            return words;
+        var verb = Array.IndexOf(words, "logs", compose);
+        return
+        [
+            .. words.Select(
+                (word, i) =>
+                    verb > 0
+                    && i > verb
+                    && word == "-f"
+                    && Path.GetExtension(words.ElementAtOrDefault(i + 1)) is not (".yaml" or ".yml")
+                        ? "--follow"
+                        : word
+            ),
+        ];
+    }
+
+    public async Task<int> ShowAsync(CancellationToken token)
+    {
+        await using LogOutput output = new(withPrefix);
+        var pods = (await objects.PodsAsync(token)).FindAll(pod => ProjectObjects.IsOf(pod, services));
+        _width = pods.Select(pod => NameOf(pod).Length).DefaultIfEmpty().Max();
+        if (!template.Follow)
+            return await Failures.EachAsync(pods.Where(pod => RunOf(pod) is not null), pod =>
+                CopyAsync(output, pod, token)
+            );
+        using var watched = Readers.Watched(token);
+        Dictionary<string, Task> copies = [];
+        try
+        {
+            WatchRequest watch = new()
+            {
+                Kind = Pod.KindName,
+                Namespace = objects.Namespace,
+                Selector = objects.Selector,
+            };
+            await foreach (var change in objects.Cluster.WatchAsync(watch, watched.Token))
+            {
+                // From the bookmark on, the runs are new, and are shown whole.
+                if (change.Type == WatchReply.Types.Type.Bookmark)
+                    template.ClearTailLines();
+                if (
+                    change.Type != WatchReply.Types.Type.Deleted
+                    && change.Resource?.ToResource() is Pod pod
+                    && ProjectObjects.IsOf(pod, services)
+                    && RunOf(pod) is { } run
+                    && !copies.ContainsKey(run)
+                )
+                    copies[run] = Failures.EachAsync([pod], each => CopyAsync(output, each, watched.Token));
+            }
+        }
+        finally
+        {
+            await watched.CancelAsync();
+            await Task.WhenAll(copies.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // they were cancelled
+        }
+
+        return 0;
+    }
+
+    /// <summary>Identifies the container's latest run; null before its first.</summary>
+    static string? RunOf(Pod pod) =>
+        pod.Status.ContainerStatuses is [var container, ..]
+        && (container.State.Waiting is null || container.LastState.Terminated is not null)
+            ? $"{pod.Metadata.Uid}/{container.RestartCount}"
+            : null;
+
+    /// <summary>The service, and the random end of the pod's name.</summary>
+    static string NameOf(Pod pod) => $"{ProjectChanges.ServiceOf(pod)}-{pod.Name.Split('-')[^1]}";
+
+    async Task CopyAsync(LogOutput output, Pod pod, CancellationToken token)
+    {
+        LogsRequest request = new(template)
+        {
+            Namespace = pod.Namespace,
+            Pod = pod.Name,
+            Container = pod.Spec.Containers[0].Name,
+        };
+        try
+        {
+            await output.CopyAsync(objects.Cluster, request, $"{NameOf(pod).PadRight(_width)} | ", token);
+        }
+        catch (RpcException gone) when (gone.StatusCode == StatusCode.NotFound)
+        {
+            await Console.Error.WriteLineAsync($"warning: {NameOf(pod)}: {gone.Status.Detail}");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections;
+using System.CommandLine;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests;
+
+namespace Orchestrator.Cli.Commands.Compose;
+
+/// <summary>Which project: the options that every compose command has, before or after its verb.</summary>
+sealed class ComposeOptions(SharedOptions shared)
+{
+    readonly Option<string[]> _files = new("--file", "-f")
+    {
+        Description = "a Compose or stack file, or - for standard input; later ones override earlier ones",
+    };
+    readonly Option<string> _name = new("--project-name", "-p")
+    {
+        Description = "the project's name, which is also its namespace unless -n or the context names one",
+    };
+    readonly Option<string> _directory = new("--project-directory")
+    {
+        Description = "what relative paths start from; the first file's directory by default",
+    };
+    readonly Option<string[]> _profiles = new("--profile")
+    {
+        Description = "also the services of this profile; may be repeated",
+    };
+    readonly Option<string[]> _envFiles = new("--env-file")
+    {
+        Description = "variables for interpolation, in place of .env; may be repeated",
+    };
+    readonly Option<string[]> _allowed = new("--allow-path")
+    {
+        Description = "let the project read this path outside its directory; may be repeated",
+    };
+    readonly HashSet<Problem> _reported = [];
+
+    public SharedOptions Shared => shared;
+
+    public static Argument<string[]> Services() =>
+        new("service") { Description = "only these services", Arity = ArgumentArity.ZeroOrMore };
+
+    public void AddTo(Command compose)
+    {
+        foreach (var option in (Option[])[_files, _name, _directory, _profiles, _envFiles, _allowed])
+        {
+            option.Recursive = true;
+            compose.Options.Add(option);
+        }
+    }
+
+    public Project Load(ParseResult parsed, string[]? services = null, bool withoutDependencies = false)
+    {
+        var environment = Environment
+            .GetEnvironmentVariables()
+            .Cast<DictionaryEntry>()
+            .ToDictionary(each => $"{each.Key}", each => $"{each.Value}");
+        var files = parsed.GetValue(_files) ?? [];
+        ProjectOptions options = new(Environment.CurrentDirectory, environment)
+        {
+            Files = files,
+            StandardInput = files.Contains("-") ? Console.In.ReadToEnd() : null,
+            Name = parsed.GetValue(_name),
+            ProjectDirectory = parsed.GetValue(_directory),
+            Profiles = parsed.GetValue(_profiles) ?? [],
+            EnvFiles = parsed.GetValue(_envFiles) ?? [],
+            AllowedPaths = parsed.GetValue(_allowed) ?? [],
+            Services = services ?? [],
+            WithoutDependencies = withoutDependencies,
+        };
+        return ProjectLoader.Load(options, new LocalFiles());
+    }
+
+    /// <summary>The project's namespace, and whether it is named after the project rather than chosen by the user.</summary>
+    public (string Name, bool IsOwn) NamespaceOf(ParseResult parsed, Project project) =>
+        (
+            shared.GivenNamespace(parsed)
+            ?? (shared.Namespace(parsed) is not Model.Meta.Namespace.Default and var chosen ? chosen : null)
+        )
+            is { } given
+            ? (given, false)
+            : (ComposeNames.ObjectName(project.Name ?? ""), true);
+
+    /// <summary>For what needs only the project's name, so that a mistake in the file does not keep it from going down.</summary>
+    /// <exception cref="CliException">The name is not known.</exception>
+    public ProjectObjects Connect(ParseResult parsed, Project project)
+    {
+        if (project.Name is { } name)
+            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name);
+        Report(project);
+        throw new CliException("the project's name is not known; give it with -p");
+    }
+
+    /// <summary>Prints the warnings and errors that have not been printed yet.</summary>
+    /// <returns>Whether there is no error.</returns>
+    public bool Report(Project project)
+    {
+        foreach (var warning in project.Diagnostics.Warnings.Where(_reported.Add))
+            Console.Error.WriteLine($"warning: {warning}");
+        foreach (var error in project.Diagnostics.Errors.Where(_reported.Add))
+            Console.Error.WriteLine($"error: {error}");
+        return !project.Diagnostics.HasErrors;
+    }
+}

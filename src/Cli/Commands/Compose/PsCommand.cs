@@ -1,0 +1,109 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Orchestrator.Cli.Output;
+using Orchestrator.Compose;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.Tables;
+
+namespace Orchestrator.Cli.Commands.Compose;
+
+/// <summary><c>orch compose ps</c>: the project's pods, with the addresses at which they are published.</summary>
+static class PsCommand
+{
+    static readonly string[] Columns = ["Name", "Service", "Image", "Status", "Restarts", "Node", "Ports"];
+
+    public static Command Create(ComposeOptions options)
+    {
+        var services = ComposeOptions.Services();
+        Option<bool> all = new("--all", "-a") { Description = "also pods that are being removed" };
+        Option<bool> quiet = new("--quiet", "-q") { Description = "only the names of the pods" };
+        Option<string> format = new("--format") { Description = "table (the default), or json for one object a line" };
+        format.AcceptOnlyFromAmong("table", "json");
+        Command command = new("ps", "List the project's pods and their published ports.\nExample: orch compose ps web")
+        {
+            services,
+            all,
+            quiet,
+            format,
+        };
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                var project = options.Load(parsed);
+                using var objects = options.Connect(parsed, project);
+                var named = parsed.GetValue(services) ?? [];
+                ProjectObjects.CheckServices(project, named);
+                var published = (await objects.ListAsync([Service.KindName], token))
+                    .Cast<Service>()
+                    .ToLookup(ProjectChanges.ServiceOf);
+                var rows = (await objects.PodsAsync(token))
+                    .Where(pod => ProjectObjects.IsOf(pod, named) && (parsed.GetValue(all) || !pod.IsBeingDeleted()))
+                    .Select(pod => Row(pod, published[ProjectChanges.ServiceOf(pod)]))
+                    .ToList();
+                if (parsed.GetValue(quiet))
+                    rows.ForEach(row => Console.WriteLine(row[0]));
+                else if (parsed.GetValue(format) == "json")
+                    rows.ForEach(row =>
+                        Console.WriteLine(
+                            new JsonObject(
+                                Columns.Zip(row, (name, cell) => KeyValuePair.Create(name, (JsonNode?)cell))
+                            ).ToJsonString()
+                        )
+                    );
+                else
+                    Console.Write(TextTable.Text([.. Columns.Select(each => each.ToUpperInvariant())], rows));
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    static string[] Row(Pod pod, IEnumerable<Service> services)
+    {
+        var (container, status) = (pod.Spec.Containers[0], PodColumns.StatusOf(pod));
+        if (status == "Running" && container.ReadinessProbe is not null)
+            status += pod.IsReady() ? " (healthy)" : " (not healthy)";
+        return
+        [
+            pod.Name,
+            ProjectChanges.ServiceOf(pod) ?? "",
+            container.Image.Split('@')[0],
+            status,
+            $"{pod.Status.ContainerStatuses.Sum(each => each.RestartCount)}",
+            pod.Spec.NodeName ?? "",
+            string.Join(", ", Ports(pod, services).Distinct()),
+        ];
+    }
+
+    static IEnumerable<string> Ports(Pod pod, IEnumerable<Service> services)
+    {
+        var node = pod.Status.HostIp ?? "";
+        // Each port that is open everywhere has a second entry for 127.0.0.1.
+        foreach (
+            var port in pod
+                .Spec.Containers[0]
+                .Ports.Where(each => each.HostPort is not null)
+                .DistinctBy(each => (each.HostPort, each.Protocol))
+        )
+            yield return Text(port.HostIP ?? node, port.HostPort, port.Port, port.Protocol);
+        foreach (
+            var (service, port) in services.SelectMany(each => each.Spec.Ports, (service, port) => (service, port))
+        )
+        {
+            var target = port.TargetPort?.Number ?? port.Port;
+            if (
+                service
+                    .Status.Addresses.Concat(service.Spec.ExternalIps().Where(each => each == node))
+                    .FirstOrDefault() is
+                { } address
+            )
+                yield return Text(address, port.Port, target, port.Protocol);
+            else if (port.NodePort is not null)
+                yield return Text(node, port.NodePort, target, port.Protocol);
+        }
+
+        static string Text(string address, int? published, int target, PortProtocol protocol) =>
+            $"{address}:{published}->{target}/{protocol.ToString().ToLowerInvariant()}";
+    }
+}

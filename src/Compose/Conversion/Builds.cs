@@ -1,0 +1,94 @@
+using Orchestrator.Compose.Files;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>Converts <c>image</c>, <c>pull_policy</c> and <c>build</c>.</summary>
+static class Builds
+{
+    /// <summary>Call it after the mounts, whose files may need an image of their own.</summary>
+    public static (string Image, ImageBuild? Build, FilesImage? Files) Convert(PodDraft pod)
+    {
+        var (source, project) = (pod.Source, pod.Project);
+        var own = $"{ComposeNames.ObjectName(project.Name)}-{pod.Service.ObjectName}";
+        var image = source["image"].Text ?? own;
+        var build = source["build"].Exists ? Read(pod, source["build"], image) : null;
+        var files = pod.ImageFiles.Count > 0 ? new FilesImage($"{own}-files", pod.ImageFiles) : null;
+        var policy = source["pull_policy"];
+        if (policy.Text is not (null or "always" or "missing" or "build" or "never"))
+            policy.Warn("has no effect: the image is pulled if the node does not have it");
+        pod.Container.Set(
+            ("image", project.Target.Images.GetValueOrDefault(pod.Service.Name) ?? files?.Tag ?? image),
+            // What is built here comes to the node by a pull, whatever the policy.
+            (
+                "imagePullPolicy",
+                (build is null && files is null ? policy.Text : null) switch
+                {
+                    "always" => "Always",
+                    "never" => "Never",
+                    _ => "IfNotPresent",
+                }
+            )
+        );
+        return (image, build, files);
+    }
+
+    static ImageBuild? Read(PodDraft pod, Setting build, string image)
+    {
+        var (project, context) = (pod.Project, build["context"]);
+        // Printing manifests reads neither the context nor the secrets.
+        var isBuilt = project.Target.Cluster is not null;
+        if (context.Text is not ['/', ..] directory)
+        {
+            build.Accept();
+            Action<string> report = isBuilt ? context.Error : context.Warn;
+            report("only a directory can be built; clone the repository into the project");
+            return null;
+        }
+
+        var dockerfile = build["dockerfile"].Text is { } name ? project.Files.Absolute(name, directory) : null;
+        if (isBuilt)
+            project.Files.Guard(build.Place, build.Path, () =>
+                _ =
+                    Exists(project.Files, context, directory, FileKind.Directory)
+                    && (dockerfile is null || Exists(project.Files, build["dockerfile"], dockerfile, FileKind.File))
+            );
+        if (build["network"] is { Text: not (null or "default" or "none") } network)
+            network.Warn("has no effect: a build has a pod's network, or none");
+        Dictionary<string, byte[]> secrets = [];
+        foreach (var use in build["secrets"].Items)
+        {
+            var (secret, id) = (project.Root["secrets"][use["source"].Text ?? ""], use["target"].Text);
+            if (!isBuilt)
+                secret.Accept();
+            else if (SecretsAndConfigs.Read(project, secret) is { } content)
+                secrets[id ?? secret.Name] = content;
+        }
+
+        return new(directory, [.. build["tags"].Texts.Prepend(image).Distinct()])
+        {
+            Dockerfile = dockerfile,
+            DockerfileText = build["dockerfile_inline"].Text,
+            Target = build["target"].Text,
+            Args = Pairs(build["args"]),
+            Labels = Pairs(build["labels"]),
+            Secrets = secrets,
+            ExtraHosts = build["extra_hosts"].Texts,
+            NoCache = build["no_cache"].IsTrue,
+            Pull = build["pull"].IsTrue,
+            NoNetwork = build["network"].Text == "none",
+        };
+    }
+
+    static bool Exists(ProjectFiles files, Setting origin, string path, FileKind kind)
+    {
+        if (!files.Check(path, origin.Place, origin.Path))
+            return false;
+        var exists = files.Stat(path)?.Kind == kind;
+        if (!exists)
+            origin.Error($"there is no {(kind == FileKind.File ? "file" : "directory")} {files.Display(path)}");
+        return exists;
+    }
+
+    static Dictionary<string, string> Pairs(Setting pairs) =>
+        pairs.Entries.ToDictionary(each => each.Name, each => each.Text ?? "");
+}

@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>The labels that mark a project's objects, and Kubernetes' names for Compose's.</summary>
+public static partial class ComposeNames
+{
+    public const string ProjectLabel = "compose.orchestrator/project";
+
+    /// <summary>Absent on what several services may share.</summary>
+    public const string ServiceLabel = "compose.orchestrator/service";
+
+    /// <summary>On a Job, whose spec can't be changed: tells whether it has to be replaced.</summary>
+    public const string SpecHashAnnotation = "compose.orchestrator/spec-hash";
+
+    /// <summary>Leaves room for suffixes within the 63 characters of a DNS label.</summary>
+    const int MaxName = 48;
+
+    const int HashLength = 6;
+
+    /// <summary>A name that every kind accepts. Two names may have the same one.</summary>
+    public static string ObjectName(string name)
+    {
+        var plain = string.Concat(
+                name.Select(each => char.IsAsciiLetterOrDigit(each) ? char.ToLowerInvariant(each) : '-')
+            )
+            .Trim('-');
+        plain = plain is [>= 'a' and <= 'z', ..] ? plain : $"x{plain}";
+        return plain.Length <= MaxName ? plain : $"{plain[..(MaxName - HashLength - 1)]}-{Hash(name)}";
+    }
+
+    /// <summary>The name itself if a label can hold it. Different names have different values.</summary>
+    public static string LabelValue(string name) => IsLabelValue(name) ? name : $"{ObjectName(name)}-{Hash(name)}";
+
+    internal static string Hash(string text, int length = HashLength) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..length];
+
+    internal static bool IsLabelValue(string text) => LabelText().IsMatch(text);
+
+    internal static bool IsLabelKey(string key) =>
+        key.Split('/') switch
+        {
+            [var name] => IsLabelValue(name),
+            [var domain, var name] => domain.Length <= 253 && domain.Split('.').All(IsDnsLabel) && IsLabelValue(name),
+            _ => false,
+        };
+
+    internal static bool IsDnsLabel(string text) => DnsLabel().IsMatch(text);
+
+    [GeneratedRegex(@"^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z")]
+    private static partial Regex LabelText();
+
+    [GeneratedRegex(@"^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\z")]
+    private static partial Regex DnsLabel();
+}

@@ -1,0 +1,82 @@
+using Orchestrator.Compose.Files;
+using Orchestrator.Manifests;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>The manifests of a project, and what has to be done around applying them.</summary>
+/// <param name="Objects">Each has the place of the key that it comes from.</param>
+/// <param name="External">What the project uses and does not create.</param>
+public sealed record ConvertedProject(
+    IReadOnlyList<ManifestObject> Objects,
+    IReadOnlyList<ConvertedService> Services,
+    IReadOnlyList<(ResourceKey Key, Place Place)> External
+);
+
+/// <param name="Workloads">One, but for a global job, which has a Job for each node.</param>
+public sealed record ConvertedService(string Name, string Image, IReadOnlyList<ResourceKey> Workloads)
+{
+    public ImageBuild? Build { get; init; }
+
+    public FilesImage? Files { get; init; }
+
+    /// <summary>Whether it is done only when it has exited.</summary>
+    public bool MustComplete { get; init; }
+
+    /// <summary>How long after its start a failing health check means that it is unhealthy; null without one.</summary>
+    public TimeSpan? UnhealthyAfter { get; init; }
+
+    /// <summary>The services after whose update it is restarted.</summary>
+    public IReadOnlyList<string> RestartsWith { get; init; } = [];
+}
+
+/// <summary>A service's <c>build</c>, with absolute paths.</summary>
+/// <param name="Tags">The first is the one that the service runs.</param>
+public sealed record ImageBuild(string Context, IReadOnlyList<string> Tags)
+{
+    public string? Dockerfile { get; init; }
+
+    public string? DockerfileText { get; init; }
+
+    public string? Target { get; init; }
+
+    public required IReadOnlyDictionary<string, string> Args { get; init; }
+
+    public required IReadOnlyDictionary<string, string> Labels { get; init; }
+
+    public required IReadOnlyDictionary<string, byte[]> Secrets { get; init; }
+
+    public required IReadOnlyList<string> ExtraHosts { get; init; }
+
+    public bool NoCache { get; init; }
+
+    public bool Pull { get; init; }
+
+    public bool NoNetwork { get; init; }
+}
+
+/// <summary>The service's image with one more layer: the mounted project files that fit no ConfigMap.</summary>
+/// <param name="Files">Parents first, with paths below <see cref="Directory"/>.</param>
+public sealed record FilesImage(string Tag, IReadOnlyList<MountedFile> Files)
+{
+    public const string Directory = "/.compose";
+}
+
+/// <param name="Source">Where it is on this machine.</param>
+public sealed record MountedFile(string Path, string Source, FileEntry Entry);
+
+/// <summary>Where a project goes.</summary>
+public sealed record ConversionTarget(string Namespace)
+{
+    /// <summary>Null if the manifests are only printed.</summary>
+    public ClusterFacts? Cluster { get; init; }
+
+    /// <summary>The image that each service runs in place of its own, once that is built.</summary>
+    public IReadOnlyDictionary<string, string> Images { get; init; } = new Dictionary<string, string>();
+}
+
+/// <param name="Nodes">Empty if the user may not list them.</param>
+/// <param name="Claims">The names of the project's claims.</param>
+/// <param name="MayUseNodeAddresses">Whether the user may give a Service external IPs.</param>
+public sealed record ClusterFacts(IReadOnlyList<Node> Nodes, IReadOnlyList<string> Claims, bool MayUseNodeAddresses);

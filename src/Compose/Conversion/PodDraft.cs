@@ -1,0 +1,99 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>The pod template of one service, while it is put together.</summary>
+sealed class PodDraft(ProjectScope project, ServiceShape service)
+{
+    readonly List<JsonNode?> _volumes = [];
+    readonly List<JsonNode?> _mounts = [];
+    readonly Dictionary<string, string> _volumeNames = [];
+
+    public ProjectScope Project => project;
+
+    public ServiceShape Service => service;
+
+    public Setting Source => service.Source;
+
+    public JsonObject Container { get; } = new() { ["name"] = service.ObjectName, ["image"] = "" };
+
+    public JsonObject Spec { get; } = [];
+
+    public JsonObject Affinity { get; } = [];
+
+    public OrderedDictionary<string, string> Labels { get; } = new(project.LabelsOf(service));
+
+    public SortedDictionary<string, string> Annotations { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Mounted project files that go into an image.</summary>
+    public List<MountedFile> ImageFiles { get; } = [];
+
+    /// <summary>Whether it mounts a claim, which two revisions must not write to at once.</summary>
+    public bool HasClaim { get; set; }
+
+    /// <summary>Keeps <c>$(NAME)</c> and <c>$$</c> from being expanded by the node.</summary>
+    public static string Literal(string text) =>
+        string.Concat(
+            text.Select((each, i) => each == '$' && text.AsSpan(i + 1) is ['$' or '(', ..] ? "$$" : $"{each}")
+        );
+
+    /// <param name="source">The volume's field, such as <c>emptyDir</c>, with its value.</param>
+    /// <param name="shared">Identifies a volume that the pod may mount at several paths.</param>
+    /// <returns>The name of the volume.</returns>
+    public string Mount(
+        Setting origin,
+        string target,
+        (string Field, JsonObject Value) source,
+        bool readOnly,
+        string? subPath = null,
+        string? shared = null
+    )
+    {
+        // Docker takes a relative path from the root too.
+        target = Path.GetFullPath(target, "/");
+        if (target == "/" || _mounts.Exists(each => (string?)each?["mountPath"] == target))
+            origin.Error(target == "/" ? "nothing can be mounted at /" : $"something else is mounted at {target}");
+        if (!_volumeNames.TryGetValue(shared ?? target, out var name))
+        {
+            name = _volumeNames[shared ?? target] =
+                $"{ComposeNames.ObjectName(Path.GetFileName(target))}-{ComposeNames.Hash(target)}";
+            _volumes.Add(Json.Object(("name", name), source));
+        }
+
+        _mounts.Add(
+            Json.Object(("name", name), ("mountPath", target), ("subPath", subPath), ("readOnly", Json.Flag(readOnly)))
+        );
+        return name;
+    }
+
+    public void SetPropagation(string propagation) => _mounts[^1]!["mountPropagation"] = propagation; // just mounted
+
+    /// <summary>Has the node fill a volume from the image while it is empty.</summary>
+    public void Fill(string volume) => Append(ContainerAnnotations.FillVolumes, volume);
+
+    /// <summary>Has the node mount a copy of a volume, or of a path of the image, that the container's user owns.</summary>
+    public void Copy(string volume, string? imagePath = null) =>
+        Append(ContainerAnnotations.CopyVolumes, imagePath is null ? volume : $"{volume}={imagePath}");
+
+    public JsonObject Template()
+    {
+        var container = Container
+            .DeepClone()
+            .AsObject()
+            .Set(("volumeMounts", Json.List(_mounts.Select(each => each?.DeepClone()))));
+        var spec = new JsonObject().Set([
+            ("containers", Json.List(container)),
+            ("volumes", Json.List(_volumes.Select(each => each?.DeepClone()))),
+            ("affinity", Affinity.Count > 0 ? Affinity.DeepClone() : null),
+            .. Spec.Select(field => (field.Key, field.Value?.DeepClone())),
+        ]);
+        return new JsonObject().Set(
+            ("metadata", Json.Object(("labels", Json.Map(Labels)), ("annotations", Json.Map(Annotations)))),
+            ("spec", spec)
+        );
+    }
+
+    void Append(string annotation, string item) =>
+        Annotations[annotation] = Annotations.TryGetValue(annotation, out var list) ? $"{list},{item}" : item;
+}

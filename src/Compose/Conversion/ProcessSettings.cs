@@ -1,0 +1,139 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Orchestrator.Compose.Loading;
+using Orchestrator.Compose.Syntax;
+using Orchestrator.Model.Configuration;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>Converts what a container runs: its command, variables, health check and hooks.</summary>
+static partial class ProcessSettings
+{
+    /// <summary>Docker's defaults.</summary>
+    const int IntervalSeconds = 30,
+        TimeoutSeconds = 30,
+        Retries = 3,
+        GraceSeconds = 10;
+
+    /// <returns>How long after its start the health check may fail; null if there is none.</returns>
+    public static TimeSpan? Convert(PodDraft pod)
+    {
+        var source = pod.Source;
+        var (entrypoint, command) = (source["entrypoint"], source["command"].Texts);
+        // An empty entrypoint clears the image's, which only a container's command can do.
+        var clears = entrypoint.Exists && entrypoint.Texts is [] or [""];
+        if (clears && command.Count == 0)
+            entrypoint.Error("an empty entrypoint needs a command");
+        pod.Container.Set(
+            ("command", Literals(clears ? command : entrypoint.Texts)),
+            ("args", clears ? null : Literals(command)),
+            ("workingDir", source["working_dir"].Text),
+            ("stdin", Json.Flag(source["stdin_open"].IsTrue)),
+            ("tty", Json.Flag(source["tty"].IsTrue)),
+            ("lifecycle", Json.Object(("postStart", Hook(source["post_start"])), ("preStop", Hook(source["pre_stop"]))))
+        );
+        pod.Spec.Set(
+            ("terminationGracePeriodSeconds", source["stop_grace_period"].Seconds ?? GraceSeconds),
+            // The pause process reaps orphans, and the command is not PID 1, as with Docker's init.
+            ("shareProcessNamespace", Json.Flag(source["init"].IsTrue && source["pid"].Text != "host")),
+            // Variables such as DB_PORT=tcp://... break programs that have a setting of that name.
+            ("enableServiceLinks", false),
+            ("automountServiceAccountToken", false)
+        );
+        pod.Annotations[ContainerAnnotations.KeepState] = "true";
+        if (source["stop_signal"].Text is { } signal)
+            pod.Annotations[ContainerAnnotations.StopSignal] = signal;
+        if (source["stop_signal"].Text is { } text && !Signal().IsMatch(text))
+            source["stop_signal"].Error("expected a signal such as SIGINT or SIGQUIT, or its number");
+        Environment(pod);
+        return HealthCheck(pod);
+    }
+
+    static JsonArray? Literals(IEnumerable<string> words) => Json.Strings(words.Select(PodDraft.Literal));
+
+    static void Environment(PodDraft pod)
+    {
+        var environment = pod.Source["environment"];
+        List<JsonNode?> inline = [];
+        JsonObject secret = [];
+        // Sorted, so that reordering them restarts nothing. Compose's variables don't refer to each other.
+        foreach (var variable in environment.Entries.OrderBy(each => each.Name, StringComparer.Ordinal))
+        {
+            if (variable.Node.Text() is not { } value)
+                continue;
+            if (SwarmTemplate().IsMatch(value))
+                variable.Warn("Swarm's templates are not expanded");
+            if (variable.Node?.Tag == Schema.EnvFileTag && VariableName().IsMatch(variable.Name))
+                secret[variable.Name] = System.Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
+            else
+                inline.Add(Json.Object(("name", variable.Name), ("value", PodDraft.Literal(value))));
+        }
+
+        pod.Container.Set(("env", Json.List(inline)));
+        if (secret.Count == 0)
+            return;
+        var name = $"{pod.Service.ObjectName}.env";
+        pod.Project.Manifests.Add(Secret.KindName, name, environment, pod.Service.Name, Json.Object(("data", secret)));
+        pod.Container.Set(("envFrom", Json.List(Json.Object(("secretRef", Json.Object(("name", name)))))));
+    }
+
+    static TimeSpan? HealthCheck(PodDraft pod)
+    {
+        var check = pod.Source["healthcheck"];
+        check.Accept(); // start_interval too: a young container's readiness is probed more often anyway
+        var test = check["test"].Texts;
+        if (!pod.Service.HasHealthCheck)
+        {
+            if (check.Entries.Count > 0 && test.Count == 0 && !check["disable"].IsTrue)
+                check.Warn("has no effect without test: the image's HEALTHCHECK is not run");
+            return null;
+        }
+
+        var interval = Positive(check["interval"].Seconds) ?? IntervalSeconds;
+        var timeout = Positive(check["timeout"].Seconds) ?? TimeoutSeconds;
+        var retries = Positive((int?)check["retries"].Integer) ?? Retries;
+        var command = test[0] == "CMD" ? test.Skip(1) : ["/bin/sh", "-c", .. test.Skip(1)];
+        pod.Container["readinessProbe"] = Json.Object(
+            ("exec", Json.Object(("command", Literals(command)))),
+            ("periodSeconds", interval),
+            ("timeoutSeconds", timeout),
+            ("failureThreshold", retries)
+        );
+        var seconds = (check["start_period"].Seconds ?? 0) + ((double)retries * interval) + timeout;
+        return TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
+
+        static int? Positive(int? value) => value > 0 ? value : null;
+    }
+
+    static JsonObject? Hook(Setting hooks)
+    {
+        if (hooks.Items is not [var first, ..] all)
+            return null;
+        foreach (var further in all.Skip(1))
+        {
+            further.Accept();
+            further.Warn("has no effect: only the first hook is run");
+        }
+
+        if (first["user"] is { Text: not (null or "root" or "0") } user)
+            user.Error("a hook runs as the container's user; remove this to run it so");
+        else if (first["user"].Exists)
+            first["user"].Warn("has no effect: a hook runs as the container's user");
+        return Json.Object(("exec", Json.Object(("command", Json.Strings(first["command"].Texts)))));
+    }
+
+    [GeneratedRegex(
+        @"^((SIG)?(HUP|INT|QUIT|ABRT|KILL|USR[12]|PIPE|ALRM|TERM|CONT|STOP|TSTP|WINCH|PWR|RTMIN(\+[0-9])?)"
+            + @"|[1-9]|[1-5][0-9]|6[0-4])\z",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex Signal();
+
+    [GeneratedRegex(@"\{\{\s*\.(Service|Node|Task)\.")]
+    private static partial Regex SwarmTemplate();
+
+    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]{0,252}\z")]
+    private static partial Regex VariableName();
+}

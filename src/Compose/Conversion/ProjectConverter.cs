@@ -1,0 +1,99 @@
+using Orchestrator.Compose.Loading;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>Turns a project into manifests. What it can't honour goes into the project's diagnostics.</summary>
+public static class ProjectConverter
+{
+    /// <summary>Why a key has no effect, by its name.</summary>
+    static readonly (string Keys, string Reason)[] Reasons =
+    [
+        ("logging", "the nodes keep and rotate the logs"),
+        ("ulimits", "a container has the limits of the node's daemon"),
+        ("pids_limit pids", "a container may have 4,096 processes"),
+        ("develop", "run `orch compose up` after a change"),
+        (
+            "ipam ipv4_address ipv6_address link_local_ips mac_address enable_ipv4 enable_ipv6",
+            "the cluster gives out the addresses"
+        ),
+        ("cpu_shares cpu_count cpu_percent cpuset cpu_rt_period cpu_rt_runtime", "use cpus, or deploy.resources"),
+        ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "use mem_limit, or deploy.resources"),
+        ("delay window max_attempts", "restarts follow the cluster's back-off"),
+        ("rollback_config", "a rollback follows update_config"),
+        ("external_links", "a service of another project is found as SERVICE.PROJECT"),
+        ("cache_from cache_to", "each node has its own build cache"),
+        ("platforms", "images are built for the nodes"),
+    ];
+
+    /// <summary>Without these the service would not be what the file says.</summary>
+    static readonly string[] Rejected =
+    [
+        "provider",
+        "models",
+        "template_driver",
+        "pre_start",
+        "isolation",
+        "credential_spec",
+    ];
+
+    /// <summary>Also for a project with errors, to report the rest of them. Then the result must not be applied.</summary>
+    public static ConvertedProject Convert(Project project, ConversionTarget target)
+    {
+        ProjectScope scope = new(project, target);
+        List<PublishedPort> ports = [];
+        var services = scope.Selected.Select(service => Convert(new PodDraft(scope, service), ports)).ToList();
+        PublishedPorts.CheckConflicts(ports);
+        var used = Defaults.ResourceKinds.SelectMany(kind => scope.Root[kind].Handled());
+        foreach (
+            var key in scope.Selected.Select(each => each.Source).Concat(used).SelectMany(each => each.Unhandled())
+        )
+            Report(key);
+        // After another error the objects are incomplete, and their problems would only repeat it.
+        return new(project.Diagnostics.HasErrors ? [] : scope.Manifests.Checked(), services, scope.Manifests.External);
+    }
+
+    static ConvertedService Convert(PodDraft pod, List<PublishedPort> allPorts)
+    {
+        var source = pod.Source;
+        source["profiles"].Accept();
+        source["attach"].Accept();
+        var unhealthyAfter = ProcessSettings.Convert(pod);
+        PublishedPorts ports = new(pod);
+        ports.Convert();
+        allPorts.AddRange(source["network_mode"].Text is "host" or "none" ? [] : ports.All);
+        ResourceSettings.Convert(pod);
+        SecuritySettings.Convert(pod);
+        Volumes.Convert(pod);
+        SecretsAndConfigs.Convert(pod);
+        Networks.Convert(pod, ports.All);
+        ServiceNames.Convert(pod);
+        UserLabels.Sort(source["labels"], pod.Labels, pod.Annotations);
+        UserLabels.Sort(source["annotations"], pod.Annotations, pod.Annotations);
+        var (image, build, files) = Builds.Convert(pod);
+        return new(pod.Service.Name, image, Workloads.Convert(pod, Placement.Convert(pod), ports.TakesNodePorts))
+        {
+            Build = build,
+            Files = files,
+            MustComplete = pod.Service.MustComplete,
+            UnhealthyAfter = unhealthyAfter,
+            RestartsWith =
+            [
+                .. source["depends_on"].Entries.Where(each => each["restart"].IsTrue).Select(each => each.Name),
+            ],
+        };
+    }
+
+    static void Report(Setting key)
+    {
+        if (key.IsFalse || key.Text == "default" || key is { Name: "name" or "external" })
+            return;
+        if (Rejected.Contains(key.Name))
+            key.Error("is not supported; remove it to run without");
+        else
+            key.Warn(
+                Array.Find(Reasons, each => each.Keys.Split(' ').Contains(key.Name)).Reason is { } reason
+                    ? $"has no effect: {reason}"
+                    : "has no effect on this cluster"
+            );
+    }
+}

@@ -1,0 +1,136 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Compose.Syntax;
+using Orchestrator.Model.Services;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>
+/// Converts name resolution. A headless Service resolves to the pods' own addresses, so every port works, and it lists
+/// them before they are healthy, as Docker's DNS does.
+/// </summary>
+static class ServiceNames
+{
+    public static void Convert(PodDraft pod)
+    {
+        var (service, project) = (pod.Service, pod.Project);
+        var aliases = AliasesOf(project, service).Where(each => each != service.ObjectName).ToList();
+        // Where a Service can have the name, it works on any cluster.
+        var plain = aliases.FindAll(alias =>
+            ComposeNames.ObjectName(alias) == alias
+            && project.Services.Values.All(other =>
+                other == service || (other.ObjectName != alias && !AliasesOf(project, other).Contains(alias))
+            )
+        );
+        foreach (var other in project.Selected.Where(other => other != service && aliases.Contains(other.ObjectName)))
+            service.Source.Warn(
+                $"its alias {other.ObjectName} has no effect, because that is the name of the service {other.Name}"
+            );
+        var rest = aliases.Except(plain).ToList();
+        Add(service.ObjectName)
+            .Set(
+                (
+                    "annotations",
+                    rest.Count == 0 ? null : Json.Object((ServiceAliases.Annotation, string.Join(',', rest)))
+                )
+            );
+        plain.ForEach(alias => Add(alias));
+        if (service.Deploy["endpoint_mode"] is { Text: "vip" } mode)
+            mode.Warn("has no effect: the name resolves to the addresses of the replicas, as with dnsrr");
+        Resolver(pod);
+
+        JsonObject Add(string name)
+        {
+            var spec = Json.Object(
+                ("clusterIP", "None"),
+                ("publishNotReadyAddresses", true),
+                ("selector", Json.Map(project.LabelsOf(service)))
+            );
+            return project.Manifests.Add(
+                Service.KindName,
+                name,
+                service.Source,
+                service.Name,
+                Json.Object(("spec", spec))
+            );
+        }
+    }
+
+    /// <summary>All names under which others may look for a service.</summary>
+    static List<string> AliasesOf(ProjectScope project, ServiceShape service)
+    {
+        var source = service.Source;
+        var links = project.Links[service.Name];
+        IEnumerable<string?> names =
+        [
+            service.Name,
+            source["container_name"].Text,
+            source["hostname"].Text,
+            .. source["networks"].Entries.SelectMany(each => each["aliases"].Texts),
+            .. links,
+            service.Deploy.Exists ? $"tasks.{service.Name}" : null,
+        ];
+        return
+        [
+            .. names
+                .OfType<string>()
+                .Where(name =>
+                    name.Length > 0 && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-')
+                )
+                .Select(name => name.ToLowerInvariant())
+                .Distinct(),
+        ];
+    }
+
+    static void Resolver(PodDraft pod)
+    {
+        var source = pod.Source;
+        if (source["hostname"] is { Text: { } text } hostname)
+        {
+            var isTemplate = text.Contains("{{", StringComparison.Ordinal);
+            var label = ComposeNames.IsDnsLabel(text) ? text : ComposeNames.ObjectName(text.Split('.')[0]);
+            if (isTemplate || source["network_mode"].Text == "host")
+                hostname.Warn(
+                    isTemplate
+                        ? "has no effect: Swarm's templates are not expanded"
+                        : "has no effect on the node's network"
+                );
+            else
+                pod.Spec["hostname"] = label;
+            if (pod.Spec.ContainsKey("hostname") && label != text)
+                hostname.Warn($"the container's own host name is {label}, as it must be one DNS label");
+        }
+
+        if (source["dns"].Texts.Count > 0)
+            source["dns"].Warn("has no effect: the node's DNS servers are asked for names outside the cluster");
+        var options = source["dns_opt"]
+            .Texts.Select(each => each.Split(':', 2))
+            .Select(parts => Json.Object(("name", parts[0]), ("value", parts.ElementAtOrDefault(1))));
+        var hosts = source["extra_hosts"]
+            .Items.Where(HasAddress)
+            .Select(each => each.Text!.Split('=', 2))
+            .GroupBy(parts => parts[1], parts => parts[0].ToLowerInvariant()); // the schema wrote HOST=ADDRESS
+        pod.Spec.Set(
+            (
+                "dnsConfig",
+                Json.Object(
+                    ("searches", Json.Strings(source["dns_search"].Texts.Where(each => each is not ("" or ".")))),
+                    ("options", Json.List(options))
+                )
+            ),
+            (
+                "hostAliases",
+                Json.List(hosts.Select(same => Json.Object(("ip", same.Key), ("hostnames", Json.Strings(same)))))
+            )
+        );
+    }
+
+    static bool HasAddress(Setting host)
+    {
+        var address = host.Text?.Split('=', 2)[^1] ?? "";
+        if (address == "host-gateway")
+            host.Warn("has no effect: name the address of the machine instead of host-gateway");
+        else if (!PortSyntax.IsAddress(address))
+            host.Error($"\"{address}\" is not an IP address");
+        return PortSyntax.IsAddress(address);
+    }
+}

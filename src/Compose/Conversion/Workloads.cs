@@ -1,0 +1,176 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Compose.Conversion;
+
+/// <summary>Makes a service's Deployment, DaemonSet or Jobs, with its restart, update and start order.</summary>
+static class Workloads
+{
+    /// <summary>For <c>on-failure</c> without a count.</summary>
+    const int EndlessRetries = 1_000_000;
+
+    /// <param name="isEligible">Whether the placement allows a node.</param>
+    /// <param name="takesNodePorts">Whether a second pod on a node would not start.</param>
+    public static IReadOnlyList<ResourceKey> Convert(PodDraft pod, Func<Node, bool> isEligible, bool takesNodePorts)
+    {
+        var service = pod.Service;
+        if (Awaited(pod.Project, service, []).Distinct().Order(StringComparer.Ordinal).ToList() is [_, ..] awaited)
+            pod.Annotations[Dependencies.Annotation] = string.Join(", ", awaited);
+        if (service.RestartSetting.Text is not null && service.Restart is null)
+            service.RestartSetting.Error(
+                "expected no, always, on-failure[:COUNT] or unless-stopped; in restart_policy: none, on-failure or any"
+            );
+        service.Source["restart"].Accept();
+        if (service.Kind == Job.KindName)
+            return Jobs(pod, isEligible);
+        if (service.Restart is Restart.Never || service.Attempts is not null)
+            service.RestartSetting.Warn(
+                "has no effect: a global service, or one with ports or a health check, is restarted whenever it exits"
+            );
+        var update = service.Deploy["update_config"];
+        var isDeployment = service.Kind == Deployment.KindName;
+        var spec = Json.Object(
+            ("replicas", isDeployment ? service.Replicas : null),
+            ("selector", Json.Selector(pod.Project.LabelsOf(service))),
+            (isDeployment ? "strategy" : "updateStrategy", Strategy(pod, update, takesNodePorts)),
+            // The next batch starts once the last one has been ready for so long.
+            (
+                "minReadySeconds",
+                ((int?[])[update["delay"].Seconds, update["monitor"].Seconds]).Max() is > 0 and var pause ? pause : null
+            ),
+            ("template", pod.Template())
+        );
+        var rollsBack = update["failure_action"].Text == "rollback";
+        if (update["failure_action"].Text == "continue" || (rollsBack && !isDeployment))
+            update["failure_action"].Warn("has no effect: the update pauses at pods that don't get ready");
+        // An older version may not understand what the newer one has written to a volume, so only when asked.
+        Add(
+            pod,
+            service.ObjectName,
+            spec,
+            isDeployment ? (RolloutAnnotations.AutoRollback, rollsBack ? "true" : "false") : null
+        );
+        return [new(service.Kind, pod.Project.Target.Namespace, service.ObjectName)];
+    }
+
+    static JsonObject? Strategy(PodDraft pod, Setting update, bool takesNodePorts)
+    {
+        var startsFirst = update["order"].Text == "start-first";
+        if (startsFirst && takesNodePorts)
+            update["order"].Warn("has no effect: the old pod has to free its node's port first");
+        startsFirst &= !takesNodePorts;
+        var batch = update["parallelism"].Integer is { } count ? (count == 0 ? "100%" : (JsonNode)count) : 1;
+        // Only Recreate waits until the old pod has stopped.
+        var isSingle = pod.Service.Replicas <= 1 || (pod.HasClaim && !update.Exists);
+        return pod.Service.Kind == Deployment.KindName && isSingle && !startsFirst
+            ? Json.Object(("type", "Recreate"))
+            : Json.Object(
+                ("type", "RollingUpdate"),
+                (
+                    "rollingUpdate",
+                    Json.Object(("maxSurge", startsFirst ? batch : 0), ("maxUnavailable", startsFirst ? 0 : batch))
+                )
+            );
+    }
+
+    static List<ResourceKey> Jobs(PodDraft pod, Func<Node, bool> isEligible)
+    {
+        var service = pod.Service;
+        if (service.Restart is Restart.Always && !service.IsJobMode)
+            service.RestartSetting.Warn(
+                "is taken as on-failure, because another service waits for this one to complete"
+            );
+        var retries =
+            service.Restart is Restart.Never || (service.Restart is null && !service.IsJobMode)
+                ? 0
+                : (int?)service.Deploy["restart_policy"]["max_attempts"].Integer ?? service.Attempts ?? EndlessRetries;
+        pod.Spec["restartPolicy"] = retries == 0 ? "Never" : "OnFailure";
+        if (!service.IsGlobal)
+            return service.Replicas == 0 ? [] : [Add(service.ObjectName, service.Replicas)];
+        if (pod.Project.Target.Cluster?.Nodes is not [_, ..] nodes)
+        {
+            service
+                .Deploy["mode"]
+                .Warn("runs on one node only, because the nodes are not known; `orch compose up` makes a Job for each");
+            return [Add(service.ObjectName, 1)];
+        }
+
+        List<ResourceKey> jobs = [];
+        foreach (var node in nodes.Where(each => isEligible(each) && !each.Spec.Unschedulable))
+        {
+            pod.Spec["nodeSelector"] = Json.Object(
+                (Placement.Hostname, node.Metadata.Labels.GetValueOrDefault(Placement.Hostname, node.Name))
+            );
+            jobs.Add(Add($"{service.ObjectName}-{ComposeNames.Hash(node.Name)}", 1));
+        }
+
+        return jobs;
+
+        ResourceKey Add(string name, int count)
+        {
+            var spec = new JsonObject().Set(
+                ("completions", count),
+                ("parallelism", count),
+                ("backoffLimit", retries),
+                ("template", pod.Template())
+            );
+            Workloads.Add(
+                pod,
+                name,
+                spec,
+                (ComposeNames.SpecHashAnnotation, ComposeNames.Hash(spec.ToJsonString(), 16))
+            );
+            return new(Job.KindName, pod.Project.Target.Namespace, name);
+        }
+    }
+
+    static void Add(PodDraft pod, string name, JsonObject? spec, (string Key, string Value)? annotation)
+    {
+        OrderedDictionary<string, string> labels = new(pod.Project.LabelsOf(pod.Service));
+        SortedDictionary<string, string> annotations = new(StringComparer.Ordinal);
+        UserLabels.Sort(pod.Service.Deploy["labels"], labels, annotations);
+        if (annotation is var (key, value))
+            annotations[key] = value;
+        pod.Project.Manifests.Add(pod.Service.Kind, name, pod.Source, pod.Service.Name, Json.Object(("spec", spec)))
+            .Set(("labels", Json.Map(labels)), ("annotations", Json.Map(annotations)));
+    }
+
+    /// <summary>The objects that a service's pods wait for before their first start.</summary>
+    static IEnumerable<string> Awaited(ProjectScope project, ServiceShape service, HashSet<string> seen)
+    {
+        foreach (var dependency in service.Source["depends_on"].Entries)
+        {
+            dependency.Accept();
+            if (
+                !project.Project.Enabled.Contains(dependency.Name)
+                || project.Services[dependency.Name] is not { Replicas: > 0 } other
+            )
+                continue;
+            var condition = dependency["condition"].Text;
+            if (condition == ServiceShape.Healthy && !other.HasHealthCheck)
+                dependency.Warn(
+                    $"waits only until {other.Name} runs: it has no healthcheck in this file, and the image's is not run"
+                );
+            if (other.Kind != Job.KindName)
+            {
+                // The Service has a pod as soon as that has an address, healthy or not.
+                yield return $"{(condition == ServiceShape.Started && other.HasHealthCheck ? "service" : other.Kind.ToLowerInvariant())}/{other.ObjectName}";
+            }
+            else if (condition == ServiceShape.Started || other.IsGlobal)
+            {
+                if (condition != ServiceShape.Started)
+                    dependency.Warn("a global job can't be waited for, so the two start together");
+                // A Job that has ended does not show as started, so the two wait for the same things.
+                foreach (var inherited in seen.Add(other.Name) ? Awaited(project, other, seen) : [])
+                    yield return inherited;
+            }
+            else
+            {
+                yield return $"job/{other.ObjectName}";
+            }
+        }
+    }
+}

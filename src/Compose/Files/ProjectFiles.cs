@@ -1,0 +1,101 @@
+using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests;
+
+namespace Orchestrator.Compose.Files;
+
+/// <summary>
+/// The one way to the files that a Compose file names. What they hold is sent to the cluster, so nothing outside the
+/// project's directories is read, also not through a symbolic link.
+/// </summary>
+sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? home, Diagnostics diagnostics)
+{
+    /// <summary>For Compose and env files: the YAML reader's limit, at four bytes a character.</summary>
+    public const int MaxTextBytes = 6_000_000;
+
+    readonly List<string> _roots = [];
+
+    public IFileReader Reader => reader;
+
+    public void Allow(string path) => _roots.Add(reader.RealPath(path));
+
+    /// <summary>Resolves <c>~</c> and dots, but no links.</summary>
+    public string Absolute(string path, string directory) =>
+        Path.TrimEndingDirectorySeparator(
+            Path.GetFullPath(home is not null && path is "~" or ['~', '/', ..] ? home + path[1..] : path, directory)
+        );
+
+    /// <summary>A path as messages name it: relative if it is below the working directory.</summary>
+    public string Display(string path) =>
+        IsBelow(path, workingDirectory) ? Path.GetRelativePath(workingDirectory, path) : path;
+
+    public bool IsInProject(string path) =>
+        reader.RealPath(path) is var real && _roots.Exists(root => IsBelow(real, root));
+
+    /// <summary>What a path leads to; null if there is nothing.</summary>
+    public FileEntry? Stat(string path) =>
+        reader.Stat(reader.RealPath(path)) is { Kind: not FileKind.Link } entry ? entry : null;
+
+    /// <summary>Whether a path may be read. If not, that is an error.</summary>
+    public bool Check(string path, Place place, string key)
+    {
+        if (IsInProject(path))
+            return true;
+        var real = reader.RealPath(path);
+        var link = real == path ? "" : $" leads to {real}, which";
+        diagnostics.Error(
+            place,
+            key,
+            $"{Display(path)}{link} is outside the project; allow it with --allow-path {real}"
+        );
+        return false;
+    }
+
+    /// <returns>Null after an error.</returns>
+    public byte[]? Read(string path, int maxBytes, Place place, string key)
+    {
+        byte[]? content = null;
+        Guard(place, key, () =>
+        {
+            if (!Check(path, place, key))
+                return;
+            var problem = Stat(path)?.Kind switch
+            {
+                null => "does not exist",
+                FileKind.File => (content = reader.Read(path, maxBytes)) is null
+                    ? $"is larger than {maxBytes:N0} bytes"
+                    : null,
+                _ => "is not a regular file",
+            };
+            if (problem is not null)
+                diagnostics.Error(place, key, $"{Display(path)} {problem}");
+        });
+        return content;
+    }
+
+    /// <returns>Null after an error.</returns>
+    public string? ReadText(string path, Place place, string key) =>
+        Read(path, MaxTextBytes, place, key) is { } bytes ? Decode(bytes) : null;
+
+    /// <summary>UTF-8, or what a byte order mark says.</summary>
+    public static string Decode(byte[] bytes)
+    {
+        using StreamReader text = new(new MemoryStream(bytes));
+        return text.ReadToEnd();
+    }
+
+    /// <summary>Reports what the system denies as an error of the key that names the file.</summary>
+    public void Guard(Place place, string key, Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            diagnostics.Error(place, key, failure.Message);
+        }
+    }
+
+    public static bool IsBelow(string path, string directory) =>
+        $"{path}/".StartsWith($"{directory.TrimEnd('/')}/", StringComparison.Ordinal);
+}

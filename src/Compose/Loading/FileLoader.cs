@@ -1,0 +1,186 @@
+using Orchestrator.Compose.Files;
+using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests;
+using Orchestrator.Manifests.Text;
+using static Orchestrator.Compose.Syntax.Nodes;
+
+namespace Orchestrator.Compose.Loading;
+
+/// <summary>A Compose file as YAML, before interpolation.</summary>
+sealed record ParsedFile(string Path, IReadOnlyList<Node> Documents);
+
+/// <summary>Interpolates, checks and merges files, and follows their <c>include</c> and <c>extends</c>.</summary>
+sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
+{
+    /// <summary>Files that one project includes and extends. A few that include each other twice grow without end.</summary>
+    const int MaxFiles = 500;
+
+    /// <summary>Services in one chain of <c>extends</c>.</summary>
+    const int MaxChain = 64;
+
+    readonly Interpolation _interpolation = new(diagnostics);
+    readonly List<string> _including = [];
+    int _files;
+
+    /// <summary>False if a file could not be read, so that references to what it defines can't be checked.</summary>
+    public bool IsComplete { get; private set; } = true;
+
+    public ParsedFile Parse(string path, string? text)
+    {
+        List<Problem> problems = [];
+        var documents = text is null ? [] : YamlText.Read(files.Display(path), text, problems);
+        foreach (var problem in problems)
+            diagnostics.Error(problem.Place, problem.Path, problem.Message);
+        IsComplete &= text is not null && problems.Count == 0;
+        return new(path, documents);
+    }
+
+    public void ReadEnvFile(
+        string path,
+        string text,
+        Func<string, string?> outer,
+        Dictionary<string, string> values,
+        bool isRaw = false
+    ) => new EnvFile(files.Display(path), text, outer, values, _interpolation, diagnostics).Read(isRaw);
+
+    public string? Interpolate(Node scalar, string path, IReadOnlyDictionary<string, string> variables) =>
+        _interpolation.Expand(scalar.Text() ?? "", variables.GetValueOrDefault, scalar.Place, path);
+
+    /// <param name="directory">What relative paths of all the files start from.</param>
+    public Node Load(IReadOnlyList<ParsedFile> parsed, string directory, IReadOnlyDictionary<string, string> variables)
+    {
+        Node project = Mapping(new(files.Display(parsed[0].Path), 1, 1));
+        foreach (var file in parsed)
+        {
+            _including.Add(file.Path);
+            foreach (var document in file.Documents)
+            {
+                var own = Canonical(document, directory, variables);
+                foreach (var include in own.Get("include").Items())
+                    own = Merging.Merge(Include(include, variables), own);
+                own = own.With("include", null)
+                    .Change("services", services => new Extension(this, variables).ResolveAll(services, file.Path));
+                project = Merging.Finish(Merging.Merge(project, own));
+            }
+
+            _including.RemoveAt(_including.Count - 1);
+        }
+
+        return project.Change("services", services =>
+            services.Map((_, service) => Defaults.OfPaths(service, directory, variables))
+        );
+    }
+
+    Node Canonical(Node document, string directory, IReadOnlyDictionary<string, string> variables) =>
+        (
+            Interpolated(document, "", variables) is { } expanded
+                ? Schema.File(expanded, new("", directory, files, diagnostics))
+                : null
+        ) ?? Mapping(document.Place);
+
+    /// <summary>Also rejects repeated keys.</summary>
+    Node? Interpolated(Node node, string path, IReadOnlyDictionary<string, string> variables)
+    {
+        if (node is ScalarNode { Kind: ScalarKind.Text } scalar)
+            return Interpolate(scalar, path, variables) is { } text ? scalar with { Text = text } : null;
+        if (node is MappingNode mapping)
+        {
+            OrderedDictionary<string, MappingEntry> entries = [];
+            foreach (var entry in mapping.Entries.Where(entry => !entries.TryAdd(entry.Key, entry)))
+                diagnostics.Error(
+                    entry.Place,
+                    Below(path, entry.Key),
+                    $"duplicate key; the first is at line {entries[entry.Key].Place.Line}"
+                );
+            node = mapping with { Entries = [.. entries.Values] };
+        }
+
+        return node.Map((key, value) => Interpolated(value, Below(path, key), variables));
+    }
+
+    Node? Include(Node include, IReadOnlyDictionary<string, string> variables)
+    {
+        var paths = include.Get("path").Items().Select(Nodes.Text).OfType<string>().ToList();
+        if (paths.Find(_including.Contains) is { } again)
+            diagnostics.Error(include.Place, "include", $"{files.Display(again)} includes itself");
+        if (paths.Count == 0 || paths.Exists(_including.Contains))
+            return null;
+        var directory = include.Get("project_directory").Text() ?? Path.GetDirectoryName(paths[0]) ?? "/";
+        var envFiles = include.Get("env_file").Items().Select(Nodes.Text).OfType<string>().ToList();
+        files.Guard(include.Place, "include", () =>
+        {
+            if (
+                envFiles.Count == 0
+                && Path.Join(directory, ".env") is var usual
+                && files.Stat(usual)?.Kind == FileKind.File
+            )
+                envFiles.Add(usual);
+        });
+        Dictionary<string, string> own = [];
+        foreach (var path in envFiles.Where(path => path != "/dev/null"))
+            ReadEnvFile(path, files.ReadText(path, include.Place, "include") ?? "", variables.GetValueOrDefault, own);
+        foreach (var (name, value) in variables)
+            own[name] = value;
+        return Load([.. paths.Select(path => Open(path, include.Place, "include"))], directory, own).With("name", null);
+    }
+
+    ParsedFile Open(string path, Place place, string key)
+    {
+        if (++_files <= MaxFiles)
+            return Parse(path, files.ReadText(path, place, key));
+        diagnostics.Error(place, key, $"the project includes and extends more than {MaxFiles} files");
+        return Parse(path, null);
+    }
+
+    void Error(Node at, string path, string message) => diagnostics.Error(at.Place, path, message);
+
+    /// <summary>Resolves the <c>extends</c> of one document's services.</summary>
+    sealed class Extension(FileLoader loader, IReadOnlyDictionary<string, string> variables)
+    {
+        readonly Dictionary<string, Node?> _servicesOf = [];
+        readonly List<(string File, string Service)> _chain = [];
+
+        public Node ResolveAll(Node services, string file) =>
+            services.Map((name, service) => Resolve(services, file, name, service));
+
+        Node Resolve(Node? services, string file, string name, Node service)
+        {
+            if (service.Get("extends") is not MappingNode extends)
+                return service;
+            var (own, path) = (service.With("extends", null), $"services.{name}.extends");
+            var (other, parent) = (extends.Find("file").Text(), extends.Find("service").Text() ?? "");
+            if (other is not null)
+                (services, file) = (ServicesOf(other, extends.Place, path), other);
+            if (_chain.Contains((file, parent)) || _chain.Count > MaxChain)
+            {
+                loader.Error(extends, path, $"the services extend each other in a cycle, or more than {MaxChain} deep");
+                return own;
+            }
+
+            if (services.Get(parent) is not { } found)
+            {
+                if (loader.IsComplete)
+                    loader.Error(extends, path, $"there is no service {parent} in {Path.GetFileName(file)}");
+                return own;
+            }
+
+            _chain.Add((file, parent));
+            var inherited = Merging.Finish(Resolve(services, file, parent, found));
+            _chain.RemoveAt(_chain.Count - 1);
+            return Merging.Merge(inherited, own);
+        }
+
+        Node? ServicesOf(string file, Place place, string path)
+        {
+            if (!_servicesOf.TryGetValue(file, out var services))
+                _servicesOf[file] = services = loader
+                    .Open(file, place, path)
+                    .Documents.Select(document =>
+                        loader.Canonical(document, Path.GetDirectoryName(file) ?? "/", variables)
+                    )
+                    .Aggregate((Node?)null, (all, next) => Merging.Merge(all, next))
+                    .Get("services");
+            return services;
+        }
+    }
+}
