@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace Orchestrator.Oci;
 
-/// <param name="IsForeign">A non-distributable layer: clients fetch it elsewhere, so a registry need not have it.</param>
+/// <param name="IsForeign">
+/// A non-distributable layer: clients fetch it elsewhere, so a registry need not have it.
+/// </param>
 public sealed record ContentReference(ContentDigest Digest, long Size, bool IsForeign = false);
 
 /// <summary>What a registry must know of a manifest or an index, be it an image's or an artifact's.</summary>

@@ -20,6 +20,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["Planner"] = ([User], "Why"),
         ["Access"] = ([User], "ListTokens"),
         ["Builds"] = ([User], "Build"),
+        ["ImageRegistry"] = ([User], "List"),
         ["Maintenance"] = ([User, Server], "Status"),
         ["Nodes"] = ([Agent, Server], "Withdrawn"),
         ["Routes"] = ([Ingress, Server], "Watch"),

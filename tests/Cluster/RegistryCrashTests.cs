@@ -47,7 +47,7 @@ public sealed class RegistryCrashTests
             {
                 (await pushing).Succeeded();
                 await clients.RunAsync("crane", "delete", $"{RegistryClients.AddressOf(victim)}/crash:{round}");
-                var pruning = cluster.TryOrchAtAsync(victim, "image", "prune", "--ignore-history");
+                var pruning = cluster.TryOrchAtAsync(victim, "image", "prune", "--unfinished");
                 await Task.WhenAny(pruning, Task.Delay(random.Next(100))); // any moment will do
                 await victim.KillAsync();
                 await pruning;
@@ -73,7 +73,7 @@ public sealed class RegistryCrashTests
         }
 
         // A server that has lost all its blobs gets exactly those that the others keep.
-        await cluster.OrchAsync("image", "prune", "--ignore-history");
+        await cluster.OrchAsync("image", "prune", "--unfinished");
         await cluster.Hosts[2].KillAsync();
         Directory.Delete($"{cluster.Hosts[2].DataDirectory}/registry", recursive: true);
         cluster.Start(cluster.Hosts[2]);

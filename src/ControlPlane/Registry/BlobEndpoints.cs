@@ -52,8 +52,11 @@ sealed class BlobEndpoints(
     public async Task GetReplicaAsync(RegistryRequest request)
     {
         var (digest, size) = (RegistryRoute.DigestOf(request.Route.Name), request.Number("size") ?? 0);
-        await using var file = files.Open(digest, size)
-            ?? throw new RegistryException(404, "BLOB_UNKNOWN", "this server has no copy");
+        await using var file = (
+            request.IsHead
+                ? files.Open(digest, size)
+                : await replicas.OpenLocalAsync(digest, size, verify: false, request.Token)
+        ) ?? throw new RegistryException(404, "BLOB_UNKNOWN", "this server has no copy");
         await SendAsync(request, digest, size, offset =>
         {
             file.Position = offset;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orchestrator.Contracts;
 using Orchestrator.Oci;
 
@@ -11,6 +12,8 @@ sealed class BlobFiles
 {
     const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    const int ReadBytes = 64 << 10;
+
     static readonly string[] Algorithms = [ContentDigest.Sha256, ContentDigest.Sha512];
 
     readonly string _root;
@@ -18,6 +21,7 @@ sealed class BlobFiles
     readonly long _minFreeBytes;
     readonly Lock _lock = new();
     readonly HashSet<ContentDigest> _claimed = [];
+    readonly ConcurrentDictionary<ContentDigest, DateTime> _verified = new();
     int _holds;
 
     public BlobFiles(RegistryStorage storage)
@@ -92,13 +96,41 @@ sealed class BlobFiles
             }
 
             _claimed.Add(digest);
+            _verified[digest] = File.GetLastWriteTimeUtc(file);
             File.Move(file, PathOf(digest), overwrite: true);
         }
 
         DirectoryFlush.Flush(directory);
     }
 
-    public void Remove(ContentDigest digest) => File.Delete(PathOf(digest));
+    public void Remove(ContentDigest digest)
+    {
+        _verified.TryRemove(digest, out _);
+        File.Delete(PathOf(digest));
+    }
+
+    /// <summary>
+    /// Whether this process has seen an open file's content match, and nothing has written to it since.
+    /// </summary>
+    public bool IsVerified(ContentDigest digest, FileStream file) =>
+        _verified.GetValueOrDefault(digest) == File.GetLastWriteTimeUtc(file.SafeFileHandle);
+
+    /// <summary>Reads an open file, and rewinds it. Removes it if it does not match its digest.</summary>
+    public async Task<bool> VerifyAsync(ContentDigest digest, FileStream file, CancellationToken token)
+    {
+        var written = File.GetLastWriteTimeUtc(file.SafeFileHandle);
+        var matches = await digest.ComputeAsync(new BufferedStream(file, ReadBytes), token) == digest;
+        file.Position = 0;
+        lock (_lock)
+        {
+            if (matches)
+                _verified[digest] = written;
+            else if (File.GetLastWriteTimeUtc(PathOf(digest)) == written) // else a good copy has replaced it
+                Remove(digest);
+        }
+
+        return matches;
+    }
 
     public List<ContentDigest> List() =>
         [

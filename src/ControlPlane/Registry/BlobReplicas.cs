@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Oci;
 using Orchestrator.Store;
@@ -9,7 +10,13 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Registry;
 
 /// <summary>The copies of blobs on all servers. A server gets one only by fetching and verifying it itself.</summary>
-sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers peers, IHostApplicationLifetime lifetime)
+sealed partial class BlobReplicas(
+    ClusterStore store,
+    BlobFiles files,
+    RegistryPeers peers,
+    IHostApplicationLifetime lifetime,
+    ILogger<BlobReplicas> log
+)
 {
     /// <summary>No repository's name starts with an underscore.</summary>
     public const string PathPrefix = "/v2/_replicas/";
@@ -17,9 +24,14 @@ sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers pee
     /// <summary>A server that copies more slowly than this does not count for a push.</summary>
     const int MinBytesPerSecond = 1 << 20;
 
+    /// <summary>Hashing more before a response would make its client time out. The daily scrub covers these.</summary>
+    const long MaxVerifiedOnRead = 1L << 30;
+
     readonly ConcurrentDictionary<ContentDigest, Lazy<Task>> _fetching = new();
 
-    /// <summary>Returns when a majority of the voting servers has flushed a blob. The others go on copying it.</summary>
+    /// <summary>
+    /// Returns when a majority of the voting servers has flushed a blob. The others go on copying it.
+    /// </summary>
     /// <exception cref="RegistryException">Too few of them can store it.</exception>
     public async Task ReplicateAsync(ContentDigest digest, long size, CancellationToken token)
     {
@@ -67,37 +79,52 @@ sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers pee
         }
     }
 
+    /// <summary>This server's copy; null if it has none, or had a damaged one. Verified on its first read.</summary>
+    /// <param name="verify">Whether to verify it in any case.</param>
+    public async Task<FileStream?> OpenLocalAsync(ContentDigest digest, long size, bool verify, CancellationToken token)
+    {
+        var file = files.Open(digest, size);
+        if (file is null || !(verify || (size <= MaxVerifiedOnRead && !files.IsVerified(digest, file))))
+            return file;
+        var isIntact = false;
+        try
+        {
+            isIntact = await files.VerifyAsync(digest, file, token);
+            if (!isIntact)
+                Damaged(digest);
+            return isIntact ? file : null;
+        }
+        finally
+        {
+            if (!isIntact)
+                await file.DisposeAsync();
+        }
+    }
+
     /// <summary>A blob from an offset on, from this server's disk or else through another server.</summary>
     /// <exception cref="RegistryException">No server in reach has it.</exception>
     public async Task<Stream> OpenAsync(ContentEntry entry, long offset, CancellationToken token)
     {
-        if (files.Open(entry.Digest, entry.Size) is { } file)
+        if (await OpenLocalAsync(entry.Digest, entry.Size, verify: false, token) is { } file)
         {
             file.Position = offset;
             return file;
         }
 
+        _ = RepairAsync(entry);
         foreach (var server in Shuffled())
             if (await TryRequestAsync(server, HttpMethod.Get, entry.Digest, entry.Size, offset, token) is { } response)
                 return await response.Content.ReadAsStreamAsync(token); // disposing it ends the response
         throw Lost(entry.Digest);
     }
 
-    /// <summary>A manifest, verified. A damaged copy is replaced.</summary>
     /// <exception cref="RegistryException">No server in reach has it.</exception>
     public async Task<byte[]> ReadAsync(ManifestEntry manifest, CancellationToken token)
     {
-        for (var attempt = 0; attempt < 2; attempt++)
-        {
-            var content = new byte[manifest.Size];
-            await using (var stream = await OpenAsync(manifest, 0, token))
-                await stream.ReadExactlyAsync(content, token);
-            if (manifest.Digest.Matches(content))
-                return content;
-            files.Remove(manifest.Digest);
-        }
-
-        throw Lost(manifest.Digest);
+        var content = new byte[manifest.Size];
+        await using var stream = await OpenAsync(manifest, 0, token);
+        await stream.ReadExactlyAsync(content, token);
+        return content;
     }
 
     public async Task<bool> ExistsAsync(ContentEntry entry, CancellationToken token) =>
@@ -131,6 +158,18 @@ sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers pee
         }
 
         return false;
+    }
+
+    async Task RepairAsync(ContentEntry entry)
+    {
+        try
+        {
+            await FetchAsync(entry.Digest, entry.Size, null);
+        }
+        catch (Exception failure) when (failure is RegistryException or IOException or OperationCanceledException)
+        {
+            // BlobSync retries it, and logs why it fails.
+        }
     }
 
     async Task CopyAsync(ContentDigest digest, long size, string? source)
@@ -228,4 +267,11 @@ sealed class BlobReplicas(ClusterStore store, BlobFiles files, RegistryPeers pee
         RegistryException.Retry(
             $"no reachable server has blob {digest}; bring the other servers back, or push the image again"
         );
+
+    [LoggerMessage(
+        EventIds.BlobDamaged,
+        LogLevel.Error,
+        "Blob {Digest} was damaged on this server's disk, and was removed to be copied from another server"
+    )]
+    partial void Damaged(ContentDigest digest);
 }

@@ -47,13 +47,8 @@ sealed partial class BlobSync(
     public async Task ScrubAsync(CancellationToken token)
     {
         foreach (var (_, digest, size) in new RegistryIndex(store.Current).ReplicatedFiles())
-        {
-            await using var file = files.Open(digest, size);
-            if (file is null || await digest.ComputeAsync(file, token) == digest)
-                continue;
-            files.Remove(digest);
-            Damaged(digest);
-        }
+            if (await replicas.OpenLocalAsync(digest, size, verify: true, token) is { } file)
+                await file.DisposeAsync();
     }
 
     public override void Dispose()
@@ -145,11 +140,4 @@ sealed partial class BlobSync(
         "Synchronizing the registry's blobs failed, and is retried: {Problem}"
     )]
     partial void Incomplete(string problem);
-
-    [LoggerMessage(
-        EventIds.BlobDamaged,
-        LogLevel.Error,
-        "Blob {Digest} was damaged on this server's disk, and is copied from another server"
-    )]
-    partial void Damaged(Oci.ContentDigest digest);
 }

@@ -118,7 +118,9 @@ sealed class ClusterRegistry(
         await PutBlobAsync(repository, digest, incoming.Path, token);
     }
 
-    /// <param name="file">Verified and flushed, at one of the <see cref="BlobFiles.NewIncomingPath"/>. It is moved.</param>
+    /// <param name="file">
+    /// Verified and flushed, at one of the <see cref="BlobFiles.NewIncomingPath"/>. It is moved.
+    /// </param>
     public Task PutBlobAsync(string repository, ContentDigest digest, string file, CancellationToken token) =>
         StoreAsync(
             repository,
@@ -196,7 +198,15 @@ sealed class ClusterRegistry(
         catch (RegistryException full) when (full.Code == 413)
         {
             await collector.CollectAsync(GarbageCollection.Immediate, token);
-            reservation = await log.AddAsync(Reserve, token);
+            try
+            {
+                reservation = await log.AddAsync(Reserve, token);
+            }
+            catch (RegistryException still) when (still.Code == 413)
+            {
+                await log.RemoveAsync(ReleaseBlobs, token);
+                throw;
+            }
         }
 
         files.Add(digest, file);
@@ -223,6 +233,19 @@ sealed class ClusterRegistry(
             RequireFreeEntry(index.State);
             transaction.Put((index.AnyBlob(repository, digest) ?? wanted) with { Reserved = transaction.Now });
             return UidIn(transaction);
+        }
+
+        // The push fails, so what it has uploaded must not block the quota for an hour.
+        bool ReleaseBlobs(RegistryTransaction transaction)
+        {
+            foreach (
+                var blob in transaction
+                    .Index.Blobs(repository)
+                    .Where(blob => blob.Reserved is not null)
+                    .Take(GarbageCollection.BatchSize)
+            )
+                transaction.Put(blob with { Reserved = null });
+            return true;
         }
 
         string? UidIn(RegistryTransaction transaction) => transaction.Index.State.Find(wanted.Key())?.Metadata.Uid;

@@ -18,15 +18,15 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
     /// <summary>For `orch image prune`, and when the quota is reached.</summary>
     public static GarbageCollection Immediate { get; } = new(TimeSpan.Zero, Reservation);
 
-    public static GarbageCollection Forced { get; } = new(TimeSpan.Zero, TimeSpan.Zero) { IgnoresHistory = true };
-
     /// <summary>Whether what only `orch rollback` needs is garbage.</summary>
     public bool IgnoresHistory { get; init; }
 
     /// <summary>Manifests that stay in any case.</summary>
     public Func<ManifestEntry, bool> Spares { get; init; } = static _ => false;
 
-    /// <summary>Indexes come before their entries and manifests before their blobs, so any prefix can be removed.</summary>
+    /// <summary>
+    /// Indexes come before their entries and manifests before their blobs, so any prefix can be removed.
+    /// </summary>
     public List<ContentEntry> Find(RegistryIndex index, ImageUsage usage, DateTimeOffset now)
     {
         var manifests = index.Manifests().ToList();

@@ -53,7 +53,9 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, TimeProv
 
     public async Task<PruneImagesReply> PruneAsync(PruneImagesRequest request, CancellationToken token)
     {
-        var rule = request.Force ? GarbageCollection.Forced : GarbageCollection.Immediate;
+        var rule = GarbageCollection.Immediate with { IgnoresHistory = request.IgnoreHistory };
+        if (request.Unfinished)
+            rule = rule with { ReservedFor = TimeSpan.Zero };
         Collected total = new([], [], 0);
         RegistryIndex after;
         if (request.DryRun)
@@ -77,7 +79,11 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, TimeProv
         }
 
         var reply = Reply(total);
-        reply.RetainedBytes = after.UsedBytes() - collector.Preview(GarbageCollection.Forced, after).UsedBytes();
+        var withoutHistory = collector.Preview(rule = rule with { IgnoresHistory = true }, after);
+        reply.HistoryBytes = after.UsedBytes() - withoutHistory.UsedBytes();
+        reply.UnfinishedBytes =
+            withoutHistory.UsedBytes()
+            - collector.Preview(rule with { ReservedFor = TimeSpan.Zero }, withoutHistory).UsedBytes();
         return reply;
     }
 

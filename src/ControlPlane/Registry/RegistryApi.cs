@@ -179,7 +179,8 @@ sealed partial class RegistryApi(
         header.Split(' ', 2, StringSplitOptions.TrimEntries) is not [var scheme, var value] ? null
         : scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) ? value
         : scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) && Base64.IsValid(value)
-            ? Encoding.UTF8.GetString(Convert.FromBase64String(value)).Split(':')[^1].Trim() // a service account's name has colons
+            // A service account's name has colons.
+            ? Encoding.UTF8.GetString(Convert.FromBase64String(value)).Split(':')[^1].Trim()
         : null;
 
     ApiException Translate(HttpContext http, Exception failure)

@@ -38,14 +38,8 @@ sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas)
             foreach (var (_, digest, size) in entries)
             {
                 // A damaged blob is found now, and not when the backup is needed.
-                await using var file = files.Open(digest, size);
-                if (file is null || await digest.ComputeAsync(file, token) != digest)
-                {
-                    files.Remove(digest);
-                    throw RegistryException.Retry($"blob {digest} was damaged on this server; repeat the backup");
-                }
-
-                file.Position = 0;
+                await using var file = await replicas.OpenLocalAsync(digest, size, verify: true, token)
+                    ?? throw RegistryException.Retry($"blob {digest} was damaged on this server; repeat the backup");
                 await tar.AddAsync(NameOf(digest), size, archive => file.CopyToAsync(archive, CopyBytes, token), token);
             }
 

@@ -18,7 +18,9 @@ sealed record Collected(IReadOnlyList<TagEntry> Tags, IReadOnlyList<ManifestEntr
         new([.. Tags, .. next.Tags], [.. Manifests, .. next.Manifests], FreedBytes + next.FreedBytes);
 }
 
-/// <summary>Removes garbage from the store's entries; each server then removes its files (<see cref="BlobSync"/>).</summary>
+/// <summary>
+/// Removes garbage from the store's entries; each server then removes its files (<see cref="BlobSync"/>).
+/// </summary>
 sealed partial class RegistryCollector(
     RegistryLog log,
     BlobSync sync,

@@ -27,7 +27,8 @@ abstract record RegistryEntry(string Repository)
     /// <summary>Null for any other object.</summary>
     public static RegistryEntry? From(Resource? resource) =>
         resource is Record record && TypeOf(record.Name) is { } type
-            ? Parsed.GetValue(record, each => (RegistryEntry)JsonSerializer.Deserialize(each.Data, type, Json)!) // only ToJson writes them
+            // Only ToJson writes them.
+            ? Parsed.GetValue(record, each => (RegistryEntry)JsonSerializer.Deserialize(each.Data, type, Json)!)
             : null;
 
     /// <summary>A space sorts before all characters of a name, so records are ordered by repository.</summary>
@@ -61,7 +62,9 @@ sealed record BlobEntry(string Repository, ContentDigest Digest, long Size) : Co
 {
     public const string Kind = Prefix + "blob/";
 
-    /// <summary>False until a majority has the file. Till then the entry only keeps the file and counts for the quota.</summary>
+    /// <summary>
+    /// False until a majority has the file. Till then the entry only keeps the file and counts for the quota.
+    /// </summary>
     public bool Replicated { get; init; }
 
     public override ResourceKey Key() => KeyOf(Kind, Repository, Digest);
@@ -94,7 +97,9 @@ sealed record TagEntry(string Repository, string Tag, ContentDigest? Digest, Dat
 {
     public const string Kind = Prefix + "tag/";
 
-    /// <summary>The earlier manifests of this tag, by the <see cref="WorkloadRevision.Id"/> that was rolled out with each.</summary>
+    /// <summary>
+    /// The earlier manifests of this tag, by the <see cref="WorkloadRevision.Id"/> that was rolled out with each.
+    /// </summary>
     public IReadOnlyDictionary<string, ContentDigest> Revisions { get; init; } =
         new Dictionary<string, ContentDigest>();
 

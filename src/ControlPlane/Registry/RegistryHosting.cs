@@ -5,7 +5,9 @@ using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ControlPlane.Registry;
 
-/// <summary>Puts the cluster's registry into a host that has an API server and a <see cref="RegistryStorage"/>.</summary>
+/// <summary>
+/// Puts the cluster's registry into a host that has an API server and a <see cref="RegistryStorage"/>.
+/// </summary>
 static class RegistryHosting
 {
     public static IServiceCollection AddRegistry(this IServiceCollection services) =>

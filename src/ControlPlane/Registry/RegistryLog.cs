@@ -13,7 +13,11 @@ sealed class RegistryLog(ClusterStore store, ControlPlaneOptions options, TimePr
 
     readonly SemaphoreSlim _turn = new(1, 1);
 
-    public async Task<RegistryIndex> ReadAsync(CancellationToken token) => new(await store.ReadAsync(token));
+    /// <summary>A learner fails at once, where the store would only time out.</summary>
+    public async Task<RegistryIndex> ReadAsync(CancellationToken token) =>
+        store.Members.Contains(store.Self)
+            ? new(await store.ReadAsync(token))
+            : throw RegistryException.Retry($"server {options.ServerName} does not vote yet; ask another one");
 
     /// <summary>What the pods and workloads of a state need, and those in the history too.</summary>
     public ImageUsage UsageWithHistory(ClusterState state) =>
@@ -38,7 +42,7 @@ sealed class RegistryLog(ClusterStore store, ControlPlaneOptions options, TimePr
 
     async Task<T> WriteAsync<T>(string author, Func<RegistryTransaction, T> decide, CancellationToken token)
     {
-        await store.ReadAsync(token); // before the turn, or without a leader each would time out in turn
+        await ReadAsync(token); // before the turn, or without a leader each would time out in turn
         await _turn.WaitAsync(token);
         try
         {

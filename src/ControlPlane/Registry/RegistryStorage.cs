@@ -5,7 +5,9 @@ namespace Orchestrator.ControlPlane.Registry;
 /// <summary>Where a server keeps the blobs of the cluster's registry, and how many bytes it accepts.</summary>
 public sealed record RegistryStorage(string Directory)
 {
-    /// <summary>Null for a quarter of the file system, which leaves room for the log and a node's unpacked images.</summary>
+    /// <summary>
+    /// Null for a quarter of the file system, which leaves room for the log and a node's unpacked images.
+    /// </summary>
     public long? QuotaBytes { get; init; }
 
     /// <summary>Free space that no blob may take. Null for 5 % of the file system, from 96 MiB to 1 GiB.</summary>

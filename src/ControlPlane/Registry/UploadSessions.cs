@@ -64,8 +64,8 @@ sealed class UploadSessions : IDisposable
             {
                 RetryAfterSeconds = 10,
             };
-        var id =
-            $"{RandomNumberGenerator.GetHexString(32, lowercase: true)}.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(_server))}";
+        var server = Base64Url.EncodeToString(Encoding.UTF8.GetBytes(_server));
+        var id = $"{RandomNumberGenerator.GetHexString(32, lowercase: true)}.{server}";
         return _open[id] = new(id, repository, new IncomingBlob(_files)) { LastUsed = _clock.GetTimestamp() };
     }
 

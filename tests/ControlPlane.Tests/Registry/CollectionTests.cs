@@ -69,7 +69,13 @@ public sealed class CollectionTests : IAsyncLifetime
         await _client.PutBlobAsync("web", abandoned);
         await _grpc.RemoveAsync(new() { Name = "web:1" });
         _servers.Clock.Advance(TimeSpan.FromMinutes(59));
-        Assert.Equal(0, (await _grpc.PruneAsync(new())).FreedBytes);
+        var kept = await _grpc.PruneAsync(new() { IgnoreHistory = true });
+        Assert.Equal(0, kept.FreedBytes);
+        Assert.Equal(_servers.Index.UsedBytes(), kept.UnfinishedBytes);
+        Assert.Equal(
+            kept.UnfinishedBytes,
+            (await _grpc.PruneAsync(new() { Unfinished = true, DryRun = true })).FreedBytes
+        );
 
         (await _client.SendAsync("PUT", "web/manifests/2", found.Manifest)).Is(Created);
         (await _client.SendAsync("PUT", "web/manifests/3", Content.Index(entry.Manifest))).Is(Created);
@@ -96,13 +102,13 @@ public sealed class CollectionTests : IAsyncLifetime
             await _grpc.RemoveAsync(new() { Name = "web:1" })
         );
         Assert.Contains("is needed by default/pod/p", rejected.Status.Detail);
-        Assert.Equal(["unused:1"], (await _grpc.PruneAsync(new() { All = true, Force = true })).Untagged);
+        Assert.Equal(["unused:1"], (await _grpc.PruneAsync(new() { All = true, IgnoreHistory = true })).Untagged);
         Assert.True(await _client.HasAsync("web", running) && await _client.HasAsync("web", pinned));
 
         await _servers.WriteAsync(new Delete(pod.Key), new Delete(deployment.Key));
         var kept = await _grpc.PruneAsync(new() { All = true });
         Assert.Equal(0, kept.FreedBytes);
-        Assert.Equal(kept.RetainedBytes, (await _grpc.PruneAsync(new() { Force = true })).FreedBytes);
+        Assert.Equal(kept.HistoryBytes, (await _grpc.PruneAsync(new() { IgnoreHistory = true })).FreedBytes);
         Assert.False(await _client.HasAsync("web", running) || await _client.HasAsync("web", pinned));
     }
 
@@ -117,11 +123,11 @@ public sealed class CollectionTests : IAsyncLifetime
         await RevisionAsync("second", 2);
         await _grpc.RemoveAsync(new() { Name = "web:1", Force = true });
 
-        Assert.Equal([$"web@{skipped.Digest}"], (await _grpc.PruneAsync(new() { Force = true })).Deleted);
+        Assert.Equal([$"web@{skipped.Digest}"], (await _grpc.PruneAsync(new() { IgnoreHistory = true })).Deleted);
         Assert.Equal([$"web:1@{first.Digest}"], await PinnedAsync("first"));
         Assert.Equal([$"web:1@{second.Digest}"], await PinnedAsync("second"));
         await _servers.WriteAsync(new Delete(revision.Key));
-        Assert.Equal([$"web@{first.Digest}"], (await _grpc.PruneAsync(new() { Force = true })).Deleted);
+        Assert.Equal([$"web@{first.Digest}"], (await _grpc.PruneAsync(new() { IgnoreHistory = true })).Deleted);
 
         async Task<IEnumerable<string>> PinnedAsync(string name) => (
                 await _grpc.RevisionImagesAsync(
@@ -182,9 +188,11 @@ public sealed class CollectionTests : IAsyncLifetime
             await _client.PushAsync("web", "1", Large(fill));
         await _client.PushAsync("api", "1", Large('d'));
         await _client.PushAsync("copy", "1", Large('d')); // shared blobs count once
+        (await _client.PutBlobAsync("api", Content.Of("first"))).Is(Created);
         var rejected = await _client.PutBlobAsync("api", Large('e').Layer);
         Assert.Equal((413, "DENIED"), rejected.Error);
         Assert.Contains("--registry-quota", rejected.Text);
+        Assert.Equal("first".Length, (await _grpc.PruneAsync(new())).FreedBytes);
         var upload = await _client.StartUploadAsync("api");
         (await _client.SendAsync("PATCH", upload, new(new byte[QuotaBytes + 1]))).Is(RequestEntityTooLarge);
 

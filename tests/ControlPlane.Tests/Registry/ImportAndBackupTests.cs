@@ -114,7 +114,8 @@ public sealed class ImportAndBackupTests : IAsyncLifetime
         await tar.AddAsync("blobs/", [], default);
         await tar.AddAsync(name, [1, 2, 3], default);
         await tar.AddAsync("huge", 9L << 30, _ => Task.CompletedTask, default);
-        using TarReader reader = new(new GZipStream(Compressed(archive.ToArray()), CompressionMode.Decompress)); // unseekable, so the last one's content is not missed
+        // Unseekable, so the last one's content is not missed.
+        using TarReader reader = new(new GZipStream(Compressed(archive.ToArray()), CompressionMode.Decompress));
         (string?, long?)[] read =
         [
             .. Enumerable.Range(0, 3).Select(_ => reader.GetNextEntry()).Select(entry => (entry?.Name, entry?.Length)),

@@ -38,7 +38,9 @@ sealed record RegistryServer(WebApplication App, ClusterStore Store, ServerInfo 
     public string PathOf(Digest digest) => Path.Combine(Directory, "blobs", "sha256", digest.Hex);
 }
 
-/// <summary>Servers without nodes. Their clock stands still, and none catches up until a test starts its <see cref="BlobSync"/>.</summary>
+/// <summary>
+/// Servers without nodes. Their clock stands still, and none catches up until a test starts its <see cref="BlobSync"/>.
+/// </summary>
 sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
 {
     readonly List<IDisposable> _clients = [];

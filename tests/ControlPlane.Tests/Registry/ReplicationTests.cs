@@ -67,23 +67,36 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public async Task A_damaged_file_is_not_copied_and_gives_way_to_a_good_one()
+    public async Task A_damaged_file_is_neither_served_nor_copied_and_gives_way_to_a_good_one()
     {
         await using var servers = await RegistryServers.StartAsync(2);
         var image = await servers.Client().PushAsync("web", "1", new("a"));
         foreach (var part in image.Parts)
-            await File.WriteAllBytesAsync(servers[0].PathOf(part.Digest), new byte[part.Bytes.Length]);
-        Assert.Equal(image.Manifest.Bytes, (await servers.Client().GetAsync("web/manifests/1")).Body);
-
-        var (layer, aside) = (servers[1].PathOf(image.Layer.Digest), servers.Temp["aside"]);
-        File.Move(layer, aside);
-        await Assert.ThrowsAsync<RegistryException>(() =>
-            servers[1].Get<BlobReplicas>().FetchAsync(image.Layer.Digest, 1, null)
-        );
-        File.Move(aside, layer);
-
-        await servers[0].Get<BlobSync>().ScrubAsync(default);
+            Damage(0, part, TimeSpan.FromDays(1));
         Assert.True(await servers.Client().HasAsync("web", image));
+        await Eventually.HoldsAsync(
+            () => image.Parts.All(part => File.Exists(servers[0].PathOf(part.Digest))),
+            "good copies"
+        );
+
+        // Bit rot leaves the file's time as it was.
+        var rotten = (await servers.Client().PushAsync("web", "2", new("b"))).Layer;
+        Damage(0, rotten, TimeSpan.Zero);
+        File.Delete(servers[1].PathOf(rotten.Digest));
+        await Assert.ThrowsAsync<RegistryException>(() =>
+            servers[1].Get<BlobReplicas>().FetchAsync(rotten.Digest, 1, null)
+        );
+        await servers[0].Get<BlobSync>().ScrubAsync(default);
+        Assert.False(File.Exists(servers[0].PathOf(rotten.Digest)));
+        Assert.True(await servers.Client().HasAsync("web", image));
+
+        void Damage(int server, Content content, TimeSpan later)
+        {
+            var path = servers[server].PathOf(content.Digest);
+            var written = File.GetLastWriteTimeUtc(path);
+            File.WriteAllBytes(path, new byte[content.Bytes.Length]);
+            File.SetLastWriteTimeUtc(path, written + later);
+        }
     }
 
     [Fact]

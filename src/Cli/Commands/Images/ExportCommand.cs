@@ -8,7 +8,9 @@ using Orchestrator.Oci.Archives;
 
 namespace Orchestrator.Cli.Commands.Images;
 
-/// <summary><c>orch image export</c>: an OCI layout in a tar, which is a docker archive as well, as Docker 25 writes.</summary>
+/// <summary>
+/// <c>orch image export</c>: an OCI layout in a tar, which is a docker archive as well, as Docker 25 writes.
+/// </summary>
 static class ExportCommand
 {
     public static Command Create(SharedOptions shared)

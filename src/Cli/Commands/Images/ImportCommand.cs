@@ -8,7 +8,9 @@ using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Images;
 
-/// <summary><c>orch image import</c>: puts an archive's images into the cluster's registry and onto the nodes.</summary>
+/// <summary>
+/// <c>orch image import</c>: puts an archive's images into the cluster's registry and onto the nodes.
+/// </summary>
 static class ImportCommand
 {
     /// <summary>Bytes sent in one message: large enough to be quick, well below the limit of a message.</summary>
@@ -78,7 +80,7 @@ static class ImportCommand
                 archive.Position = 0;
             else if (isConsumed)
                 throw new CliException(
-                    "the import failed on the server, and a pipe can't be read again; repeat the command, or import a file"
+                    "the import failed on the server, and a pipe can't be read again; repeat the command"
                 );
             bar.Reset();
             using var call = client.ImportImage(cancellationToken: token);

@@ -57,7 +57,8 @@ static class ListCommand
                 if (images.Count > 0)
                     Console.Write(TextTable.Text(["NAME", "DIGEST", "SIZE", "AGE", "IN USE"], [.. images.Select(Row)]));
                 await Console.Error.WriteLineAsync(
-                    $"{(images.Count == 0 ? "No images found. " : "")}The registry uses {ProgressDisplay.Size(reply.UsedBytes)} of {ProgressDisplay.Size(reply.QuotaBytes)}."
+                    $"{(images.Count == 0 ? "No images found. " : "")}The registry uses "
+                        + $"{ProgressDisplay.Size(reply.UsedBytes)} of {ProgressDisplay.Size(reply.QuotaBytes)}."
                 );
                 return 0;
             }

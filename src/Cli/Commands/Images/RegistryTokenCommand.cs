@@ -18,8 +18,10 @@ static class RegistryTokenCommand
         var caFile = new Option<string>("--ca-file") { Description = "also write the cluster's CA certificate there" };
         var command = new Command(
             "token",
-            "Print a password for the cluster's registry, for docker, podman, skopeo, crane or oras. It has your rights to images and no others.\n"
-                + "Example: orch image token --ca-file certs/ca.crt | podman login --cert-dir certs -u orch --password-stdin 10.0.0.1:6440"
+            "Print a password for the cluster's registry, for docker, podman, skopeo, crane or oras. "
+                + "It has your rights to images and no others.\n"
+                + "Example: orch image token --ca-file certs/ca.crt | "
+                + "podman login --cert-dir certs -u orch --password-stdin 10.0.0.1:6440"
         )
         {
             ttl,
@@ -46,7 +48,8 @@ static class RegistryTokenCommand
 
                 Console.WriteLine(reply.Token);
                 await Console.Error.WriteLineAsync(
-                    $"For {cluster.Server.Authority} with any user name, until {Times.Text(reply.ExpiresUnixSeconds * 1000)}."
+                    $"For {cluster.Server.Authority} with any user name, "
+                        + $"until {Times.Text(reply.ExpiresUnixSeconds * 1000)}."
                 );
                 return 0;
             }

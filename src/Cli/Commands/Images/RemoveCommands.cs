@@ -46,20 +46,22 @@ static class RemoveCommands
     public static Command Prune(SharedOptions shared)
     {
         var all = new Option<bool>("--all", "-a") { Description = "also tagged images that nothing needs" };
-        // Not --force, which Docker users pass to skip a question.
-        var unsafely = new Option<bool>("--ignore-history")
+        var history = new Option<bool>("--ignore-history") { Description = "also what only `orch rollback` needs" };
+        var unfinished = new Option<bool>("--unfinished")
         {
-            Description = "also what only `orch rollback` needs, and the blobs of unfinished pushes",
+            Description = "also what unfinished pushes have uploaded; pushes that are under way fail",
         };
         var dryRun = DryRun.Option("only show what would be removed");
         var output = RegistryCalls.OutputOption("json or yaml in place of text");
         var command = new Command(
             "prune",
-            "Remove the untagged images that no pod, revision or rollback needs.\nExample: orch image prune --all --dry-run"
+            "Remove the untagged images that no pod, revision or rollback needs.\n"
+                + "Example: orch image prune --all --dry-run"
         )
         {
             all,
-            unsafely,
+            history,
+            unfinished,
             dryRun,
             output,
         };
@@ -70,7 +72,8 @@ static class RemoveCommands
                 PruneImagesRequest request = new()
                 {
                     All = parsed.GetValue(all),
-                    Force = parsed.GetValue(unsafely),
+                    IgnoreHistory = parsed.GetValue(history),
+                    Unfinished = parsed.GetValue(unfinished),
                     DryRun = parsed.GetValue(dryRun),
                 };
                 var reply = await cluster.CallRegistryAsync(client =>
@@ -83,9 +86,15 @@ static class RemoveCommands
                 }
 
                 Print(reply, request.DryRun ? " (dry run)" : "");
-                if (reply.RetainedBytes > 0)
+                if (reply.HistoryBytes > 0)
                     Console.WriteLine(
-                        $"kept {ProgressDisplay.Size(reply.RetainedBytes)} for `orch rollback` and for pushes of the last hour; --ignore-history removes that too"
+                        $"kept {ProgressDisplay.Size(reply.HistoryBytes)} for `orch rollback`; "
+                            + "--ignore-history removes that"
+                    );
+                if (reply.UnfinishedBytes > 0)
+                    Console.WriteLine(
+                        $"kept {ProgressDisplay.Size(reply.UnfinishedBytes)} for unfinished pushes; "
+                            + "--unfinished removes that"
                     );
                 return 0;
             }
@@ -109,6 +118,7 @@ static class RemoveCommands
             ["untagged"] = new JsonArray([.. reply.Untagged.Select(name => (JsonNode)name)]),
             ["deleted"] = new JsonArray([.. reply.Deleted.Select(name => (JsonNode)name)]),
             ["freedBytes"] = reply.FreedBytes,
-            ["retainedBytes"] = reply.RetainedBytes,
+            ["historyBytes"] = reply.HistoryBytes,
+            ["unfinishedBytes"] = reply.UnfinishedBytes,
         };
 }
