@@ -284,6 +284,10 @@ sealed class ServedCall(IAsyncStreamReader<Frame> incoming, IServerStreamWriter<
     public async Task<string?> ReadAsync() =>
         await incoming.MoveNext(CancellationToken.None) && incoming.Current.PartCase == Frame.PartOneofCase.Data ? incoming.Current.Data.ToStringUtf8() : null;
 
+    /// <summary>The next frame; null if the stream ends.</summary>
+    public async Task<Frame?> ReadFrameAsync() =>
+        await incoming.MoveNext(CancellationToken.None) ? incoming.Current : null;
+
     /// <summary>The next that a command says; null at the end.</summary>
     public async Task<ExecReply?> ReadExecAsync() =>
         await incoming.MoveNext(CancellationToken.None) && incoming.Current.PartCase == Frame.PartOneofCase.Data ? ExecReply.Parser.ParseFrom(incoming.Current.Data) : null;

@@ -1,0 +1,4 @@
+FROM build-base
+COPY docs /docs
+COPY logs /logs
+COPY . /all
