@@ -36,6 +36,10 @@ public sealed class Dockerfile
             file._problems.Add(
                 new Problem(text.AsSpan(0, nul).Count('\n') + 1, "NUL character; save the file as UTF-8")
             );
+        else if (
+            text.TrimEnd().Contains('\r', StringComparison.Ordinal) && !text.Contains('\n', StringComparison.Ordinal)
+        )
+            file._problems.Add(new Problem(1, "lines end with CR alone; save the file with LF or CRLF"));
         else
             file.Read(text);
         return file;

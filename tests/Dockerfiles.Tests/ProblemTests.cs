@@ -7,6 +7,7 @@ public sealed class ProblemTests
     [Theory]
     [InlineData("RUNN true", "unknown instruction RUNN; did you mean RUN?")]
     [InlineData("COYP a b", "did you mean COPY?")]
+    [InlineData("RUN\u00A0true", "invisible character U+00A0")]
     [InlineData("RUN", "RUN needs an argument")]
     [InlineData("COPY a", "needs a source and a destination")]
     [InlineData("COPY --frm=a a b", "COPY has no flag --frm")]
@@ -58,6 +59,7 @@ public sealed class ProblemTests
     [Theory]
     [InlineData("", "Dockerfile:1: the file has no FROM instruction")]
     [InlineData("\nRUN a\nRUN b\nFROM a", "Dockerfile:2: RUN needs a FROM before it")]
+    [InlineData("FROM a\rRUN b", "Dockerfile:1: lines end with CR alone; save the file with LF or CRLF")]
     [InlineData("FORM a\nRUN b", "Dockerfile:1: unknown instruction FORM; did you mean FROM?")]
     [InlineData("# escape=x\nFROM a", "Dockerfile:1: the escape character must be \\ or `, not x")]
     [InlineData(

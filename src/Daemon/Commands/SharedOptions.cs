@@ -90,6 +90,8 @@ sealed partial class SharedOptions
 
     readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "log more" };
 
+    readonly BuildOptions _builds = new();
+
     public SharedOptions() => _logFormat.AcceptOnlyFromAmong("text", "json");
 
     public void AddTo(Command command, bool joins = true)
@@ -101,6 +103,7 @@ sealed partial class SharedOptions
 
         foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
+        _builds.AddTo(command);
     }
 
     /// <exception cref="StartException">An option makes no sense.</exception>
@@ -124,6 +127,8 @@ sealed partial class SharedOptions
             SystemReserved = parsed.GetValue(_reserved) is var reserved && SystemReserve.ProblemOf(reserved ?? "") is { } unread ? throw new StartException($"--system-reserved: {unread}") : reserved ?? "",
             InsecureRegistries = parsed.GetValue(_insecure) ?? [],
             ImageGcHighPercent = parsed.GetValue(_imageGc) is var percent and >= 1 and <= 100 ? percent : throw new StartException($"--image-gc-high-threshold {parsed.GetValue(_imageGc)} is no share of a disk; choose 1 to 100"),
+            BuildCacheBytes = _builds.CacheBytes(parsed),
+            BuildMemoryBytes = _builds.MemoryBytes(parsed),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
             CniConfigurations = parsed.GetValue(_cniConfigurations) is { } configurations ? Path.GetFullPath(configurations) : null,
             CniPlugins = [.. (parsed.GetValue(_cniPlugins) ?? []).Select(Path.GetFullPath)],

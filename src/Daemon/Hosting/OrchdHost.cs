@@ -176,6 +176,8 @@ static partial class OrchdHost
         Taints = settings.Taints,
         SystemReserved = settings.SystemReserved,
         ImageGcHighPercent = settings.ImageGcHighPercent,
+        BuildCacheBytes = settings.BuildCacheBytes,
+        BuildMemoryBytes = settings.BuildMemoryBytes,
         EvictionHard = settings.EvictionHard,
         CniConfigurations = settings.CniConfigurations,
         CniPlugins = settings.CniPlugins,

@@ -77,6 +77,10 @@ sealed record ServerSettings
     /// <summary>Unused images are removed when their disk is fuller than this, in percent.</summary>
     public int ImageGcHighPercent { get; init; } = 85;
 
+    public long? BuildCacheBytes { get; init; }
+
+    public long? BuildMemoryBytes { get; init; }
+
     /// <summary>How long a stop waits for this node's pods to be replaced elsewhere; null for a stop that leaves them running.</summary>
     public TimeSpan? DrainPatience { get; init; }
 

@@ -22,7 +22,7 @@ public sealed class ModeChange
             {
                 var length = clause.AsSpan(at + 1).IndexOfAny("+-=");
                 var permissions = length < 0 ? clause[(at + 1)..] : clause.Substring(at + 1, length);
-                var isValid = permissions is "u" or "g" or "o" || !permissions.AsSpan().ContainsAnyExcept("rwxXst");
+                var isValid = permissions is "u" or "g" or "o" || permissions.All("rwxXst".Contains);
                 if (clause[at] is not ('+' or '-' or '=') || !isValid)
                     throw Invalid(text);
                 _actions.Add((who, clause[at], permissions));

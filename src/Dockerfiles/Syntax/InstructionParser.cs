@@ -46,7 +46,7 @@ static class InstructionParser
     {
         var (keyword, afterKeyword) = Split(text);
         if (!FlagsByKeyword.TryGetValue(keyword, out var known))
-            throw new InstructionException($"unknown instruction {Words.First(text).First}{Suggestion(keyword)}");
+            throw Unknown(Words.First(text).First);
         var (flags, rest) = Words.Flags(afterKeyword, escape);
         if (rest.Length == 0 && keyword is not ("CMD" or "ENTRYPOINT"))
             throw new InstructionException($"{keyword} needs an argument");
@@ -173,10 +173,18 @@ static class InstructionParser
         return instruction;
     }
 
-    static string Suggestion(string word) =>
-        FlagsByKeyword.Keys.FirstOrDefault(keyword => IsNear(keyword, word)) is { } near
-            ? $"; did you mean {near}?"
-            : "";
+    static InstructionException Unknown(string word)
+    {
+        var invisible = word.FirstOrDefault(letter =>
+            char.IsControl(letter) || char.IsWhiteSpace(letter) || letter is '\u200B' or '\uFEFF'
+        );
+        if (invisible != '\0')
+            return new(
+                $"the instruction's name contains the invisible character U+{(int)invisible:X4}; retype the line"
+            );
+        var near = FlagsByKeyword.Keys.FirstOrDefault(keyword => IsNear(keyword, word.ToUpperInvariant()));
+        return new($"unknown instruction {word}{(near is null ? "" : $"; did you mean {near}?")}");
+    }
 
     // One letter added, dropped or changed, or two swapped.
     static bool IsNear(string one, string other)

@@ -124,7 +124,7 @@ sealed class BuildCache
                 Tree.Delete(left);
             var entries = ((string[])[Layers, Files, Mounts])
                 .SelectMany(part => new DirectoryInfo(part).EnumerateFileSystemInfos())
-                .Select(entry => (Path: entry.FullName, Used: entry.LastWriteTimeUtc, Bytes: BytesOf(entry)))
+                .Select(entry => Describe(entry, limitBytes))
                 .ToList();
             var total = entries.Sum(entry => entry.Bytes);
             if (total <= limitBytes && !isDiskShort())
@@ -159,6 +159,19 @@ sealed class BuildCache
         return true;
     }
 
+    (string Path, DateTime Used, long Bytes) Describe(FileSystemInfo entry, long limitBytes)
+    {
+        try
+        {
+            return (entry.FullName, entry.LastWriteTimeUtc, BytesOf(entry));
+        }
+        catch (IOException)
+        {
+            // What can't be measured, such as a tree deeper than any path, is evicted first.
+            return (entry.FullName, DateTime.MinValue, limitBytes + 1);
+        }
+    }
+
     long BytesOf(FileSystemInfo entry)
     {
         if (entry is FileInfo file)
@@ -186,12 +199,7 @@ sealed class BuildCache
 
     static long Measure(string directory)
     {
-        EnumerationOptions all = new()
-        {
-            RecurseSubdirectories = true,
-            AttributesToSkip = FileAttributes.ReparsePoint,
-            MaxRecursionDepth = 100,
-        };
+        EnumerationOptions all = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
         return BlockBytes
             + new FileSystemEnumerable<long>(directory, static (ref entry) => entry.Length + BlockBytes, all).Sum();
     }

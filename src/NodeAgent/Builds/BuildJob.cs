@@ -2,6 +2,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.NodeAgent.Builds.Running;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
 
@@ -13,6 +14,7 @@ sealed class BuildJob(
     Workspace workspace,
     CacheLease cache,
     BuildSandbox sandbox,
+    KeyedLock<string> locks,
     CancellationToken cancel
 )
 {
@@ -52,23 +54,32 @@ sealed class BuildJob(
         return found;
     }
 
-    /// <summary>Runs a change on a snapshot and keeps what it changed.</summary>
-    public CachedLayer Commit(string key, Snapshot parent, Action<DiskTree> change)
+    /// <summary>A build that needs a step which another is running waits for that result.</summary>
+    /// <param name="create">Returns the directory with the step's changes.</param>
+    public CachedLayer FindOrCreate(string key, Func<string> create)
     {
-        string changes;
-        using (var overlay = workspace.Mount(parent))
-        {
-            change(overlay.Tree);
-            changes = overlay.Changes;
-        }
-
-        return Commit(key, changes);
-    }
-
-    public CachedLayer Commit(string key, string changes)
-    {
-        var layer = cache.AddLayer(changes, workspace);
+        using var turn = Lock(key, "the same step of another build");
+        if (Find(key) is { } found)
+            return found;
+        var layer = cache.AddLayer(create(), workspace);
         cache.SetKey(key, layer, workspace);
         return layer;
+    }
+
+    /// <summary>Runs a change on a snapshot. Returns the directory with what it changed.</summary>
+    public string Change(Snapshot parent, Action<DiskTree> change)
+    {
+        using var overlay = workspace.Mount(parent);
+        change(overlay.Tree);
+        return overlay.Changes;
+    }
+
+    /// <summary>Excludes the user's other builds on this node.</summary>
+    public IDisposable Lock(string name, string what)
+    {
+        var acquiring = locks.AcquireAsync(CacheKey.Of(start.User, name), cancel);
+        if (!acquiring.IsCompleted)
+            _ = channel.SendAsync(new BuildReply { Note = $"waiting for {what}" }); // a failure must not leak the lock
+        return acquiring.GetAwaiter().GetResult();
     }
 }

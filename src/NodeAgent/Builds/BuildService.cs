@@ -26,7 +26,7 @@ sealed partial class BuildService(
     static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(10);
 
     readonly SemaphoreSlim _turns = new(MaxBuilds);
-    readonly KeyedLock<string> _lockedCaches = new();
+    readonly KeyedLock<string> _locks = new();
     readonly BuildDisk _disk = new(options);
     readonly List<Workspace> _abandoned = Workspace.Found(options);
     readonly List<LocalImage> _baseImages = [];
@@ -108,9 +108,7 @@ sealed partial class BuildService(
         var building = OnOwnThread(() => Build(channel, workspace, sandbox, stop.Token));
         try
         {
-            if (await _disk.WatchAsync(building, _cache.Value, time) is not { } full)
-                return await building;
-            return full;
+            return await _disk.WatchAsync(building, _cache.Value, time) ?? await building;
         }
         finally
         {
@@ -129,12 +127,8 @@ sealed partial class BuildService(
             LogBuild(log, workspace.Id, start.User, start.Tags);
             BlobStore blobs = new(Path.Combine(options.DataDirectory, "images"));
             using CacheLease cache = new(_cache.Value, start.User);
-            new ImageBuild(
-                new BuildJob(options, start, channel, workspace, cache, sandbox, cancel),
-                Fetch,
-                blobs,
-                _lockedCaches
-            ).Run();
+            BuildJob job = new(options, start, channel, workspace, cache, sandbox, _locks, cancel);
+            new ImageBuild(job, Fetch, blobs).Run();
             return null;
 
             BaseImage Fetch(string name)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;

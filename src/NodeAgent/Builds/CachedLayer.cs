@@ -1,20 +1,12 @@
 using System.Globalization;
-using System.IO.Compression;
-using System.Security.Cryptography;
 using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>A layer as an image refers to it.</summary>
-sealed record LayerBlob(Digest Digest, long SizeBytes, Digest DiffId);
-
 /// <summary>The result of one step in the build cache. It never changes, and its id is never used again.</summary>
 sealed record CachedLayer(string Directory)
 {
-    /// <summary>Level 1 of zlib-ng compresses poorly, and the usual 6 takes three times as long.</summary>
-    static readonly ZLibCompressionOptions Compression = new() { CompressionLevel = 2 };
-
     public string Id => Path.GetFileName(Directory);
 
     /// <summary>What the step changed, as an overlay's upper directory.</summary>
@@ -38,30 +30,16 @@ sealed record CachedLayer(string Directory)
             : null;
 
     /// <summary>Archives, compresses and hashes it in one pass. Two builds that do so at once write the same bytes.</summary>
-    public LayerBlob Export(Workspace workspace, CancellationToken cancel)
+    public LayerBlob Export(Workspace workspace, ImageLimits limits, CancellationToken cancel)
     {
         var (blobFile, digestsFile) = (workspace.NewPath(), workspace.NewPath());
-        using var tarHash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        using var blobHash = SHA256.Create();
-        using (CryptoStream hashed = new(File.Create(blobFile, 128 << 10), blobHash, CryptoStreamMode.Write))
-        using (GZipStream gzip = new(hashed, Compression))
+        LayerBlob blob;
+        using (LayerOutput output = new(blobFile, limits))
         {
-            LayerTar tar = new(
-                bytes =>
-                {
-                    tarHash.AppendData(bytes);
-                    gzip.Write(bytes);
-                },
-                cancel
-            );
-            tar.WriteAll(new DiskTree(Files));
+            new LayerTar(output, limits, cancel).WriteAll(new DiskTree(Files));
+            blob = output.Finish();
         }
 
-        LayerBlob blob = new(
-            Digest.FromHash(blobHash.Hash),
-            new FileInfo(blobFile).Length,
-            Digest.FromHash(tarHash.GetHashAndReset())
-        );
         File.WriteAllLines(digestsFile, [$"{blob.Digest}", $"{blob.SizeBytes}", $"{blob.DiffId}"]);
         File.Move(blobFile, BlobFile, overwrite: true);
         File.Move(digestsFile, DigestsFile, overwrite: true);

@@ -12,7 +12,7 @@ sealed class CopySteps(BuildJob job)
     public CachedLayer Workdir(WorkdirStep step, Snapshot parent)
     {
         var key = CacheKey.Of(parent.Id, "WORKDIR", step.Path, step.User);
-        return job.Find(key) ?? job.Commit(key, parent, Create);
+        return job.FindOrCreate(key, () => job.Change(parent, Create));
 
         void Create(DiskTree rootfs)
         {
@@ -41,21 +41,21 @@ sealed class CopySteps(BuildJob job)
         if (selections.Count == 0)
             job.Channel.Note("no file matches");
         var key = CacheKey.Of(definition, "files", Selection.Fingerprint(selections));
-        var layer = job.Find(key) ?? Write(key, step, selections, parent);
+        var layer = job.FindOrCreate(key, () => Write(step, selections, parent));
         if (quickKey is not null)
             job.Cache.SetKey(quickKey, layer, job.Workspace);
         return layer;
     }
 
-    CachedLayer Write(string key, CopyStep step, List<Selection> selections, Snapshot parent)
+    string Write(CopyStep step, List<Selection> selections, Snapshot parent)
     {
         Selection.FetchContents(selections);
         if (!step.Link)
-            return job.Commit(key, parent, rootfs => WriteTo(rootfs, OwnerOf(step.Chown, rootfs)));
+            return job.Change(parent, rootfs => WriteTo(rootfs, OwnerOf(step.Chown, rootfs)));
         using var users = step.Chown is null ? null : job.Workspace.Mount(parent);
         var alone = job.Workspace.NewTree();
         WriteTo(alone, OwnerOf(step.Chown, users?.Tree ?? alone));
-        return job.Commit(key, alone.Root);
+        return alone.Root;
 
         void WriteTo(DiskTree tree, (uint, uint)? owner) =>
             new FileCopy(new TreeWriter(tree, owner, step.Chmod), job.Options.ImageLimits, job.Cancel).Run(

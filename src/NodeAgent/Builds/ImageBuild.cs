@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles;
 using Orchestrator.Dockerfiles.Planning;
+using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
@@ -10,12 +11,7 @@ namespace Orchestrator.NodeAgent.Builds;
 /// <summary>One build from its Dockerfile to the upload: plans, runs the stages in order, and serves the result's blobs.</summary>
 /// <param name="fetch">Has an image on the node until the build ends.</param>
 /// <param name="baseBlobs">Where the layers of those images are.</param>
-sealed class ImageBuild(
-    BuildJob job,
-    Func<string, BaseImage> fetch,
-    BlobStore baseBlobs,
-    KeyedLock<string> lockedCaches
-)
+sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore baseBlobs)
 {
     /// <summary>Below the size at which the runtime puts an array on the large object heap.</summary>
     const int ChunkBytes = 64 << 10;
@@ -34,7 +30,7 @@ sealed class ImageBuild(
         if (snapshot.Directories.IsEmpty)
         {
             // Runtimes need at least one layer.
-            var empty = job.Cache.FindLayer("empty") ?? job.Commit("empty", job.Workspace.NewTree().Root);
+            var empty = job.FindOrCreate("empty", () => job.Workspace.NewTree().Root);
             snapshot = snapshot with { History = snapshot.History.Add(new HistoryEntry("", empty, IsEmpty: false)) };
         }
 
@@ -103,7 +99,7 @@ sealed class ImageBuild(
                 continue;
             var layer = AtLine(step.Line, () => step switch
                 {
-                    RunStep run => new RunSteps(job, lockedCaches).Run(run, snapshot),
+                    RunStep run => new RunSteps(job).Run(run, snapshot),
                     CopyStep copy => new CopySteps(job).Copy(copy, snapshot),
                     WorkdirStep workdir => new CopySteps(job).Workdir(workdir, snapshot),
                     _ => null,
@@ -127,7 +123,7 @@ sealed class ImageBuild(
             job.Cache.BeginWrite();
         }
 
-        // Half of the processors, rounded up, stay with the node's pods.
+        // A large machine keeps half of its processors for its pods.
         using SemaphoreSlim turns = new(Math.Max(2, Environment.ProcessorCount / 2));
         var exports = layers.Select(async layer =>
         {
@@ -137,7 +133,7 @@ sealed class ImageBuild(
             try
             {
                 return await BuildService.OnOwnThread(() =>
-                    AtLine(_lines.GetValueOrDefault(layer), () => layer.Export(job.Workspace, job.Cancel))
+                    AtLine(_lines.GetValueOrDefault(layer), () => layer.Export(job.Workspace, Limits, job.Cancel))
                 );
             }
             finally

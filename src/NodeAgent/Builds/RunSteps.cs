@@ -7,14 +7,13 @@ using Orchestrator.NodeAgent.Builds.Running;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Pressure;
-using Orchestrator.Oci;
+using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Builds;
 
 /// <summary>Carries out RUN.</summary>
-/// <param name="lockedCaches">Shared by the builds of a node.</param>
-sealed class RunSteps(BuildJob job, KeyedLock<string> lockedCaches)
+sealed class RunSteps(BuildJob job)
 {
     const int Killed = 128 + 9;
 
@@ -33,7 +32,7 @@ sealed class RunSteps(BuildJob job, KeyedLock<string> lockedCaches)
             CacheKey.Of(step.Script ?? "", step.User, step.WorkingDirectory),
             CacheKey.Of(step.Mounts.SelectMany(mount => Describe(mount, bound.GetValueOrDefault(mount))))
         );
-        return job.Find(key) ?? job.Commit(key, parent, rootfs => Execute(step, rootfs, bound));
+        return job.FindOrCreate(key, () => job.Change(parent, rootfs => Execute(step, rootfs, bound)));
     }
 
     bool HasNetwork(RunStep step) => step.HasNetwork && !job.Start.NoNetwork;
@@ -61,30 +60,21 @@ sealed class RunSteps(BuildJob job, KeyedLock<string> lockedCaches)
         try
         {
             // In one order, so that two builds can't wait for each other.
-            foreach (
-                var id in step
-                    .Mounts.Where(mount => mount.IsLocked)
-                    .Select(mount => mount.Id)
-                    .Distinct()
-                    .Order(StringComparer.Ordinal)
-            )
-                held.Add(
-                    lockedCaches.AcquireAsync(CacheKey.Of(job.Start.User, id), job.Cancel).GetAwaiter().GetResult()
-                );
+            var locked = step.Mounts.Where(mount => mount.IsLocked).Select(mount => mount.Id).Distinct();
+            foreach (var id in locked.Order(StringComparer.Ordinal))
+                held.Add(job.Lock($"cache {id}", $"the cache {id}, which another build is using"));
             var network = HasNetwork(step) ? job.Sandbox.Connect(job.Cancel) : null;
             RunMounts mounts = new(rootfs);
             foreach (var file in job.Sandbox.WriteEtc(job.Start.Hosts))
                 mounts.Bind(file.Source, file.Destination, file.ReadOnly);
             if (step.Script is { } script)
-                mounts.Bind(
-                    NewFile(
-                        ByteString.CopyFromUtf8(script),
-                        new RunMount(MountType.Bind, "") { Mode = 0b111_101_101 },
-                        job.Workspace.NewPath()
-                    ),
-                    RunStep.ScriptPath,
-                    isReadOnly: true
-                );
+            {
+                var file = job.Workspace.NewPath();
+                File.WriteAllText(file, script);
+                File.SetUnixFileMode(file, (UnixFileMode)0b111_101_101);
+                mounts.Bind(file, RunStep.ScriptPath, isReadOnly: true);
+            }
+
             foreach (var mount in step.Mounts)
                 Add(mounts, mount, bound.GetValueOrDefault(mount), held);
             RunConfig config = new(step, rootfs.Root, ImageUser.Resolve(rootfs.Root, step.User), mounts)
@@ -164,20 +154,17 @@ sealed class RunSteps(BuildJob job, KeyedLock<string> lockedCaches)
 
         if (mount.Variable is { } name)
             mounts.Variables.Add($"{name}={secret.ToStringUtf8()}");
-        if (mount.Target.Length > 0)
-            mounts.Bind(NewFile(secret, mount, job.Workspace.NewRunPath()), mount.Target, isReadOnly: true);
-    }
-
-    static string NewFile(ByteString content, RunMount mount, string path)
-    {
-        File.WriteAllBytes(path, content.Span);
-        SetOwnerAndMode(path, mount);
-        return path;
+        if (mount.Target.Length == 0)
+            return;
+        var file = job.Workspace.NewRunPath();
+        File.WriteAllBytes(file, secret.Span);
+        SetOwnerAndMode(file, mount);
+        mounts.Bind(file, mount.Target, isReadOnly: true);
     }
 
     static void SetOwnerAndMode(string path, RunMount mount)
     {
-        Syscalls.SyscallException.Check(Syscalls.Libc.Lchown(path, mount.Uid, mount.Gid), "lchown", path);
+        SyscallException.Check(Libc.Lchown(path, mount.Uid, mount.Gid), "lchown", path);
         File.SetUnixFileMode(path, (UnixFileMode)mount.Mode);
     }
 

@@ -3,7 +3,10 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using ARSoft.Tools.Net;
+using ARSoft.Tools.Net.Dns;
 using Orchestrator.Dockerfiles.Planning;
+using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking;
 
 namespace Orchestrator.NodeAgent.Builds;
@@ -65,7 +68,10 @@ static class UrlDownload
         }
         catch (HttpRequestException failure)
         {
-            throw new BuildException($"{shown} can't be downloaded: {failure.GetBaseException().Message}");
+            var hint = download.Url.IsLoopback
+                ? "; a build has its own loopback, so use the server's real address"
+                : "";
+            throw new BuildException($"{shown} can't be downloaded: {failure.GetBaseException().Message}{hint}");
         }
         catch (OperationCanceledException) when (!job.Cancel.IsCancellationRequested)
         {
@@ -95,10 +101,7 @@ static class UrlDownload
         CancellationToken cancel
     )
     {
-        var addresses = await Dns.GetHostAddressesAsync(
-            job.Start.Hosts.GetValueOrDefault(server.Host, server.Host),
-            cancel
-        );
+        var addresses = await ResolveAsync(job.Start.Hosts.GetValueOrDefault(server.Host, server.Host), job, cancel);
         var socket = network.Run(() => new Socket(SocketType.Stream, ProtocolType.Tcp));
         try
         {
@@ -112,5 +115,21 @@ static class UrlDownload
             socket.Dispose();
             throw;
         }
+    }
+
+    static async Task<IPAddress[]> ResolveAsync(string host, BuildJob job, CancellationToken cancel)
+    {
+        const int TimeoutMilliseconds = 5000;
+        if (
+            !host.EndsWith($".{ServiceNetwork.Domain}", StringComparison.OrdinalIgnoreCase)
+            || job.Sandbox.NameServer is not { } server
+        )
+            return await Dns.GetHostAddressesAsync(host, cancel);
+        var response = await new DnsClient(server, TimeoutMilliseconds).ResolveAsync(
+            DomainName.Parse(host),
+            token: cancel
+        );
+        IPAddress[] addresses = [.. (response?.AnswerRecords ?? []).OfType<ARecord>().Select(record => record.Address)];
+        return addresses.Length > 0 ? addresses : throw new SocketException((int)SocketError.HostNotFound);
     }
 }

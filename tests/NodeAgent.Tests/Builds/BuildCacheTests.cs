@@ -65,6 +65,18 @@ public sealed class BuildCacheTests : IDisposable
         Assert.False(Directory.Exists(mount));
     }
 
+    [Fact]
+    public async Task An_entry_that_is_too_deep_to_measure_is_evicted_alone()
+    {
+        Add("layer");
+        string mount;
+        using (CacheLease build = new(_cache, "user"))
+            mount = build.UseMount("m", _workspace, path => Directory.CreateDirectory(path));
+        await Given.RunAsync("mkdir", "-p", Path.Join([mount, .. Enumerable.Repeat(new string('d', 200), 25)]));
+        _cache.Trim(2 * LayerBytes, static () => false);
+        Assert.Equal((false, true), (Directory.Exists(mount), Has("layer")));
+    }
+
     [Theory]
     [InlineData("boot-1", true)]
     [InlineData("boot-2", false)]

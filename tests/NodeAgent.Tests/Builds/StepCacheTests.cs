@@ -32,6 +32,16 @@ public sealed class StepCacheTests(BuildAgent node) : IClassFixture<BuildAgent>
     }
 
     [Fact]
+    public async Task Builds_at_the_same_time_run_a_common_step_once()
+    {
+        var builds = await Task.WhenAll(
+            Enumerable.Range(0, 6).Select(_ => new TestBuild(node.Agent, _build.Start.User).RunAsync(Random))
+        );
+        Assert.Equal(5, builds.Sum(build => build.Succeeded().Cached));
+        Assert.Single(builds.Select(build => Convert.ToHexString(build.Manifest)).Distinct());
+    }
+
+    [Fact]
     public async Task Users_share_no_layers_files_or_cache_mounts()
     {
         string[] steps = ["COPY a /", "RUN --mount=type=cache,target=/c echo x >>/c/log && cp /c/log /log"];

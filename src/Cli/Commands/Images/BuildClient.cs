@@ -42,6 +42,10 @@ static class BuildClient
         {
             throw new CliException("the server is of a release that can't build images; upgrade it");
         }
+        catch (UnauthorizedAccessException unreadable)
+        {
+            throw new CliException($"{unreadable.Message} If the image does not need it, add it to .dockerignore.");
+        }
         finally
         {
             Save(hashes, progress);

@@ -96,7 +96,7 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
         }
         catch (AggregateException failed) when (failed.InnerException is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(failed.InnerException.Message);
+            System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(failed.InnerException);
         }
 
         return entries;

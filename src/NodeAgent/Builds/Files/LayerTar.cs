@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Orchestrator.Dockerfiles.Paths;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds.Files;
 
@@ -8,7 +9,7 @@ namespace Orchestrator.NodeAgent.Builds.Files;
 /// Writes an overlay's upper directory as a layer (image-spec, layer.md; pax(1)). The framework's TarWriter can't write
 /// binary attributes such as security.capability, and names its headers by the process id.
 /// </summary>
-sealed class LayerTar(Action<ReadOnlySpan<byte>> write, CancellationToken cancel)
+sealed class LayerTar(LayerOutput output, ImageLimits limits, CancellationToken cancel)
 {
     const int BlockBytes = 512;
     const int NameBytes = 100;
@@ -18,6 +19,7 @@ sealed class LayerTar(Action<ReadOnlySpan<byte>> write, CancellationToken cancel
 
     readonly Dictionary<(ulong, ulong), string> _hardLinks = [];
     readonly byte[] _buffer = new byte[128 << 10];
+    int _entries;
 
     public void WriteAll(DiskTree layer)
     {
@@ -39,7 +41,7 @@ sealed class LayerTar(Action<ReadOnlySpan<byte>> write, CancellationToken cancel
                 WriteMarker($"{path}/.wh..wh..opq");
         }
 
-        write(Zeros);
+        output.Write(Zeros);
     }
 
     void WriteMarker(string path) => WriteHeaders(path, '0', new FileEntry(path, FileType.Regular, 0));
@@ -70,28 +72,33 @@ sealed class LayerTar(Action<ReadOnlySpan<byte>> write, CancellationToken cancel
             cancel.ThrowIfCancellationRequested();
             var piece = _buffer.AsSpan(0, (int)Math.Min(left, _buffer.Length));
             content.ReadExactly(piece);
-            write(piece);
+            if (left == entry.SizeBytes)
+                output.BeginFile(entry.SizeBytes, piece);
+            output.Write(piece);
         }
 
+        output.EndFile();
         Pad(entry.SizeBytes);
     }
 
     void WriteHeaders(string path, char type, FileEntry entry)
     {
+        if (++_entries > limits.Entries)
+            throw new BuildException($"the layer has more than {limits.Entries} files; split the step");
         List<KeyValuePair<string, byte[]>> records = [];
         var header = Header(path, type, entry, records);
         records.AddRange(entry.Xattrs.Select(xattr => KeyValuePair.Create("SCHILY.xattr." + xattr.Key, xattr.Value)));
         if (records.Count > 0)
         {
             byte[] extension = [.. records.SelectMany(record => PaxRecord(record.Key, record.Value))];
-            write(
+            output.Write(
                 Header("PaxHeader", 'x', new FileEntry("", FileType.Regular, 0) { SizeBytes = extension.Length }, [])
             );
-            write(extension);
+            output.Write(extension);
             Pad(extension.Length);
         }
 
-        write(header);
+        output.Write(header);
     }
 
     /// <param name="overflow">Gets the values that do not fit their fields.</param>
@@ -141,5 +148,5 @@ sealed class LayerTar(Action<ReadOnlySpan<byte>> write, CancellationToken cancel
         return [.. Encoding.ASCII.GetBytes($"{length}"), .. rest];
     }
 
-    void Pad(long written) => write(Zeros.AsSpan(0, (int)((BlockBytes - (written % BlockBytes)) % BlockBytes)));
+    void Pad(long written) => output.Write(Zeros.AsSpan(0, (int)((BlockBytes - (written % BlockBytes)) % BlockBytes)));
 }

@@ -28,6 +28,8 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
 
     public string Cgroup => $"{options.CgroupRoot}/{workspace.Id}";
 
+    public System.Net.IPAddress? NameServer => network.NameServer;
+
     /// <summary>The pod whose network settings a step has.</summary>
     public Pod Pod { get; } =
         new()
