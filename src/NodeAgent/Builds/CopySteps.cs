@@ -108,7 +108,7 @@ sealed class CopySteps(BuildJob job)
         }
         catch (ImageException unknown)
         {
-            throw new BuildException($"the owner {text} is unknown: {unknown.Message}");
+            throw new BuildException($"{text} can't own files of this image: {unknown.Message.Split(": ", 2)[^1]}");
         }
     }
 }

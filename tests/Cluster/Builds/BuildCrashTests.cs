@@ -49,7 +49,7 @@ public sealed class BuildCrashTests
 
         bool IsClean() =>
             host.Containers().Count == 0
-            && Directory.GetDirectories($"{host.DataDirectory}/builds/work").Length == 0
+            && Directory.GetDirectories($"{host.DataDirectory}/agent/builds/work").Length == 0
             && Directory.GetDirectories($"{host.RunDirectory}/builds").Length == 0;
     }
 }

@@ -42,6 +42,11 @@ static class BuildClient
         {
             throw new CliException("the server is of a release that can't build images; upgrade it");
         }
+        catch (RpcException failure)
+            when (ClusterConnection.IsLost(failure) && failure.Status.DebugException is not null)
+        {
+            throw new CliException("the connection to the server was lost; build again, finished steps are cached");
+        }
         catch (UnauthorizedAccessException unreadable)
         {
             throw new CliException($"{unreadable.Message} If the image does not need it, add it to .dockerignore.");

@@ -50,6 +50,7 @@ static class ArchiveExtraction
         }
 
         archive.Finish();
+        writer.Finish();
 
         string Place(string name)
         {

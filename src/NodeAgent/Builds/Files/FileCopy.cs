@@ -21,7 +21,13 @@ sealed class FileCopy(TreeWriter writer, ImageLimits limits, CancellationToken c
                 && top.Type == FileType.Regular
                 && ArchiveExtraction.IsArchive(tree.ContentOf(top), limits)
             )
-                ArchiveExtraction.Run(tree.ContentOf(top), writer, writer.EnsureDirectory(destination), limits, cancel);
+                ArchiveExtraction.Run(
+                    tree.ContentOf(top),
+                    writer.ForArchive(),
+                    writer.EnsureDirectory(destination),
+                    limits,
+                    cancel
+                );
             else if (intoDirectory || writer.Target.Find(writer.Target.Resolve(destination)) is { IsDirectory: true })
                 CopyOne(tree, top, PosixPath.Join(writer.EnsureDirectory(destination), selection.Name));
             else if (selections.Count > 1)

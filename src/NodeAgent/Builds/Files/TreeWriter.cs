@@ -12,6 +12,9 @@ sealed class TreeWriter(DiskTree tree, (uint Uid, uint Gid)? owner, ModeChange? 
 
     public DiskTree Target => tree;
 
+    /// <summary>As in BuildKit, an archive's entries keep their modes.</summary>
+    public TreeWriter ForArchive() => new(tree, owner, null);
+
     /// <summary>Creates what is missing of a directory and its parents. Returns its resolved path.</summary>
     public string EnsureDirectory(string path)
     {
