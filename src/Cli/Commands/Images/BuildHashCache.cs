@@ -12,6 +12,10 @@ sealed class BuildHashCache
 {
     const string Format = "orch-build-hashes-1";
 
+    /// <summary>The files of contexts that are no longer built would pile up, as on a CI machine.</summary>
+    static readonly TimeSpan Retention = TimeSpan.FromDays(30);
+
+    readonly string _directory;
     readonly string _file;
     readonly ConcurrentDictionary<string, (Stamp Stamp, byte[] Hash)> _files = new(StringComparer.Ordinal);
     readonly string _context;
@@ -19,7 +23,7 @@ sealed class BuildHashCache
 
     public BuildHashCache(string cacheDirectory, string context)
     {
-        _context = context;
+        (_directory, _context) = (cacheDirectory, context);
         _file = Path.Combine(
             cacheDirectory,
             Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(context)))
@@ -70,7 +74,13 @@ sealed class BuildHashCache
         if (!_hasChanged)
             return;
         var ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        Directory.CreateDirectory(Path.GetDirectoryName(_file) ?? "/", ownerOnly);
+        var stale = TimeProvider.System.GetUtcNow().UtcDateTime - Retention;
+        foreach (var other in Directory.CreateDirectory(_directory, ownerOnly).GetFiles())
+        {
+            if (other.LastWriteTimeUtc < stale)
+                other.Delete();
+        }
+
         var beside = $"{_file}.{Path.GetRandomFileName()}";
         using (BinaryWriter writer = new(File.Create(beside)))
         {

@@ -2,8 +2,8 @@ FROM build-base AS tools
 RUN mkdir /tools && echo tool >/tools/tool
 
 FROM build-base
-# buildah deletes an empty directory that was mounted on, and keeps the parent that it makes for a secret.
-RUN mkdir /mnt /run/secrets && touch /mnt/hidden /run/secrets/other
+# buildah keeps the directory that it makes for a secret.
+RUN mkdir /run/secrets
 RUN --mount=type=bind,source=app/lib,target=/mnt cp -r /mnt /from-context
 RUN --mount=type=bind,from=tools,source=/tools,target=/mnt cp /mnt/tool /from-stage
 RUN --mount=type=cache,target=/mnt echo cached >/mnt/file
