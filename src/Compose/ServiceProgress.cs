@@ -7,9 +7,11 @@ namespace Orchestrator.Compose;
 
 /// <summary>How far a service is after <c>up</c>.</summary>
 /// <param name="IsStarted">All its pods are of the new revision and have run.</param>
-/// <param name="IsReady">They are healthy, or have completed.</param>
-public sealed record ServiceProgress(string Text, bool IsStarted = false, bool IsReady = false)
+public sealed record ServiceProgress(string Text, bool IsStarted = false)
 {
+    /// <summary>Services often exit a few times until their database accepts connections.</summary>
+    const int MaxRestarts = 5;
+
     static readonly string[] StartErrors =
     [
         "ErrImagePull",
@@ -21,17 +23,23 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false, bool I
         "RunContainerError",
     ];
 
-    /// <summary>Services often exit a few times until their database accepts connections.</summary>
-    const int MaxRestarts = 4;
-
     /// <summary>If it stays like this for so long, it has failed; null while it makes progress.</summary>
     public TimeSpan? FailsAfter { get; init; }
 
-    /// <param name="pods">Those of the workload's service, without the ones that it replaces.</param>
-    public static ServiceProgress Of(ConvertedService service, Resource? workload, IEnumerable<Pod> pods)
+    /// <summary>If it stays like this for so long, it is ready; null if it is not.</summary>
+    public TimeSpan? ReadyAfter { get; init; }
+
+    /// <param name="pods">All of the service's.</param>
+    /// <param name="replaced">The workload before a change that gives it new pods, and the uids of its pods then.</param>
+    public static ServiceProgress Of(
+        ConvertedService service,
+        Resource? workload,
+        IEnumerable<Pod> pods,
+        (Resource? Workload, IReadOnlySet<string?> Pods)? replaced = null
+    )
     {
         if (workload is null)
-            return new("was deleted") { FailsAfter = TimeSpan.Zero };
+            return Failing("was deleted", 0);
         var own = pods.Where(pod =>
                 !pod.IsBeingDeleted()
                 && (workload is Job ? pod.Metadata.Controller()?.Uid == workload.Metadata.Uid : !pod.IsTerminal())
@@ -39,88 +47,115 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false, bool I
             .ToList();
         if (workload is Job job && job.IsFinished())
             return job.IsComplete()
-                ? new("completed", true, true)
-                : new($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}")
-                {
-                    FailsAfter = TimeSpan.Zero,
-                };
-        var (wanted, isCurrent, conditions) = workload switch
+                ? Ready("completed", 0)
+                : Failing($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}", 0);
+        if (workload is Deployment deployment && FailureOf(deployment) is { } failure)
+            return failure;
+        var (wanted, isCurrent) = RolloutOf(workload);
+        // Earlier pods count only if the rollout has ended with them, as when a change is taken back.
+        if (replaced is var (before, old) && !(isCurrent && VersionOf(before) != VersionOf(workload)))
+            own.RemoveAll(pod => old.Contains(pod.Metadata.Uid));
+        var all = own.ConvertAll(pod => OfPod(service, pod));
+        var isWhole = isCurrent && all.Count >= wanted;
+        var worst = all.Where(each => each.ReadyAfter is null).MinBy(each => each.FailsAfter ?? TimeSpan.MaxValue)
+            ?? (isWhole ? all.MaxBy(each => each.ReadyAfter) ?? Ready("has no pods", 0) : new("starting"));
+        return worst with { IsStarted = isWhole && all.TrueForAll(each => each.IsStarted) };
+    }
+
+    static ServiceProgress Ready(string text, int seconds) =>
+        new(text, true) { ReadyAfter = TimeSpan.FromSeconds(seconds) };
+
+    static ServiceProgress Failing(string text, int seconds) =>
+        new(text) { FailsAfter = TimeSpan.FromSeconds(seconds) };
+
+    /// <summary>A changed ConfigMap or Secret makes a revision, but no generation.</summary>
+    static (long?, string?) VersionOf(Resource? workload) =>
+        (workload?.Metadata.Generation, workload?.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Revision));
+
+    static (int Wanted, bool IsCurrent) RolloutOf(Resource workload) =>
+        workload switch
         {
             Deployment { Spec.Replicas: var count, Status: var status } => (
                 count ?? 1,
                 status.ObservedGeneration >= workload.Metadata.Generation
                     && status.UpdatedReplicas == count
-                    && status.Replicas == count,
-                status.Conditions
+                    && status.Replicas == count
             ),
             DaemonSet { Status: var status } => (
                 status.DesiredNumberScheduled,
                 status.ObservedGeneration >= workload.Metadata.Generation
-                    && status.UpdatedNumberScheduled == status.DesiredNumberScheduled,
-                status.Conditions
+                    && status.UpdatedNumberScheduled == status.DesiredNumberScheduled
             ),
-            _ => (1, true, []),
+            _ => (1, true),
         };
-        var isObserved =
-            workload is Deployment deployment && deployment.Status.ObservedGeneration >= workload.Metadata.Generation;
+
+    /// <summary>A missed deadline is none: the pods may wait for a long migration, and else they tell the reason.</summary>
+    static ServiceProgress? FailureOf(Deployment deployment)
+    {
+        var conditions = deployment.Status.Conditions;
+        if (!(deployment.Status.ObservedGeneration >= deployment.Metadata.Generation))
+            return null;
         if (
-            isObserved
-            && (
-                conditions.Find(DeploymentConditions.Progressing) is { Status: ConditionStatus.False }
-                    ? DeploymentConditions.Progressing
-                : conditions.IsTrue(DeploymentConditions.ReplicaFailure) ? DeploymentConditions.ReplicaFailure
-                : null
-            )
-                is { } type
+            conditions.Find(DeploymentConditions.Progressing) is { Status: ConditionStatus.False, Message: { } message }
+            && message.StartsWith("rolled back", StringComparison.Ordinal)
         )
-            return new($"failed: {conditions.Find(type)?.Message}") { FailsAfter = TimeSpan.Zero };
-        var all = own.ConvertAll(pod => OfPod(service, pod));
-        var isWhole = isCurrent && all.Count >= wanted;
-        var worst = all.OrderBy(each => each.FailsAfter ?? TimeSpan.MaxValue).FirstOrDefault(each => !each.IsReady)
-            ?? (isWhole ? all.FirstOrDefault() ?? new("has no replicas", true, true) : new("starting"));
-        return worst with { IsStarted = isWhole && all.TrueForAll(each => each.IsStarted) };
+            return Failing($"was {message}", 2);
+        return conditions.IsTrue(DeploymentConditions.ReplicaFailure)
+            ? Failing($"has no pod: {conditions.Find(DeploymentConditions.ReplicaFailure)?.Message}", 5)
+            : null;
     }
 
     static ServiceProgress OfPod(ConvertedService service, Pod pod)
     {
-        if (pod.Status.Conditions.Find(PodConditions.PodScheduled) is { Status: ConditionStatus.False } pending)
-            return pending.Reason == "SchedulingGated"
-                ? new(pending.Message ?? "waits")
-                : new($"fits no node: {pending.Message}") { FailsAfter = TimeSpan.FromSeconds(30) };
-        if (pod.Status.ContainerStatuses is not [var container, ..])
-            return new("starting");
-        var hasRun = container.State.Waiting is null || container.LastState.Terminated is not null;
-        if (container.State.Waiting is { } waiting && StartErrors.Contains(waiting.Reason))
-            return new($"can't start: {waiting.Message ?? waiting.Reason}") { FailsAfter = TimeSpan.FromSeconds(5) };
-        if (pod.Status.Phase == PodPhase.Succeeded || (container.Ready && !service.MustComplete))
-            return new(
-                pod.IsTerminal() ? "completed"
-                    : service.UnhealthyAfter is null ? "running"
-                    : "healthy",
-                true,
-                true
-            );
-        if (container.State.Running is null && hasRun)
+        if (
+            pod.Status.Conditions.Find(PodConditions.PodScheduled) is
+            { Status: ConditionStatus.False, Message: var why } pending
+        )
         {
-            var hint = ExitOf(pod).EndsWith(" 0", StringComparison.Ordinal)
-                ? "; it is restarted unless it has restart: \"no\""
-                : "";
-            return new($"exited{ExitOf(pod)}{hint}", true)
-            {
-                FailsAfter = container.RestartCount >= MaxRestarts ? TimeSpan.Zero : null,
-            };
+            return pending.Reason != "SchedulingGated" ? Failing($"fits no node: {why}", 30)
+                : why?.Contains("is not there", StringComparison.Ordinal) == true ? Failing(why, 10)
+                : new(why ?? "waits");
         }
 
-        if (!hasRun)
+        if (pod.Status.ContainerStatuses is not [var container, ..])
+            return new("starting");
+        if (container.State.Waiting is { } waiting && StartErrors.Contains(waiting.Reason))
+            return Failing($"can't start: {waiting.Message ?? waiting.Reason}", 5);
+        if (pod.Status.Phase == PodPhase.Succeeded)
+            return Ready("completed", 0);
+        if (container.State.Running is not null)
+            return OfRunning(service, container);
+        if (EndOf(pod) is not { } end)
             return new(container.State.Waiting?.Message is [_, ..] message ? $"starting: {message}" : "starting");
-        return service.UnhealthyAfter is { } patience && !service.MustComplete
-            ? new("running, not healthy", true) { FailsAfter = patience }
-            : new("running", true);
+        if (end.Reason == "StartError")
+            return Failing($"can't start: {end.Message}", 0);
+        var hint = end.ExitCode == 0 ? ", and is restarted unless it has restart: \"no\"" : "";
+        return new($"exited{ExitOf(pod)}{hint}", true)
+        {
+            FailsAfter = container.RestartCount >= MaxRestarts ? TimeSpan.Zero : null,
+        };
     }
 
+    static ServiceProgress OfRunning(ConvertedService service, ContainerStatus container)
+    {
+        if (service.MustComplete)
+            return new("running", true);
+        if (service.UnhealthyAfter is { } patience)
+            return container.Ready ? Ready("healthy", 0) : new("running, not healthy", true) { FailsAfter = patience };
+        // A program that fails at its start has been running for a moment too.
+        return container.RestartCount == 0 ? Ready("running", 1) : Ready("running again", 3);
+    }
+
+    static TerminatedState? EndOf(Pod pod) =>
+        pod
+            .Status.ContainerStatuses.Select(each => each.State.Terminated ?? each.LastState.Terminated)
+            .FirstOrDefault();
+
     static string ExitOf(Pod pod) =>
-        pod.Status.ContainerStatuses.Select(each => each.State.Terminated ?? each.LastState.Terminated).FirstOrDefault()
-            is { } end
-            ? $"{(end.Reason is null or "Error" or "Completed" ? "" : $" ({end.Reason}{(end.Message is null ? "" : $": {end.Message}")})")} with code {end.ExitCode}"
-            : "";
+        EndOf(pod) switch
+        {
+            null => "",
+            { Reason: null or "Error" or "Completed" } end => $" with code {end.ExitCode}",
+            var end => $" with code {end.ExitCode} ({end.Message ?? end.Reason})",
+        };
 }

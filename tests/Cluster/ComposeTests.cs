@@ -15,11 +15,12 @@ public sealed class ComposeTests(SharedCluster shared) : IDisposable
               dockerfile_inline: |
                 FROM hello:1
                 RUN echo app:x:1000:1000::/:/bin/sh >>/etc/passwd && echo from-image >/www/seed && busybox chown -R 1000 /www
+                HEALTHCHECK CMD wget -qO- 127.0.0.1:7000/seed
             command: httpd -f -p 7000 -h /www
             user: app
             stop_signal: SIGKILL
             volumes: ["pages:/www", "./large:/www/large:ro"]
-            healthcheck: {test: wget -qO- 127.0.0.1:7000/seed, interval: 1s, timeout: 20s, start_period: 5m}
+            healthcheck: {interval: 1s, timeout: 20s, start_period: 5m}
             ports: ["8471:7000"]
           copy:
             image: hello:1
@@ -47,7 +48,7 @@ public sealed class ComposeTests(SharedCluster shared) : IDisposable
         Write("words.env", "WORD='$(HOSTNAME)'");
         var file = Path.Combine(_folder.FullName, "compose.yaml");
 
-        await ComposeAsync(file, "up", "--wait");
+        Assert.Contains("my_app: healthy", (await ComposeAsync(file, "up", "--wait")).Error);
 
         await ServedAsync("8471/notes", "one $(HOSTNAME)\n");
         await ServedAsync("8471/copied", "from-image\n");

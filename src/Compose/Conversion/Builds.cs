@@ -1,16 +1,24 @@
+using System.Text.RegularExpressions;
 using Orchestrator.Compose.Files;
 
 namespace Orchestrator.Compose.Conversion;
 
 /// <summary>Converts <c>image</c>, <c>pull_policy</c> and <c>build</c>.</summary>
-static class Builds
+static partial class Builds
 {
+    const int MaxNameLength = 512;
+
     /// <summary>Call it after the mounts, whose files may need an image of their own.</summary>
     public static (string Image, ImageBuild? Build, FilesImage? Files) Convert(PodDraft pod)
     {
         var (source, project) = (pod.Source, pod.Project);
         var own = $"{ComposeNames.ObjectName(project.Name)}-{pod.Service.ObjectName}";
         var image = source["image"].Text ?? own;
+        if (image.Length > MaxNameLength || !ImageName().IsMatch(image))
+            source["image"]
+                .Error(
+                    $"\"{image}\" is not an image's name; write [REGISTRY/]NAME[:TAG][@DIGEST], with NAME in lower case"
+                );
         var build = source["build"].Exists ? Read(pod, source["build"], image) : null;
         var files = pod.ImageFiles.Count > 0 ? new FilesImage($"{own}-files", pod.ImageFiles) : null;
         var policy = source["pull_policy"];
@@ -91,4 +99,7 @@ static class Builds
 
     static Dictionary<string, string> Pairs(Setting pairs) =>
         pairs.Entries.ToDictionary(each => each.Name, each => each.Text ?? "");
+
+    [GeneratedRegex(@"^([-.A-Za-z0-9\[\]:]+/)?[a-z0-9][-._/a-z0-9]*(:\w[-.\w]{0,127})?(@[a-z0-9]+:[a-f0-9]{32,})?\z")]
+    private static partial Regex ImageName();
 }

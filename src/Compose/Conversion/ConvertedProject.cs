@@ -74,6 +74,9 @@ public sealed record ConversionTarget(string Namespace)
 
     /// <summary>The image that each service runs in place of its own, once that is built.</summary>
     public IReadOnlyDictionary<string, string> Images { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Of the services whose image could be read; null until they have been looked up.</summary>
+    public IReadOnlyDictionary<string, ImageSettings>? ImageSettings { get; init; }
 }
 
 /// <param name="Nodes">Empty if the user may not list them.</param>

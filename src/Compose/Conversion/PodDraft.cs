@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Compose.Files;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Compose.Conversion;
@@ -66,6 +67,12 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
         );
         return name;
     }
+
+    /// <summary>Whether a path is in one of its volumes, or has one inside it.</summary>
+    public bool IsMounted(string path) =>
+        _mounts
+            .Select(each => $"{each?["mountPath"]}")
+            .Any(each => ProjectFiles.IsBelow(path, each) || ProjectFiles.IsBelow(each, path));
 
     public void SetPropagation(string propagation) => _mounts[^1]!["mountPropagation"] = propagation; // just mounted
 

@@ -83,17 +83,17 @@ static partial class ProcessSettings
     {
         var check = pod.Source["healthcheck"];
         check.Accept(); // start_interval too: a young container's readiness is probed more often anyway
-        var test = check["test"].Texts;
-        if (!pod.Service.HasHealthCheck)
+        var (test, image) = (pod.Project.HealthTestOf(pod.Service), pod.Project.ImageOf(pod.Service));
+        if (test.Count == 0)
         {
-            if (check.Entries.Count > 0 && test.Count == 0 && !check["disable"].IsTrue)
-                check.Warn("has no effect without test: the image's HEALTHCHECK is not run");
+            if (pod.Project.IsFinal && check.Entries.Count > 0 && !check["test"].Exists && !check["disable"].IsTrue)
+                check.Warn("has no effect without test, as no HEALTHCHECK of the image is known");
             return null;
         }
 
-        var interval = Positive(check["interval"].Seconds) ?? IntervalSeconds;
-        var timeout = Positive(check["timeout"].Seconds) ?? TimeoutSeconds;
-        var retries = Positive((int?)check["retries"].Integer) ?? Retries;
+        var interval = Positive(check["interval"].Seconds) ?? image?.Interval ?? IntervalSeconds;
+        var timeout = Positive(check["timeout"].Seconds) ?? image?.Timeout ?? TimeoutSeconds;
+        var retries = Positive((int?)check["retries"].Integer) ?? image?.Retries ?? Retries;
         var command = test[0] == "CMD" ? test.Skip(1) : ["/bin/sh", "-c", .. test.Skip(1)];
         pod.Container["readinessProbe"] = Json.Object(
             ("exec", Json.Object(("command", Literals(command)))),
@@ -101,7 +101,8 @@ static partial class ProcessSettings
             ("timeoutSeconds", timeout),
             ("failureThreshold", retries)
         );
-        var seconds = (check["start_period"].Seconds ?? 0) + ((double)retries * interval) + timeout;
+        var seconds =
+            (check["start_period"].Seconds ?? image?.StartPeriod ?? 0) + ((double)retries * interval) + timeout;
         return TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
 
         static int? Positive(int? value) => value > 0 ? value : null;

@@ -46,6 +46,17 @@ sealed class ProjectScope
 
     public KeyValuePair<string, string> ProjectLabel => new(ComposeNames.ProjectLabel, ComposeNames.LabelValue(Name));
 
+    /// <summary>False while <c>up</c> has yet to read the images, so that it warns of nothing that they may provide.</summary>
+    public bool IsFinal => Target.Cluster is null || Target.ImageSettings is not null;
+
+    public ImageSettings? ImageOf(ServiceShape service) => Target.ImageSettings?.GetValueOrDefault(service.Name);
+
+    /// <summary>The file's health check, or else the image's; empty without one.</summary>
+    public IReadOnlyList<string> HealthTestOf(ServiceShape service) =>
+        service.Source["healthcheck"] is var check && service.HasHealthCheck ? check["test"].Texts
+        : check["disable"].IsTrue || check["test"].Texts.Count > 0 ? []
+        : ImageOf(service)?.Test ?? [];
+
     /// <summary>The labels that select the pods of a service.</summary>
     public KeyValuePair<string, string>[] LabelsOf(ServiceShape service) =>
         [ProjectLabel, new(ComposeNames.ServiceLabel, ComposeNames.LabelValue(service.Name))];

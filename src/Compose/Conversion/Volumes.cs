@@ -33,6 +33,10 @@ static class Volumes
 
         foreach (var tmpfs in pod.Source["tmpfs"].Items)
             Tmpfs(pod, tmpfs);
+        foreach (var path in pod.Project.ImageOf(pod.Service)?.Volumes.Where(path => !pod.IsMounted(path)) ?? [])
+            pod.Source.Warn(
+                $"the image's volume {path} starts anew with each update; mount a named volume there to keep it"
+            );
         if (pod.HasClaim && SharesVolumes(pod))
         {
             // A claim stays on the node of its first pod, and a service with two of them needs both on one node.

@@ -150,9 +150,14 @@ static class Workloads
             )
                 continue;
             var condition = dependency["condition"].Text;
-            if (condition == ServiceShape.Healthy && !other.HasHealthCheck)
+            if (
+                condition == ServiceShape.Healthy
+                && project.IsFinal
+                && project.Project.Selected.Contains(other.Name)
+                && project.HealthTestOf(other).Count == 0
+            )
                 dependency.Warn(
-                    $"waits only until {other.Name} runs: it has no healthcheck in this file, and the image's is not run"
+                    $"waits only until {other.Name} runs: it has no healthcheck, and none of its image is known"
                 );
             if (other.Kind != Job.KindName)
             {

@@ -61,13 +61,8 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
                     request.SinceSeconds = LogsCommand.SecondsOf(age);
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
-                ProjectObjects.CheckServices(project, parsed.GetValue(services) ?? []);
-                return await new ComposeLogs(
-                    objects,
-                    parsed.GetValue(services) ?? [],
-                    request,
-                    !parsed.GetValue(bare)
-                ).ShowAsync(token);
+                var named = options.CheckServices(parsed, project, parsed.GetValue(services));
+                return await new ComposeLogs(objects, named, request, !parsed.GetValue(bare)).ShowAsync(token);
             }
         );
         return command;

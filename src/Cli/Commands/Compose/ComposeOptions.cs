@@ -92,6 +92,18 @@ sealed class ComposeOptions(SharedOptions shared)
         throw new CliException("the project's name is not known; give it with -p");
     }
 
+    /// <summary>With -p and without -f, the file in this directory may be another project's.</summary>
+    public bool IsNamedOnly(ParseResult parsed) =>
+        parsed.GetValue(_name) is not null && parsed.GetValue(_files) is null or [];
+
+    /// <exception cref="CliException">The file has no such service.</exception>
+    public string[] CheckServices(ParseResult parsed, Project project, string[]? services) =>
+        !IsNamedOnly(parsed)
+        && project.Defined is { } defined
+        && services?.Except(defined).FirstOrDefault() is { } unknown
+            ? throw new CliException($"there is no service {unknown}; the project has {string.Join(", ", defined)}")
+            : services ?? [];
+
     /// <summary>Prints the warnings and errors that have not been printed yet.</summary>
     /// <returns>Whether there is no error.</returns>
     public bool Report(Project project)

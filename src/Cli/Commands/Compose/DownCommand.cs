@@ -42,15 +42,10 @@ static class DownCommand
             {
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
-                var (live, named) = (await objects.AllAsync(token), parsed.GetValue(services) ?? []);
-                ProjectObjects.CheckServices(project, named);
-                var changes = ProjectChanges.OfDown(
-                    project,
-                    named,
-                    live,
-                    parsed.GetValue(orphans),
-                    parsed.GetValue(volumes)
-                );
+                var named = options.CheckServices(parsed, project, parsed.GetValue(services));
+                var live = await objects.AllAsync(token);
+                var removeOrphans = parsed.GetValue(orphans) || (named.Length == 0 && options.IsNamedOnly(parsed));
+                var changes = ProjectChanges.OfDown(project, named, live, removeOrphans, parsed.GetValue(volumes));
                 if (changes.Orphans.Count > 0)
                     await Console.Error.WriteLineAsync(
                         $"warning: the services {string.Join(", ", changes.Orphans)} are not in the file, and stay; remove them with --remove-orphans"

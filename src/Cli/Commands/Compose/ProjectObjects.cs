@@ -3,7 +3,6 @@ using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Loading;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Configuration;
@@ -51,13 +50,6 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
             ["metadata"] = new JsonObject { ["name"] = name, ["labels"] = labels },
         };
         return new(new($"namespace {name}", 0, 0), json, new Namespace { Metadata = new() { Name = name } });
-    }
-
-    /// <exception cref="CliException">The file has no such service.</exception>
-    public static void CheckServices(Project project, IEnumerable<string> services)
-    {
-        if (project.Defined is { } defined && services.Except(defined).FirstOrDefault() is { } unknown)
-            throw new CliException($"there is no service {unknown}; the project has {string.Join(", ", defined)}");
     }
 
     /// <param name="services">All if empty.</param>

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.Cli.Output;
 using Orchestrator.Compose;
@@ -12,6 +14,8 @@ namespace Orchestrator.Cli.Commands.Compose;
 static class PsCommand
 {
     static readonly string[] Columns = ["Name", "Service", "Image", "Status", "Restarts", "Node", "Ports"];
+
+    static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static Command Create(ComposeOptions options)
     {
@@ -32,8 +36,7 @@ static class PsCommand
             {
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
-                var named = parsed.GetValue(services) ?? [];
-                ProjectObjects.CheckServices(project, named);
+                var named = options.CheckServices(parsed, project, parsed.GetValue(services));
                 var published = (await objects.ListAsync([Service.KindName], token))
                     .Cast<Service>()
                     .ToLookup(ProjectChanges.ServiceOf);
@@ -48,7 +51,7 @@ static class PsCommand
                         Console.WriteLine(
                             new JsonObject(
                                 Columns.Zip(row, (name, cell) => KeyValuePair.Create(name, (JsonNode?)cell))
-                            ).ToJsonString()
+                            ).ToJsonString(Readable)
                         )
                     );
                 else

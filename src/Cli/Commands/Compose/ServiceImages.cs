@@ -1,10 +1,13 @@
 using System.CommandLine;
+using System.Text.Json;
+using Grpc.Core;
 using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Files;
 using Orchestrator.Model.Meta;
+using Orchestrator.Oci;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
@@ -64,6 +67,53 @@ sealed class ServiceImages(ClusterConnection cluster)
             where image?.StartsWith($"{tag}@", StringComparison.Ordinal) == true
             select (service.Name, image)
         ).ToDictionary();
+
+    /// <summary>Reads the images that are in the cluster's registry. Of others only the nodes know more.</summary>
+    public static async Task<Dictionary<string, ImageSettings>> InspectAsync(
+        ClusterConnection cluster,
+        IReadOnlyList<ConvertedService> services,
+        Dictionary<string, string> built,
+        CancellationToken token
+    )
+    {
+        Dictionary<string, ImageSettings> found = [];
+        foreach (
+            var same in services.GroupBy(each => built.GetValueOrDefault(each.Name, each.Image), each => each.Name)
+        )
+        {
+            try
+            {
+                // Asked first, because a server without a registry is no error here.
+                await cluster.AskRegistryAsync(client =>
+                    client.GetAsync(new() { Name = same.Key }, cancellationToken: token).ResponseAsync
+                );
+                var image = await StoredImage.GetAsync(cluster, same.Key, token);
+                if (
+                    image.Manifests.FirstOrDefault(each => each.IsImage)?.Outline.Blobs[0] is not { } config
+                    || config.Size > new ImageLimits().ConfigBytes
+                )
+                    continue;
+                var settings = ImageSettings.Read(await image.ReadAsync(config.Digest, token));
+                foreach (var service in same)
+                    found[service] = settings;
+            }
+            catch (RpcException elsewhere)
+                when (elsewhere.StatusCode
+                        is StatusCode.NotFound
+                            or StatusCode.PermissionDenied
+                            or StatusCode.Unimplemented
+                )
+            {
+                // The converter warns where a service needs what only its image knows.
+            }
+            catch (JsonException malformed)
+            {
+                throw new CliException($"the configuration of the image {same.Key} is not JSON: {malformed.Message}");
+            }
+        }
+
+        return found;
+    }
 
     /// <returns>Each service's image by its digest, so that a rebuild rolls out and a rollback goes back.</returns>
     public async Task<Dictionary<string, string>> BuildAsync(

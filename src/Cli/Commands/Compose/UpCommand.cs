@@ -1,10 +1,8 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
@@ -97,16 +95,16 @@ sealed class UpCommand(ComposeOptions options)
         var images = parsed.GetValue(_noBuild)
             ? ServiceImages.Running(converted, live)
             : await new ServiceImages(objects.Cluster).BuildAsync(converted.Services, token);
-        if (images.Count > 0)
-            converted = ProjectConverter.Convert(project, target with { Images = images });
-        var before = await objects.PodsAsync(token);
+        var settings = await ServiceImages.InspectAsync(objects.Cluster, converted.Services, images, token);
+        converted = ProjectConverter.Convert(project, target with { Images = images, ImageSettings = settings });
+        var before = await objects.ListAsync([.. ProjectObjects.WorkloadKinds, Pod.KindName], token);
         var renewed = project.Diagnostics.HasErrors
             ? null
             : await apply.ApplyAsync(converted, parsed.GetValue(_orphans), parsed.GetValue(_recreate), token);
         if (!options.Report(project) || renewed is null)
             return 1;
-        Startup startup = new(objects, converted.Services, new(objects, timeout), before, renewed);
-        await startup.FinishAsync(parsed.GetValue(_recreate), parsed.GetValue(_wait), token);
+        ServiceWait wait = new(objects, converted.Services, before, renewed, timeout);
+        await wait.RunAsync(parsed.GetValue(_recreate), parsed.GetValue(_wait), token);
         if (parsed.GetValue(_detach) || parsed.GetValue(_wait) || Console.IsOutputRedirected)
             return 0;
         await Console.Error.WriteLineAsync(
@@ -115,68 +113,5 @@ sealed class UpCommand(ComposeOptions options)
         return await new ComposeLogs(objects, project.Selected, new() { Follow = true }, withPrefix: true).ShowAsync(
             token
         );
-    }
-
-    /// <summary>Waits for the services, and restarts those that ask for it once what they depend on is updated.</summary>
-    /// <param name="before">The pods from before the apply.</param>
-    /// <param name="renewed">The workloads that get new pods.</param>
-    sealed class Startup(
-        ProjectObjects objects,
-        IReadOnlyList<ConvertedService> services,
-        ServiceWait wait,
-        List<Model.Pods.Pod> before,
-        HashSet<ResourceKey> renewed
-    )
-    {
-        public async Task FinishAsync(bool restartAll, bool healthy, CancellationToken token)
-        {
-            foreach (var service in services.Where(IsRenewed))
-                Forget(service);
-            await RestartAsync(services.Where(each => restartAll && !IsRenewed(each)), token);
-            while (
-                services
-                    .Where(each =>
-                        !IsRenewed(each) && CausesOf(each).Any() && each.Workloads is [{ Kind: not Job.KindName }]
-                    )
-                    .ToList()
-                    is [_, ..] due
-            )
-            {
-                await wait.UntilAsync([.. due.SelectMany(CausesOf).Distinct()], healthy: true, token);
-                await RestartAsync(due, token);
-            }
-
-            await wait.UntilAsync(services, healthy, token);
-        }
-
-        bool IsRenewed(ConvertedService service) => service.Workloads.Any(renewed.Contains);
-
-        IEnumerable<ConvertedService> CausesOf(ConvertedService service) =>
-            services.Where(other => IsRenewed(other) && service.RestartsWith.Contains(other.Name));
-
-        void Forget(ConvertedService service) =>
-            wait.Replaced.UnionWith(
-                before
-                    .Where(pod => ProjectChanges.ServiceOf(pod) == ComposeNames.LabelValue(service.Name))
-                    .Select(pod => pod.Metadata.Uid)
-            );
-
-        async Task RestartAsync(IEnumerable<ConvertedService> due, CancellationToken token)
-        {
-            foreach (var service in due.ToList())
-            {
-                if (service.Workloads is not [{ Kind: not Job.KindName } key])
-                    continue;
-                var annotation = $"\"{RolloutAnnotations.RestartedAt}\":\"{TimeProvider.System.GetUtcNow():O}\"";
-                await objects.PatchAsync(
-                    key,
-                    """{"spec":{"template":{"metadata":{"annotations":{""" + annotation + "}}}}}",
-                    token
-                );
-                Console.WriteLine($"{ProjectObjects.NameOf(key)} restarted");
-                renewed.Add(key);
-                Forget(service);
-            }
-        }
     }
 }
