@@ -120,7 +120,7 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
         if (pod.Status.ContainerStatuses is not [var container, ..])
             return new("starting");
         if (container.State.Waiting is { } waiting && StartErrors.Contains(waiting.Reason))
-            return Failing($"can't start: {waiting.Message ?? waiting.Reason}", 5);
+            return Failing($"can't start: {waiting.Message ?? waiting.Reason}", 15);
         if (pod.Status.Phase == PodPhase.Succeeded)
             return Ready("completed", 0);
         if (container.State.Running is not null)
