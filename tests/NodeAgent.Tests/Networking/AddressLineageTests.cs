@@ -1,5 +1,6 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeAgent.Tests.Machine;
 
 namespace Orchestrator.NodeAgent.Tests.Networking;
 
