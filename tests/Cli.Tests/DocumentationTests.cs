@@ -34,8 +34,8 @@ public sealed partial class DocumentationTests
         }
     }
 
-    // In a block a command is a line of its own, perhaps with a comment or a redirection; in the text it stands between backticks.
-    [GeneratedRegex(@"(?:^(?:artifacts/bin/)?|`)(?<line>orch [a-z][^`#>\n]*)", RegexOptions.Multiline)]
+    // In a block a command is a line of its own, perhaps with a comment, a pipe or a redirection; in the text it stands between backticks.
+    [GeneratedRegex(@"(?:^(?:artifacts/bin/)?|`)(?<line>orch [a-z][^`#>|\n]*)", RegexOptions.Multiline)]
     private static partial Regex Commands();
 
     [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)")]

@@ -73,15 +73,13 @@ static class ImportCommand
         using var progress = ProgressDisplay.OnConsole();
         using var bar = progress.Start(path == "-" ? "standard input" : path, archive.CanSeek ? archive.Length : null);
         var chunk = new byte[ChunkBytes];
-        var isConsumed = false;
+        var (isConsumed, lastFailure) = (false, "");
         return await cluster.AskAsync(async client =>
         {
             if (archive.CanSeek)
                 archive.Position = 0;
             else if (isConsumed)
-                throw new CliException(
-                    "the import failed on the server, and a pipe can't be read again; repeat the command"
-                );
+                throw new CliException($"{lastFailure}; a pipe can't be read again, so repeat the command");
             bar.Reset();
             using var call = client.ImportImage(cancellationToken: token);
             try
@@ -108,7 +106,15 @@ static class ImportCommand
                 // The server has ended the call, which a write may see as a cancellation; the response says why.
             }
 
-            return await call.ResponseAsync;
+            try
+            {
+                return await call.ResponseAsync;
+            }
+            catch (RpcException failure)
+            {
+                lastFailure = failure.Status.Detail;
+                throw;
+            }
         });
     }
 
