@@ -10,5 +10,7 @@ public sealed record Problem(int Line, string Message)
         string.Join('\n', problems.Select(problem => problem.Format(file)));
 }
 
-/// <summary>Abandons one instruction or pattern. The caller knows the line and records a <see cref="Problem"/>.</summary>
+/// <summary>
+/// Abandons one instruction or pattern. The caller knows the line and records a <see cref="Problem"/>.
+/// </summary>
 sealed class InstructionException(string message) : Exception(message);

@@ -10,9 +10,8 @@ public sealed class FuzzTests
     static readonly string[] Pieces =
     [
         .. "\\\n\r\t \"'`$#=,:/.*?[]{}<>-!%+0\0\uD800\u00A0é".Select(letter => $"{letter}"),
-        .. "\\\n|${|${A/|${A##|:-|<<|<<-A\n|\nA\n|--|--from=|--mount=type=|--chmod=|../|/./|**|\\u|\\ud800|99999999999|ONBUILD |FROM |\nARG |\nENV | AS ".Split(
-            '|'
-        ),
+        .. "\\\n|${|${A/|${A##|:-|<<|<<-A\n|\nA\n|--|--from=|--mount=type=|--chmod=".Split('|'),
+        .. "../|/./|**|\\u|\\ud800|99999999999|ONBUILD |FROM |\nARG |\nENV | AS ".Split('|'),
     ];
 
     [Fact]

@@ -74,7 +74,8 @@ public sealed class PlanTests
             ["copied", "mounted", "stage-3"],
             Given
                 .Stages(
-                    "FROM a AS Copied\nFROM b AS unused\nRUN --mount=type=ssh a\nFROM c AS mounted\nFROM d\nCOPY --from=COPIED a b\nRUN --mount=from=mounted,dst=/m a"
+                    "FROM a AS Copied\nFROM b AS unused\nRUN --mount=type=ssh a\nFROM c AS mounted\n"
+                        + "FROM d\nCOPY --from=COPIED a b\nRUN --mount=from=mounted,dst=/m a"
                 )
                 .Select(stage => stage.Name)
         );
@@ -143,7 +144,8 @@ public sealed class PlanTests
             ],
             Given
                 .Step<RunStep>(
-                    "WORKDIR /w\nARG C=/c\nRUN --mount=target=b --mount=type=cache,dst=$C --mount=type=tmpfs,target=/t,size=1.5k --mount=type=secret,id=s a"
+                    "WORKDIR /w\nARG C=/c\nRUN --mount=target=b --mount=type=cache,dst=$C "
+                        + "--mount=type=tmpfs,target=/t,size=1.5k --mount=type=secret,id=s a"
                 )
                 .Mounts
         );

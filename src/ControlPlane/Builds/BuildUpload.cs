@@ -9,7 +9,9 @@ using Orchestrator.Oci;
 
 namespace Orchestrator.ControlPlane.Builds;
 
-/// <summary>Stores a built image in the registry with the user's rights. The node sends only the blobs that are missing.</summary>
+/// <summary>
+/// Stores a built image in the registry with the user's rights. The node sends only the blobs that are missing.
+/// </summary>
 sealed class BuildUpload(
     ClusterRegistry registry,
     Caller user,
@@ -27,14 +29,10 @@ sealed class BuildUpload(
         {
             var present = await Task.WhenAll(blobs.Select(blob => IsPresentAsync(repository, blob.Digest)));
             var missing = blobs.Where((_, index) => !present[index]).ToList();
+            var bytes = missing.Sum(blob => (double)blob.Size);
+            var text = $"Pushing {missing.Count} of {blobs.Count} blobs to {repository} ({bytes:N0} bytes)";
             if (missing.Count > 0)
-                await report(
-                    new BuildReply
-                    {
-                        Step =
-                            $"Pushing {missing.Count} of {blobs.Count} blobs to {repository} ({missing.Sum(blob => (double)blob.Size):N0} bytes)",
-                    }
-                );
+                await report(new BuildReply { Step = text });
             await StoreAsync(repository, missing);
         }
 
@@ -71,7 +69,8 @@ sealed class BuildUpload(
         }
         catch
         {
-            await Task.WhenAll(storing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // this failure is the cause
+            // Their failures follow from this one.
+            await Task.WhenAll(storing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
 

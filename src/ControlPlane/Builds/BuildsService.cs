@@ -19,6 +19,9 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
     /// <summary>Each that does not respond costs seconds.</summary>
     const int MaxNodesTried = 10;
 
+    /// <summary>How long the result waits for the node to delete the build's files, which may be very many.</summary>
+    static readonly TimeSpan CleanUpWait = TimeSpan.FromSeconds(1);
+
     public override Task Build(
         IAsyncStreamReader<BuildRequest> requestStream,
         IServerStreamWriter<BuildReply> responseStream,
@@ -120,13 +123,14 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
     )
     {
         BuildReply? result = null;
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(token);
         try
         {
-            await call.RelayAsync(SendAsync, ReceiveAsync, token);
+            await call.RelayAsync(SendAsync, ReceiveAsync, waiting.Token);
         }
-        catch (RpcException) when (result is not null)
+        catch (Exception late) when (result is not null && late is RpcException or OperationCanceledException)
         {
-            // The node failed while it cleaned up. The result stands.
+            // The node is still cleaning up, or failed while it did. The result stands.
         }
         catch (RpcException lost) when (lost.StatusCode == StatusCode.Unavailable)
         {
@@ -153,20 +157,23 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
                     new BuildRequest { BaseAllowed = MayPull(user, reply.BaseImage) }.ToByteString(),
                     token
                 );
-            else if (reply.HasManifest)
-                result ??= new BuildReply
-                {
-                    Digest =
-                        $"{await new BuildUpload(registry, user, call, respond, token).RunAsync(reply.Manifest.ToByteArray(), tags)}",
-                };
+            else if (reply.HasManifest && result is null)
+            {
+                BuildUpload upload = new(registry, user, call, respond, token);
+                result = new BuildReply { Digest = $"{await upload.RunAsync(reply.Manifest.ToByteArray(), tags)}" };
+            }
             else if (reply.HasFailure)
                 result ??= reply;
             else if (reply.HasStep || reply.HasNote || reply.HasOutput || reply.Query is not null)
                 await respond(reply);
+            if (result is not null)
+                waiting.CancelAfter(CleanUpWait);
         }
     }
 
-    /// <summary>The node pulls with its own rights. Names that the cluster's registry lacks are not its to guard.</summary>
+    /// <summary>
+    /// The node pulls with its own rights. Names that the cluster's registry lacks are not its to guard.
+    /// </summary>
     bool MayPull(Caller user, string image)
     {
         try

@@ -1,6 +1,8 @@
 namespace Orchestrator.Dockerfiles.Paths;
 
-/// <summary>The patterns of a .dockerignore file or of <c>COPY --exclude</c>. The last one that matches decides.</summary>
+/// <summary>
+/// The patterns of a .dockerignore file or of <c>COPY --exclude</c>. The last one that matches decides.
+/// </summary>
 public sealed class PathFilter
 {
     readonly List<(Glob Glob, bool IsException)> _rules = [];
@@ -50,7 +52,9 @@ public sealed class PathFilter
         return isExcluded;
     }
 
-    /// <summary>Whether an excluded directory must be searched, because an exception may match something in it.</summary>
+    /// <summary>
+    /// Whether an excluded directory must be searched, because an exception may match something in it.
+    /// </summary>
     public bool HasExceptionsBelow(string directory) =>
         _rules.Exists(rule => rule.IsException && rule.Glob.CanMatchBelow(directory));
 

@@ -1,6 +1,8 @@
 namespace Orchestrator.Dockerfiles.Paths;
 
-/// <summary>Paths inside an image or a build context, as text. A clean path has no leading slash, and "" is the root.</summary>
+/// <summary>
+/// Paths inside an image or a build context, as text. A clean path has no leading slash, and "" is the root.
+/// </summary>
 public static class PosixPath
 {
     /// <summary>Removes "." and "..". As in a chroot, ".." at the root stays there.</summary>

@@ -3,7 +3,9 @@ using Orchestrator.Dockerfiles.Paths;
 
 namespace Orchestrator.Dockerfiles.Planning;
 
-/// <summary>Bounds the work of one plan: a few lines such as <c>ENV A=$A$A</c> would otherwise fill the memory.</summary>
+/// <summary>
+/// Bounds the work of one plan: a few lines such as <c>ENV A=$A$A</c> would otherwise fill the memory.
+/// </summary>
 sealed class ExpansionBudget
 {
     const long MaxCharacters = 32 << 20;

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Orchestrator.Dockerfiles.Planning;
 
-/// <summary>A copy of an image's configuration document. Fields that no instruction sets stay as the base has them.</summary>
+/// <summary>
+/// A copy of an image's configuration document. Fields that no instruction sets stay as the base has them.
+/// </summary>
 sealed class ImageConfig
 {
     readonly JsonObject _process;

@@ -42,7 +42,9 @@ sealed class StageScope(BuildSettings settings, ExpansionBudget budget, char esc
     public string? Proxy(string name) =>
         settings.Args.GetValueOrDefault(name) ?? settings.Args.GetValueOrDefault(name.ToUpperInvariant());
 
-    /// <param name="globals">The scope before the first FROM, from which an ARG without a default takes its value.</param>
+    /// <param name="globals">
+    /// The scope before the first FROM, from which an ARG without a default takes its value.
+    /// </param>
     public void DeclareArgs(IEnumerable<string> words, StageScope globals)
     {
         foreach (var parts in words.Select(word => word.Split('=', 2)))

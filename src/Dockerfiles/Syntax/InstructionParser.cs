@@ -28,7 +28,9 @@ static class InstructionParser
         ["WORKDIR"] = [],
     };
 
-    /// <summary>The heredocs that a line opens. They are needed to find the next line, even if this one is wrong.</summary>
+    /// <summary>
+    /// The heredocs that a line opens. They are needed to find the next line, even if this one is wrong.
+    /// </summary>
     public static List<Heredoc> HeredocsOf(string text, char escape)
     {
         var (keyword, rest) = Split(text);

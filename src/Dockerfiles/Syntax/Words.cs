@@ -37,7 +37,9 @@ static class Words
         return words;
     }
 
-    /// <summary>Shell words, in which a heredoc's delimiter stays with its <c>&lt;&lt;</c> even after a blank.</summary>
+    /// <summary>
+    /// Shell words, in which a heredoc's delimiter stays with its <c>&lt;&lt;</c> even after a blank.
+    /// </summary>
     public static List<string> WithHeredocs(string text)
     {
         List<string> words = [];

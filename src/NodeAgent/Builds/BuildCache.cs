@@ -115,7 +115,9 @@ sealed class BuildCache
         }
     }
 
-    /// <summary>Evicts the least recently used entries until the rest is within the limit and the disk has room.</summary>
+    /// <summary>
+    /// Evicts the least recently used entries until the rest is within the limit and the disk has room.
+    /// </summary>
     public void Trim(long limitBytes, Func<bool> isDiskShort)
     {
         lock (_trimming)

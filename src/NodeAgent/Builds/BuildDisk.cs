@@ -3,7 +3,9 @@ using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>Keeps builds from getting pods evicted: near the eviction threshold the cache goes first, then the builds.</summary>
+/// <summary>
+/// Keeps builds from getting pods evicted: near the eviction threshold the cache goes first, then the builds.
+/// </summary>
 sealed class BuildDisk(NodeAgentOptions options)
 {
     const long DefaultCacheBytes = 20L << 30;
@@ -31,7 +33,8 @@ sealed class BuildDisk(NodeAgentOptions options)
                 continue;
             await Task.Run(() => cache.Trim(CacheLimitBytes(), IsShort));
             if (IsWithin(margins: 1))
-                return $"the build was stopped because the disk of node {options.NodeName} is nearly full; free some space or use --node";
+                return $"the build was stopped because the disk of node {options.NodeName} is nearly full; "
+                    + "free some space or use --node";
         }
 
         return null;

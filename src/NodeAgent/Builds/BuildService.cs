@@ -10,7 +10,9 @@ using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>The image builds of a node: admits them, removes what they leave, and keeps their cache within bounds.</summary>
+/// <summary>
+/// The image builds of a node: admits them, removes what they leave, and keeps their cache within bounds.
+/// </summary>
 sealed partial class BuildService(
     NodeAgentOptions options,
     ImageStore images,
@@ -58,18 +60,14 @@ sealed partial class BuildService(
         if (_turns.CurrentCount == 0)
             await channel.SendAsync(new BuildReply { Note = $"waiting: the node runs {MaxBuilds} builds already" });
         await _turns.WaitAsync(channel.Ended);
-        string? failure;
         try
         {
-            failure = await BuildAsync(channel);
+            await BuildAsync(channel);
         }
         finally
         {
             _turns.Release();
         }
-
-        if (failure is not null)
-            await channel.SendAsync(new BuildReply { Failure = failure });
     }
 
     /// <summary>Runs until cancelled, and then until the builds have ended.</summary>
@@ -99,8 +97,7 @@ sealed partial class BuildService(
     static string CacheDirectory(NodeAgentOptions options) =>
         Path.GetFullPath(Path.Combine(options.DataDirectory, "builds", "cache"));
 
-    /// <returns>Why the build failed; null if it did not.</returns>
-    async Task<string?> BuildAsync(BuildChannel channel)
+    async Task BuildAsync(BuildChannel channel)
     {
         var workspace = Workspace.Create(options);
         BuildSandbox sandbox = new(options, network, names, workspace);
@@ -108,7 +105,10 @@ sealed partial class BuildService(
         var building = OnOwnThread(() => Build(channel, workspace, sandbox, stop.Token));
         try
         {
-            return await _disk.WatchAsync(building, _cache.Value, time) ?? await building;
+            if ((await _disk.WatchAsync(building, _cache.Value, time) ?? await building) is not { } failure)
+                return;
+            await stop.CancelAsync(); // before a slow client can delay it
+            await channel.SendAsync(new BuildReply { Failure = failure });
         }
         finally
         {
@@ -118,6 +118,7 @@ sealed partial class BuildService(
         }
     }
 
+    /// <returns>Why the build failed; null if it did not.</returns>
     string? Build(BuildChannel channel, Workspace workspace, BuildSandbox sandbox, CancellationToken cancel)
     {
         List<LocalImage> used = [];

@@ -5,7 +5,9 @@ namespace Orchestrator.NodeAgent.Builds;
 
 static class CacheKey
 {
-    /// <summary>A hash in hexadecimal. Each part is preceded by its length, so no two lists of parts read the same.</summary>
+    /// <summary>
+    /// A hash in hexadecimal. Each part is preceded by its length, so no two lists of parts read the same.
+    /// </summary>
     public static string Of(params IEnumerable<string> parts)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -2,7 +2,9 @@ using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>One build's use of the cache. Every name includes the user, so that nobody reads or poisons another's entries.</summary>
+/// <summary>
+/// One build's use of the cache. Every name includes the user, so that nobody reads or poisons another's entries.
+/// </summary>
 sealed class CacheLease(BuildCache cache, string user) : IDisposable
 {
     /// <summary>Changes when a release makes another layer of the same step.</summary>

@@ -29,7 +29,9 @@ sealed record CachedLayer(string Directory)
             ? new LayerBlob(Digest.Parse(digest), long.Parse(size, CultureInfo.InvariantCulture), Digest.Parse(diffId))
             : null;
 
-    /// <summary>Archives, compresses and hashes it in one pass. Two builds that do so at once write the same bytes.</summary>
+    /// <summary>
+    /// Archives, compresses and hashes it in one pass. Two builds that do so at once write the same bytes.
+    /// </summary>
     public LayerBlob Export(Workspace workspace, ImageLimits limits, CancellationToken cancel)
     {
         var (blobFile, digestsFile) = (workspace.NewPath(), workspace.NewPath());

@@ -96,7 +96,9 @@ sealed class CopySteps(BuildJob job)
         return [new Selection(tree, entry, name.Length > 0 ? name : "__unnamed__", []) { Unpacks = download.Unpacks }];
     }
 
-    /// <summary>As in BuildKit, a user's number alone is also the group's, while a name has the group of /etc/passwd.</summary>
+    /// <summary>
+    /// As in BuildKit, a user's number alone is also the group's, while a name has the group of /etc/passwd.
+    /// </summary>
     static (uint Uid, uint Gid)? OwnerOf(string? text, DiskTree rootfs)
     {
         if (string.IsNullOrEmpty(text))

@@ -8,7 +8,9 @@ using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>One build from its Dockerfile to the upload: plans, runs the stages in order, and serves the result's blobs.</summary>
+/// <summary>
+/// One build from its Dockerfile to the upload: plans, runs the stages in order, and serves the result's blobs.
+/// </summary>
 /// <param name="fetch">Has an image on the node until the build ends.</param>
 /// <param name="baseBlobs">Where the layers of those images are.</param>
 sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore baseBlobs)

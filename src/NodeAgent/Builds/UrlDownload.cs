@@ -11,7 +11,9 @@ using Orchestrator.NodeAgent.Networking;
 
 namespace Orchestrator.NodeAgent.Builds;
 
-/// <summary>Fetches a URL for ADD. It connects from the build's network, and so can't reach the node's loopback.</summary>
+/// <summary>
+/// Fetches a URL for ADD. It connects from the build's network, and so can't reach the node's loopback.
+/// </summary>
 static class UrlDownload
 {
     /// <returns>The content's Last-Modified time, if it has one.</returns>

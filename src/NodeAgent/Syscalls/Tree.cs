@@ -33,13 +33,13 @@ static class Tree
 
     /// <summary>Removes a directory in which nothing is mounted; one that is not there is fine.</summary>
     /// <exception cref="IOException">Something is: that stays.</exception>
-    public static void Delete(string path)
+    public static void Delete(string path, TimeSpan? patience = null)
     {
         if (!Directory.Exists(path))
             return;
         if (MountTable.IsMountPoint(path))
             throw Mounted(path);
-        var until = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var until = Environment.TickCount64 + (long)(patience ?? Patience).TotalMilliseconds;
         while (true)
         {
             using SafeFileHandle top = new(SyscallException.Check(Libc.Open(path, Libc.ORdonly | Libc.ODirectory | Libc.OCloexec, 0), "open", path), ownsHandle: true);

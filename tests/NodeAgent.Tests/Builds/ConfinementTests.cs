@@ -20,11 +20,13 @@ public sealed class ConfinementTests(BuildAgent node) : IClassFixture<BuildAgent
     public async Task A_step_has_a_filter_few_capabilities_and_a_network_of_its_own()
     {
         var built = await _build.RunAsync(
-            "RUN busybox grep -E 'CapEff|Seccomp:' /proc/self/status && cat /proc/self/oom_score_adj /etc/resolv.conf && echo $(ls /sys/class/net)",
+            "RUN busybox grep -E 'CapEff|Seccomp:' /proc/self/status"
+                + " && cat /proc/self/oom_score_adj /etc/resolv.conf && echo $(ls /sys/class/net)",
             "RUN --network=none echo $(ls /sys/class/net) pid $$"
         );
         Assert.Matches(
-            @"^CapEff:\t00000000a80405fb\nSeccomp:\t2\n1000\nnameserver 10.244.1.1\n(search .*\n)?.*eth0.*\n(?!.*eth0).*lo.* pid 1\n$",
+            @"^CapEff:\t00000000a80405fb\nSeccomp:\t2\n1000\nnameserver 10.244.1.1\n(search .*\n)?"
+                + @".*eth0.*\n(?!.*eth0).*lo.* pid 1\n$",
             built.Succeeded().Output
         );
     }
@@ -47,7 +49,8 @@ public sealed class ConfinementTests(BuildAgent node) : IClassFixture<BuildAgent
         const string Secret = "hunter2-hunter2";
         _build.Start.Secrets["token"] = ByteString.CopyFromUtf8(Secret + "\n");
         var built = await _build.RunAsync(
-            "RUN --mount=type=secret,id=token --mount=type=secret,id=token,env=T cat /run/secrets/token && echo ${#T} $T && busybox stat -c %a /run/secrets/token"
+            "RUN --mount=type=secret,id=token --mount=type=secret,id=token,env=T "
+                + "cat /run/secrets/token && echo ${#T} $T && busybox stat -c %a /run/secrets/token"
         );
         Assert.Equal("****\n16 ****\n400\n", built.Succeeded().Output);
         Assert.DoesNotContain(built.Files.Keys, path => path.StartsWith("run", StringComparison.Ordinal));

@@ -104,7 +104,8 @@ public sealed class StepCacheTests(BuildAgent node) : IClassFixture<BuildAgent>
         var built = await _build.RunAsync(
             "RUN mkdir /seed && echo seeded >/seed/f",
             "FROM test/busybox:1",
-            "RUN --mount=type=cache,target=/c,from=0,source=/seed,uid=7,mode=700,sharing=locked busybox stat -c '%u %a' /c && cat /c/f"
+            "RUN --mount=type=cache,target=/c,from=0,source=/seed,uid=7,mode=700,sharing=locked "
+                + "busybox stat -c '%u %a' /c && cat /c/f"
         );
         Assert.Equal("7 700\nseeded\n", built.Succeeded().Output);
     }

@@ -76,10 +76,9 @@ sealed class ContextTree(BuildChannel channel, CacheLease cache, Workspace works
             _contents[file.Path] = stored;
         }
 
+        var bytes = missing.Sum(file => (double)file.SizeBytes);
         if (missing.Count > 0)
-            channel.Note(
-                $"sending {missing.Count} changed {(missing.Count == 1 ? "file" : "files")} ({missing.Sum(file => (double)file.SizeBytes):N0} bytes)"
-            );
+            channel.Note($"sending {missing.Count} changed file{(missing.Count == 1 ? "" : "s")} ({bytes:N0} bytes)");
         foreach (var batch in missing.Chunk(PathsPerQuery))
         {
             channel.Send(
@@ -147,7 +146,8 @@ sealed class ContextTree(BuildChannel channel, CacheLease cache, Workspace works
             || (_nameCharacters += sent.Path.Length + sent.LinkTarget.Length) > MaxNameCharacters
         )
             throw new BuildException(
-                $"the build reads more than {MaxEntries} files of its context, or their names are too long; exclude some in .dockerignore"
+                $"the build reads more than {MaxEntries} files of its context, or their names are too long; "
+                    + "exclude some in .dockerignore"
             );
         if (sent.Sha256.Length == SHA256.HashSizeInBytes)
             _hashes[sent.Path] = sent.Sha256.ToByteArray();

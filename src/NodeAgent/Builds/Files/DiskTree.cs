@@ -6,7 +6,9 @@ using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds.Files;
 
-/// <summary>A directory of this machine in which no container is running: nothing can swap a link in after it was resolved.</summary>
+/// <summary>
+/// A directory of this machine in which no container is running: nothing can swap a link in after it was resolved.
+/// </summary>
 sealed class DiskTree(string root) : FileTree
 {
     const string OpaqueXattr = "trusted.overlay.opaque";

@@ -2,7 +2,9 @@ using Orchestrator.Dockerfiles.Paths;
 
 namespace Orchestrator.NodeAgent.Builds.Files;
 
-/// <summary>Files that a step reads. Links are resolved here, as if the tree were the root, so that none leads out of it.</summary>
+/// <summary>
+/// Files that a step reads. Links are resolved here, as if the tree were the root, so that none leads out of it.
+/// </summary>
 abstract class FileTree
 {
     /// <summary>As in the kernel (path_resolution(7)).</summary>

@@ -3,7 +3,9 @@ using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds.Files;
 
-/// <summary>Creates files in an image's tree. Every path's parents must be resolved; its last name is never followed.</summary>
+/// <summary>
+/// Creates files in an image's tree. Every path's parents must be resolved; its last name is never followed.
+/// </summary>
 /// <param name="owner">Replaces the owner of all that is written.</param>
 /// <param name="chmod">Changes the mode of all that is written, except the parent directories that are implied.</param>
 sealed class TreeWriter(DiskTree tree, (uint Uid, uint Gid)? owner, ModeChange? chmod)

@@ -5,7 +5,9 @@ using Orchestrator.NodeAgent.Containers;
 
 namespace Orchestrator.NodeAgent.Builds.Running;
 
-/// <summary>The mounts of one RUN step. The mount points that the runtime creates for them are kept out of the layer.</summary>
+/// <summary>
+/// The mounts of one RUN step. The mount points that the runtime creates for them are kept out of the layer.
+/// </summary>
 sealed class RunMounts
 {
     readonly DiskTree _rootfs;

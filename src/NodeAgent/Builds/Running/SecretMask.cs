@@ -18,7 +18,9 @@ sealed class SecretMask(IEnumerable<byte[]> secrets)
     ];
     byte[] _held = [];
 
-    /// <summary>What can be shown now. An end that may begin a secret is held back, unless the stream ends here.</summary>
+    /// <summary>
+    /// What can be shown now. An end that may begin a secret is held back, unless the stream ends here.
+    /// </summary>
     public byte[] Apply(ReadOnlySpan<byte> piece, bool isLast)
     {
         if (_secrets.Count == 0)
