@@ -119,7 +119,7 @@ sealed class PublishedPorts(PodDraft pod)
         var replicated = meshed.Find(each => !IsHostPort(each));
         if (replicated is not null && addresses.Count == 0)
             replicated.Source.Warn(
-                "replicas can't share a port of a node, so this is a LoadBalancer Service; `orch get services` shows its address and node port"
+                "replicas can't share a port of a node, so this is a LoadBalancer Service; `orch compose ps` shows its address"
             );
         Add("published", meshed, replicated is not null && addresses.Count == 0 ? "LoadBalancer" : null, addresses);
         Add("nodeports", [.. All.Where(each => each is { Published: null, HostIp: null })], "NodePort", []);

@@ -37,9 +37,7 @@ static class PsCommand
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
                 var named = options.CheckServices(parsed, project, parsed.GetValue(services));
-                var published = (await objects.ListAsync([Service.KindName], token))
-                    .Cast<Service>()
-                    .ToLookup(ProjectChanges.ServiceOf);
+                var published = await ServicesAsync(objects, token);
                 var rows = (await objects.PodsAsync(token))
                     .Where(pod => ProjectObjects.IsOf(pod, named) && (parsed.GetValue(all) || !pod.IsBeingDeleted()))
                     .Select(pod => Row(pod, published[ProjectChanges.ServiceOf(pod)]))
@@ -61,6 +59,29 @@ static class PsCommand
         );
         return command;
     }
+
+    /// <summary>Tells where each of the services is published.</summary>
+    public static async Task PrintAddressesAsync(
+        ProjectObjects objects,
+        IReadOnlyList<string> services,
+        CancellationToken token
+    )
+    {
+        var published = await ServicesAsync(objects, token);
+        var pods = (await objects.PodsAsync(token)).Where(pod =>
+            ProjectObjects.IsOf(pod, services) && !pod.IsBeingDeleted() && !pod.IsTerminal()
+        );
+        foreach (var pod in pods.Where(each => each.Status.HostIp is not null).DistinctBy(ProjectChanges.ServiceOf))
+        {
+            if (Ports(pod, published[ProjectChanges.ServiceOf(pod)]).Distinct().ToList() is [_, ..] ports)
+                await Console.Error.WriteLineAsync(
+                    $"{ProjectChanges.ServiceOf(pod)}: published at {string.Join(", ", ports)}"
+                );
+        }
+    }
+
+    static async Task<ILookup<string?, Service>> ServicesAsync(ProjectObjects objects, CancellationToken token) =>
+        (await objects.ListAsync([Service.KindName], token)).Cast<Service>().ToLookup(ProjectChanges.ServiceOf);
 
     static string[] Row(Pod pod, IEnumerable<Service> services)
     {
@@ -102,6 +123,8 @@ static class PsCommand
                 { } address
             )
                 yield return Text(address, port.Port, target, port.Protocol);
+            else if (node.StartsWith("127.", StringComparison.Ordinal)) // orchd dev: no Service is at the loopback address
+                yield return Text(service.Spec.ClusterIp ?? "", port.Port, target, port.Protocol);
             else if (port.NodePort is not null)
                 yield return Text(node, port.NodePort, target, port.Protocol);
         }

@@ -178,7 +178,16 @@ sealed class ServiceImages(ClusterConnection cluster)
     /// <summary>The context is a copy, because the files come from several places and no .dockerignore applies to them.</summary>
     async Task<string> WithFilesAsync(string service, FilesImage files, string baseImage, CancellationToken token)
     {
-        var context = Directory.CreateTempSubdirectory("orch-compose-");
+        // Always the same path, because the build client remembers by it which node has the cache.
+        var path = Path.Join(BuildHashCache.DefaultDirectory, files.Tag);
+        Directory.CreateDirectory(BuildHashCache.DefaultDirectory);
+        await using FileStream turn = new($"{path}.lock", FileMode.Create, FileAccess.Write, FileShare.None);
+        if (Directory.Exists(path))
+            Directory.Delete(path, recursive: true);
+        var context = Directory.CreateDirectory(
+            path,
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+        );
         try
         {
             var root = context.CreateSubdirectory("files").FullName;

@@ -105,6 +105,7 @@ sealed class UpCommand(ComposeOptions options)
             return 1;
         ServiceWait wait = new(objects, converted.Services, before, renewed, timeout);
         await wait.RunAsync(parsed.GetValue(_recreate), parsed.GetValue(_wait), token);
+        await PsCommand.PrintAddressesAsync(objects, project.Selected, token);
         if (parsed.GetValue(_detach) || parsed.GetValue(_wait) || Console.IsOutputRedirected)
             return 0;
         await Console.Error.WriteLineAsync(
