@@ -126,8 +126,9 @@ public sealed class FileTests
     [Theory]
     [InlineData("utf-8", "\n")]
     [InlineData("utf-8", "\r\n")]
+    [InlineData("utf-8", "\r")]
     [InlineData("utf-16", "\r\n")]
-    public void Files_as_Windows_saves_them_are_read_the_same(string encoding, string newLine)
+    public void Files_with_other_encodings_and_line_ends_are_read_the_same(string encoding, string newLine)
     {
         using TestProject project = new(
             Web + "    env_file: .env\n    command: |\n      run ${A}\n-- .env --\nA=1\nB=\"two\"\nC\n"
@@ -138,6 +139,14 @@ public sealed class FileTests
             File.WriteAllText(file, File.ReadAllText(file).ReplaceLineEndings(newLine), Encoding.GetEncoding(encoding));
 
         Assert.Equal(expected, $"{project.Load().ToJson()}");
+    }
+
+    [Fact]
+    public void A_pasted_Markdown_fence_is_named()
+    {
+        using TestProject project = new($"```yaml\n{Web}```\n");
+
+        Assert.Contains("Markdown", project.Convert().Errors[0]);
     }
 
     [Fact]

@@ -76,11 +76,12 @@ sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? h
     public string? ReadText(string path, Place place, string key) =>
         Read(path, MaxTextBytes, place, key) is { } bytes ? Decode(bytes) : null;
 
-    /// <summary>UTF-8, or what a byte order mark says.</summary>
+    /// <summary>UTF-8, or what a byte order mark says. Lines may end with CR alone.</summary>
     public static string Decode(byte[] bytes)
     {
         using StreamReader text = new(new MemoryStream(bytes));
-        return text.ReadToEnd();
+        var read = text.ReadToEnd();
+        return read.Contains('\n', StringComparison.Ordinal) ? read : read.Replace('\r', '\n');
     }
 
     /// <summary>Reports what the system denies as an error of the key that names the file.</summary>

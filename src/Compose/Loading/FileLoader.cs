@@ -29,6 +29,14 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
     {
         List<Problem> problems = [];
         var documents = text is null ? [] : YamlText.Read(files.Display(path), text, problems);
+        // A Markdown fence or a non-breaking space is named only if the text parses without it.
+        if (problems.Count > 0 && PastedText.Clean(new(files.Display(path), text ?? "")) is (var clean, [_, ..] causes))
+        {
+            List<Problem> remaining = [];
+            YamlText.Read(files.Display(path), clean, remaining);
+            problems = remaining.Count == 0 ? [.. causes] : problems;
+        }
+
         foreach (var problem in problems)
             diagnostics.Error(problem.Place, problem.Path, problem.Message);
         IsComplete &= text is not null && problems.Count == 0;
