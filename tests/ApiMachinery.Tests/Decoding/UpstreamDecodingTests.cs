@@ -117,7 +117,7 @@ public sealed class UpstreamDecodingTests(ReferenceServer reference)
         var converted = await server.KubectlAsync(
             "patch",
             "--local",
-            $"--recursive={other is not null}", // our only subfolder is a Helm chart
+            $"--recursive={other is not null}", // our subfolders hold no plain manifests
             $"--filename={other ?? RepoRoot.Below("manifests")}",
             "--type=merge",
             "--patch={}",
