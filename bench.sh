@@ -15,6 +15,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
   ingress   the ingress beside nginx and haproxy: HTTP/1.1, TLS, HTTP/2, idle and slow connections   (root; ROUNDS=3)
+  images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
   service   connections and throughput through a service's address beside the direct one; 10,000 services, one change   (root; ROUNDS=5)
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
@@ -42,6 +43,10 @@ recovery() { # NAME COUNT
 losses() { recovery losses "${ROUNDS:-100}"; }
 herd() { recovery herd "${AGENTS:-200}"; }
 ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; ./build.sh; bench/edge.sh; }
+images() {
+  need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
+  dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"
+}
 service() { need nginx-light wrk nftables iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
 load() {
   need iproute2 nftables busybox-static curl openssl util-linux; need_dotnet; ./build.sh
@@ -61,13 +66,14 @@ case "${1:-all}" in
   losses) losses ;;
   herd) herd ;;
   ingress) ingress ;;
+  images) images ;;
   service) service ;;
   load) shift; load "$@" ;;
   pure) pure ;;
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; ingress; service; load; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; ingress; images; service; load; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac
