@@ -1,4 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
 
 namespace Orchestrator.Ingress;
 

@@ -2,6 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Listeners;
+using Orchestrator.Ingress.Middleware;
 
 namespace Orchestrator.Ingress;
 
@@ -31,6 +34,12 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
 
     /// <summary>Open connections that one client may have.</summary>
     internal int MostOfOneClient { get; init; } = ClientConnections.Most;
+
+    /// <summary>False leaves all forwarding to YARP. The environment variable is for the benchmark.</summary>
+    internal bool UsesFastPath { get; init; } = Environment.GetEnvironmentVariable("ORCH_INGRESS_FAST_PATH") != "0";
+
+    /// <summary>For tests: a name that a user wrote may lead to a loopback address.</summary>
+    internal bool AllowsLocalNames { get; init; }
 
     /// <summary>A directory for files with a line for each request; null for none.</summary>
     public string? AccessLog { get; init; }

@@ -11,8 +11,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Orchestrator.Ingress.Express;
-using Orchestrator.Ingress.Pods;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Forwarding;
+using Orchestrator.Ingress.Forwarding.FastPath;
+using Orchestrator.Ingress.Listeners;
+using Orchestrator.Ingress.Middleware;
+using Orchestrator.Ingress.Middleware.Access;
+using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Health;
@@ -42,9 +48,6 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     /// <summary>How long a client may take to send a request's headers, so that slow ones don't hold all connections.</summary>
     static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long a client may take to agree on keys.</summary>
-    static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>A pod is set aside when, of so many requests at least in this time, more than this part did not reach it.</summary>
     const int LeastFailures = 5;
 
@@ -53,7 +56,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>Every non-public member that the ingress calls.</summary>
-    internal static readonly IReadOnlyList<PrivateMember> PrivateMembers = [StrictHeads.Accessor, InlineCompletions.Accessor, PodLoad.Accessor];
+    internal static readonly IReadOnlyList<PrivateMember> PrivateMembers = [StrictHeads.Accessor, InlineCompletions.Accessor];
 
     readonly WebApplication _app = Build(options, routes, sites, challenges, counts, awaited, logs);
 
@@ -82,16 +85,15 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton(counts);
         builder.Services.AddSingleton(awaited);
+        builder.Services.AddSingleton(routes);
+        builder.Services.AddSingleton<PodSockets>().AddSingleton<SideRequests>().AddSingleton<TlsPassthrough>();
+        builder.Services.AddSingleton<BasicAuthenticator>().AddSingleton<ExternalAuthenticator>();
         builder.Services.AddSingleton<IConfigChangeListener>(awaited);
-        builder.Services.AddSingleton<ExpressLane>();
-        builder.Services.AddSingleton<RequestDurations>();
-        builder.Services.AddSingleton<ExpressRoutes>();
-        builder.Services.AddSingleton<IConfigChangeListener>(static provider => provider.GetRequiredService<ExpressRoutes>());
         builder.Services.AddSingleton<IConfigChangeListener>(routes); // the last to hear of a table, since it says that all go by it
-        builder.Services.AddSingleton<MatcherPolicy, RouteRules>();
         builder.Services.AddSingleton<IForwarderHttpClientFactory, PodClients>();
         builder.Services.AddRequestTimeouts();
-        builder.Services.AddSingleton<ILoadBalancingPolicy>(new Shares());
+        builder.Services.AddResponseCompression(Compression.Configure);
+        builder.Services.AddSingleton<ILoadBalancingPolicy>(new Shares()).AddSingleton<ILoadBalancingPolicy, HashedChoice>();
         builder.Services.AddReverseProxy().AddTransforms(static route =>
             route.RequestTransforms.Insert(0, new RequestHeaderXForwardedForTransform("X-Real-IP", ForwardedTransformActions.Set))); // before what the route says of it
         builder.Services.Replace(ServiceDescriptor.Singleton<IClusterDestinationsUpdater, PresentPods>());
@@ -103,7 +105,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         WithoutKeyRing(builder.Services);
         builder.Services.RemoveAll<IAuthorizationHandlerProvider>(); // YARP brings it, and each request would be asked for what no route ever demands
         // A request is some microseconds of work, and then waits: to hand it to another thread costs more than the work.
-        builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => StillThere.Listener(options.Listener(endpoint))));
+        builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => TcpKeepAlive.Listener(options.Listener(endpoint))));
         var hasHttp3 = options.TlsEndpoint is { } door && Http3.TryUse(builder.WebHost, options, door, logs.CreateLogger<ProxyHost>());
         ClientConnections clients = new(options, logs.CreateLogger<ClientConnections>());
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -124,50 +126,22 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
                 listen.Use(InlineCompletions.Use);
                 ProxiedConnections.Use(listen, options.ProxyProtocolFrom);
                 clients.Use(listen);
-                if (accessLog is null && PodLoad.Accessor.IsAvailable) listen.Use(next => listen.ApplicationServices.GetRequiredService<ExpressLane>().Use(next, options.ProxyHeadersFrom)); // which writes none
             });
             if (options.TlsEndpoint is not { } tls) return;
             kestrel.Listen(tls, listen =>
             {
                 ProxiedConnections.Use(listen, options.ProxyProtocolFrom); // before the handshake, as load balancers send it
                 clients.Use(listen);
-                listen.UseHttps(Handshakes(sites));
+                listen.Use(listen.ApplicationServices.GetRequiredService<TlsPassthrough>().Use);
+                listen.UseHttps(TlsHandshake.Options(sites, routes));
                 if (hasHttp3) listen.Protocols = HttpProtocols.Http1AndHttp2AndHttp3;
             });
         });
         var app = builder.Build();
-        routes.CheckBy(app.Services.GetRequiredService<IConfigValidator>());
-        app.Use(next => DrainingConnections.Use(next, options.Draining));
-        ProxiedRequests.Use(app, options.ProxyHeadersFrom);
-        OneSlash.UseRouting(app); // by what trusted proxies say
-        app.Use(InlineCompletions.InShortTurns);
-        if (hasHttp3) app.Use(Http3Resets.Use);
-        app.Use(Begun.ForFirst);
-        if (accessLog is not null) app.Use(accessLog.Use);
-        app.UseMiddleware<ClearFraming>();
-        app.Use(NoTrace.Use);
-        app.UseMiddleware<ProvenHosts>();
-        app.UseMiddleware<FirstTable>(routes);
-        app.UseMiddleware<RightSite>();
-        app.UseMiddleware<OwnWord>();
-        app.UseRequestTimeouts();
-        app.MapReverseProxy(proxy =>
-        {
-            proxy.UseMiddleware<ClientRates>();
-            proxy.UseMiddleware<Redirects>();
-            proxy.UseMiddleware<TooLong>();
-            proxy.UseMiddleware<Counted>();
-            proxy.Use(MissingServices.Use);
-            proxy.UseMiddleware<UntilAwake>();
-            proxy.UseMiddleware<AnotherPod>();
-            proxy.Use(Begun.ToSamePod);
-            proxy.UseSessionAffinity();
-            proxy.UseLoadBalancing();
-            proxy.UsePassiveHealthChecks();
-            proxy.UseMiddleware<CarriedToo>();
-        });
-        // Else the first request would be the first to find out that the proxy can't go by a table.
-        foreach (var source in ((IEndpointRouteBuilder)app).DataSources) _ = source.Endpoints;
+        RequestPipeline.Build(app, options, accessLog, hasHttp3);
+        routes.Attach(
+            app.Services.GetRequiredService<IConfigValidator>(),
+            () => ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints));
         return app;
     }
 
@@ -189,16 +163,4 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         foreach (var loading in services.Where(each => each.ServiceType == typeof(IHostedService) && each.ImplementationType?.Assembly == typeof(IDataProtectionBuilder).Assembly).ToList())
             services.Remove(loading);
     }
-
-    static TlsHandshakeCallbackOptions Handshakes(Sites sites) => new()
-    {
-        HandshakeTimeout = HandshakeTimeout,
-        OnConnection = context =>
-        {
-            // Without a name, or with one that nobody has a certificate for, there is nothing to show.
-            var site = sites.For(context.ClientHelloInfo.ServerName) ?? throw new AuthenticationException("no site of that name");
-            context.Connection.Features.Set(new Arrival(HostNames.Shown(context.ClientHelloInfo.ServerName), site));
-            return ValueTask.FromResult(site.Handshake);
-        },
-    };
 }

@@ -7,8 +7,6 @@ namespace Orchestrator.Reconcile;
 /// <summary>The objects that clients expect in every cluster. One that is deleted is created again.</summary>
 public static class BuiltInObjects
 {
-    const string IngressClassKind = "IngressClass.networking.k8s.io";
-
     static readonly string[] SystemNamespaces = ["kube-system", "kube-public", "kube-node-lease"];
 
     public static Plan Missing(ClusterState state, Ids ids)
@@ -25,7 +23,7 @@ public static class BuiltInObjects
 
     /// <summary>Whether one may be missing after this change.</summary>
     public static bool Concerns(Change change) =>
-        change.Key.Kind is Namespace.KindName or IngressClassKind
+        change.Key.Kind is Namespace.KindName or Routes.IngressClasses.Kind
             ? change.After is null
             : change.Key.Kind == Record.KindName
                 && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal);
@@ -52,7 +50,7 @@ public static class BuiltInObjects
             OtherFields = JsonFields.Build(json =>
             {
                 json.WriteStartObject("spec");
-                json.WriteString("controller", "orchestrator/ingress");
+                json.WriteString("controller", Routes.IngressClasses.Controller);
                 json.WriteEndObject();
             }),
         };

@@ -141,6 +141,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return new Work(Controller.NetworkPolicies, resource.Namespace, resource.Name);
                 break;
             case Ingress:
+            case Unstructured when change.Key.Kind == IngressClasses.Kind:
                 yield return Ingresses;
                 yield return Gateways; // its restrictions may block HTTPRoutes
                 break;
@@ -175,7 +176,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return Volumes;
                 break;
             case ConfigMap or Secret:
-                if (resource is Secret { Type: SecretTypes.Tls })
+                if (resource is Secret { Type: SecretTypes.Tls } || state.In<Ingress>(Ingress.KindName, resource.Namespace).Any())
                 {
                     yield return Ingresses;
                     yield return Gateways;

@@ -7,6 +7,7 @@ using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Ingress;
+using Orchestrator.Ingress.Feed;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

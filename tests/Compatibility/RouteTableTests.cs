@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
 using Orchestrator.Ingress;
+using Orchestrator.Ingress.Feed;
 
 namespace Orchestrator.Compatibility;
 

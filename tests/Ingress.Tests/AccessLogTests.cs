@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orchestrator.Ingress.Middleware;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;

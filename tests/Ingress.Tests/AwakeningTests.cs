@@ -1,5 +1,7 @@
 using System.Net;
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Middleware;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;
@@ -61,13 +63,13 @@ public sealed class AwakeningTests
     public async Task No_more_wait_than_may()
     {
         var awaited = new AwaitedPods();
-        for (var i = 0; i < UntilAwake.MostWaiting; i++) Assert.True(awaited.TryBegin("web", UntilAwake.MostWaiting));
-        Assert.False(awaited.TryBegin("web", UntilAwake.MostWaiting));
+        for (var i = 0; i < WakeMiddleware.MostWaiting; i++) Assert.True(awaited.TryBegin("web", WakeMiddleware.MostWaiting));
+        Assert.False(awaited.TryBegin("web", WakeMiddleware.MostWaiting));
         var begun = awaited.Begun;
-        Assert.True(awaited.TryBegin("other", UntilAwake.MostWaiting));
+        Assert.True(awaited.TryBegin("other", WakeMiddleware.MostWaiting));
         await begun;
         awaited.End("web");
-        Assert.True(awaited.TryBegin("web", UntilAwake.MostWaiting));
+        Assert.True(awaited.TryBegin("web", WakeMiddleware.MostWaiting));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Network;
+using Orchestrator.Ingress.Tls;
 using Orchestrator.Manifests;
 using Orchestrator.Model.State;
 using RouteReconciler = Orchestrator.Reconcile.Routes.RouteReconciler;
@@ -119,7 +120,7 @@ public sealed class BlockedRouteTests
             backend.Destinations.Add(new Destination { Id = "pod", Address = pod.Address });
         await using var ingress = await RunningIngress.StartAsync(table);
 
-        // On a new connection a GET starts in the express lane, and a DELETE in the pipeline.
+        // A GET would take the fast path, and a DELETE YARP.
         foreach (var method in (string[])["GET", "DELETE"])
         {
             pod.Requests.Clear();

@@ -9,6 +9,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;
@@ -34,7 +37,7 @@ public sealed class FeedTests
         var kept = true;
         await Eventually.HoldsAsync(() =>
         {
-            var hosts = routes.GetConfig().Routes.SelectMany(route => route.Match.Hosts ?? []).ToList();
+            var hosts = routes.GetConfig().Routes.Select(route => route.ClusterId).ToList();
             kept &= hosts.Contains("two.example") || hosts.Contains("three.example");
             return hosts.Contains("three.example");
         }, "the table of the server that came back is there");
@@ -159,7 +162,7 @@ public sealed class FeedTests
             new Reports(options, counts, awaited, TimeProvider.System), TimeProvider.System, NullLogger<RouteFeed>.Instance);
     }
 
-    static Task<bool> Has(RouteConfigProvider routes, string host) => Task.FromResult(routes.GetConfig().Routes.Any(route => route.Match.Hosts is [var only] && only == host));
+    static Task<bool> Has(RouteConfigProvider routes, string host) => Task.FromResult(routes.GetConfig().Routes.Any(route => route.ClusterId == host));
 
     static RouteTable TableOf(string host) => Given.Table([Given.Prefix(host, "/")], Given.Backend("web", "127.0.0.1:1"));
 

@@ -12,7 +12,7 @@ sealed class OtherServer : IAsyncDisposable
     readonly IPEndPoint _endpoint = OwnEndpoint.Next();
     readonly Process _process;
 
-    OtherServer(string program, string pod)
+    OtherServer(string program, string pod, string? locations = null)
     {
         var file = Path.Combine(_directory.FullName, "config");
         File.WriteAllText(file, program switch
@@ -24,7 +24,8 @@ sealed class OtherServer : IAsyncDisposable
                   access_log off;
                   client_body_temp_path {{file}}.b; proxy_temp_path {{file}}.p; fastcgi_temp_path {{file}}.f; uwsgi_temp_path {{file}}.u; scgi_temp_path {{file}}.s;
                   upstream pod { server {{pod}}; keepalive 8; }
-                  server { listen {{_endpoint}}; location / { proxy_pass http://pod; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_set_header Host $http_host; } }
+                  proxy_http_version 1.1; proxy_set_header Connection ""; proxy_set_header Host $http_host;
+                  server { listen {{_endpoint}}; {{locations ?? "location / { proxy_pass http://pod; }"}} }
                 }
                 """,
             "haproxy" => $"""
@@ -59,9 +60,11 @@ sealed class OtherServer : IAsyncDisposable
     /// <summary>address:port</summary>
     public string Address => _endpoint.ToString();
 
-    public static async Task<OtherServer> StartAsync(string program, string pod)
+    public static Task<OtherServer> StartNginxAsync(string locations) => StartAsync("nginx", "127.0.0.1:1", locations);
+
+    public static async Task<OtherServer> StartAsync(string program, string pod, string? locations = null)
     {
-        OtherServer server = new(program, pod);
+        OtherServer server = new(program, pod, locations);
         await Eventually.HoldsAsync(async () =>
         {
             using TcpClient client = new();

@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Orchestrator.Ingress.Pods;
+using Orchestrator.Ingress.Forwarding;
+using Orchestrator.Ingress.Forwarding.FastPath;
+using Orchestrator.Ingress.Listeners;
+using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Tests;
 
@@ -13,17 +16,19 @@ public sealed class PodPoolTests : IDisposable
 
     readonly TcpListener _pod = new(IPAddress.Loopback, 0);
     readonly FakeTimeProvider _time = new();
+    readonly PodSockets _sockets = new(new RouteConfigProvider(), new IngressOptions("test", new(0, 0), []), TimeProvider.System);
     readonly PodPool _pool;
 
     public PodPoolTests()
     {
         _pod.Start();
-        _pool = new PodPool((IPEndPoint)_pod.LocalEndpoint, _time);
+        _pool = new PodPool((IPEndPoint)_pod.LocalEndpoint, _sockets, _time);
     }
 
     public void Dispose()
     {
         _pool.Clear();
+        _sockets.Dispose();
         _pod.Dispose();
     }
 
@@ -68,7 +73,7 @@ public sealed class PodPoolTests : IDisposable
     [Fact]
     public async Task A_pod_may_think_for_an_hour()
     {
-        using PodConnections pods = new(_time);
+        using PodConnections pods = new(_sockets, _time);
         var connection = await pods.Of($"http://{_pod.LocalEndpoint}/")!.ConnectAsync(CancellationToken.None); // it is an address
         _ = connection.AheadAsync().AsTask();
         _time.Advance(TimeSpan.FromHours(1));
@@ -78,10 +83,10 @@ public sealed class PodPoolTests : IDisposable
     [Fact]
     public async Task Who_is_silent_is_asked_now_and_then_whether_it_is_still_there()
     {
-        using var listener = StillThere.Listener(SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(IPAddress.Loopback, 0)));
+        using var listener = TcpKeepAlive.Listener(SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(IPAddress.Loopback, 0)));
         listener.Listen();
         using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        StillThere.AskPod(client);
+        TcpKeepAlive.AskPod(client);
         await client.ConnectAsync(listener.LocalEndPoint!); // it is bound
         using var taken = await listener.AcceptAsync();
         foreach (var socket in (Socket[])[client, taken])

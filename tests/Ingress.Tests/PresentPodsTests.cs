@@ -1,3 +1,4 @@
+using Orchestrator.Ingress.Forwarding;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Health;
 using Yarp.ReverseProxy.Model;

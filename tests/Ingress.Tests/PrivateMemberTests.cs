@@ -3,7 +3,9 @@ using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Orchestrator.Ingress.Pods;
+using Orchestrator.Ingress.Forwarding;
+using Orchestrator.Ingress.Forwarding.FastPath;
+using Orchestrator.Ingress.Routing;
 using Orchestrator.Testing;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -24,8 +26,6 @@ public sealed class PrivateMemberTests
     [Theory]
     [InlineData("set_DisableHttp1LineFeedTerminators", "KestrelServerOptions.DisableHttp1LineFeedTerminators")]
     [InlineData("set_PreferInlineCompletions", "Socket.PreferInlineCompletions")]
-    [InlineData("get_ConcurrencyCounter", "DestinationState.ConcurrencyCounter")]
-    [InlineData("AtomicCounter, Yarp", "DestinationState.ConcurrencyCounter")]
     public async Task Without_a_member_requests_are_served_after_one_warning(string name, string member)
     {
         try
@@ -46,7 +46,12 @@ public sealed class PrivateMemberTests
     {
         using var library = new ServiceCollection().AddLogging().AddHttpForwarder().BuildServiceProvider();
         var inner = library.GetRequiredService<IHttpForwarder>();
-        var services = new ServiceCollection().AddLogging().AddSingleton(TimeProvider.System);
+        var services = new ServiceCollection()
+            .AddLogging()
+            .AddSingleton(TimeProvider.System)
+            .AddSingleton<PodSockets>()
+            .AddSingleton<RouteConfigProvider>()
+            .AddSingleton(new IngressOptions("test", new(0, 0), []));
 
         ProxyHost.ForwardPlainly(byFactory ? services.AddSingleton(_ => inner) : services.AddSingleton(inner));
 

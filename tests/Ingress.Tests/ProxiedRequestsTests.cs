@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Middleware;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;
@@ -84,7 +85,7 @@ public sealed class ProxiedRequestsTests
             var told = context.Request.Headers;
             Assert.Equal(told["X-Forwarded-Host"], told.Host);
             Assert.Equal(told["X-Forwarded-For"], told["X-Real-IP"]);
-            var more = told.Where(each => each.Key is not ("X-Forwarded-For" or "X-Forwarded-Proto" or "X-Forwarded-Host" or "X-Real-IP") && OwnWord.IsClaim(each.Key) || each.Key.StartsWith("X-Original", StringComparison.OrdinalIgnoreCase));
+            var more = told.Where(each => each.Key is not ("X-Forwarded-For" or "X-Forwarded-Proto" or "X-Forwarded-Host" or "X-Real-IP") && ForwardedHeaderFilter.IsClaim(each.Key) || each.Key.StartsWith("X-Original", StringComparison.OrdinalIgnoreCase));
             return context.Response.WriteAsync($"{told["X-Forwarded-For"]} {told["X-Forwarded-Proto"]} {told.Host}{string.Concat(more)}");
         });
         await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Prefix("", "/")], Given.Backend("web", pod.Address)), options => options with { ProxyHeadersFrom = trusted });

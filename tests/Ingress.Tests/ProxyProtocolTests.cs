@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using CsCheck;
 using Microsoft.AspNetCore.Http;
+using Orchestrator.Ingress.Listeners;
 
 namespace Orchestrator.Ingress.Tests;
 

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Tests;
 
@@ -28,7 +29,7 @@ public sealed class RouteConfigTests
     {
         var words = rule.Split(' ');
         var route = words[0] == "exact" ? Given.Exact("", words[1]) : Given.Prefix("", words[1]);
-        Assert.Equal(taken, RouteRules.Takes(RouteConfigs.Of(route, []), "any.example", path));
+        Assert.Equal(taken, Takes(route, "any.example", path));
     }
 
     [Theory]
@@ -42,14 +43,13 @@ public sealed class RouteConfigTests
     [InlineData("*.example", ".example", false)]
     [InlineData("*.example", "shop.example.net", false)]
     public void A_star_stands_for_one_label(string pattern, string host, bool taken) =>
-        Assert.Equal(taken, RouteRules.Takes(RouteConfigs.Of(Given.Prefix(pattern, "/"), []), host, "/"));
+        Assert.Equal(taken, Takes(Given.Prefix(pattern, "/"), host, "/"));
 
     [Fact]
-    public void A_route_keeps_its_place_its_backend_and_the_host_that_was_asked_for()
+    public void A_route_keeps_its_backend_and_the_host_that_was_asked_for()
     {
-        var config = RouteConfigs.Of(new Route { Id = "r", Host = "shop.example", Path = "/cart", Backend = "shop/web:80", Order = 7 }, []);
-        Assert.Equal(("r", "shop/web:80", 7), (config.RouteId, config.ClusterId, config.Order));
-        Assert.Equal(["shop.example"], config.Match.Hosts!); // set for a named host
+        var config = RouteConfigs.Of(new Route { Id = "r", Host = "shop.example", Path = "/cart", Backend = "shop/web:80", Order = 7 });
+        Assert.Equal(("r", "shop/web:80"), (config.RouteId, config.ClusterId));
         Assert.Contains(config.Transforms!, transform => transform.TryGetValue("RequestHeaderOriginalHost", out var keep) && keep == "true"); // every route has some
     }
 
@@ -60,8 +60,8 @@ public sealed class RouteConfigTests
     [InlineData("/a?b", "/{**rest}")]
     [InlineData("/{id}", "/{**rest}")]
     [InlineData("/~user", "/{**rest}")]
-    public void A_path_that_is_no_plain_text_is_searched_for_everywhere(string path, string pattern) =>
-        Assert.Equal(pattern, RouteConfigs.Of(Given.Prefix("", path), []).Match.Path);
+    public void A_path_that_is_no_plain_text_has_a_pattern_that_YARP_accepts(string path, string pattern) =>
+        Assert.Equal(pattern, RouteConfigs.Of(Given.Prefix("", path)).Match.Path);
 
     [Theory]
     [InlineData(0, 0, null)]
@@ -70,7 +70,7 @@ public sealed class RouteConfigTests
     [InlineData(86_400, 90_000, 90)]
     [InlineData(0, 99_999 * 3_600_000L, null)]
     public void The_shorter_timeout_counts_and_one_that_no_timer_can_count_is_none(int seconds, long milliseconds, int? expected) =>
-        Assert.Equal(expected is { } number ? TimeSpan.FromSeconds(number) : null, RouteConfigs.Of(new Route { Path = "/", TimeoutSeconds = seconds, TimeoutMilliseconds = milliseconds }, []).Timeout);
+        Assert.Equal(expected is { } number ? TimeSpan.FromSeconds(number) : null, RouteConfigs.Of(new Route { Path = "/", TimeoutSeconds = seconds, TimeoutMilliseconds = milliseconds }).Timeout);
 
     [Fact]
     public void A_pod_may_be_silent_for_as_long_as_a_request_may_take()
@@ -88,4 +88,8 @@ public sealed class RouteConfigTests
         backend.Destinations.Add(new Destination { Id = "pod", Address = "10.0.0.1:80" });
         Assert.Equal("http://10.0.0.1:80/", RouteConfigs.Of(backend).Destinations!.Single().Value.Address); // every backend has the list
     }
+
+    static bool Takes(Route route, string host, string path) =>
+        new RouteIndex([new RouteEntry(route, null, new Patterns())], [])
+            .Find(new Microsoft.AspNetCore.Http.DefaultHttpContext().Request, host, path) is not null;
 }

@@ -2,6 +2,9 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Feed;
+using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
 
 namespace Orchestrator.Ingress.Tests;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Express;
+using Orchestrator.Ingress.Forwarding;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Model;
 
@@ -52,18 +52,14 @@ public sealed class SharesTests
         var (busy, idle) = (Pod("busy", 0), Pod("idle", 0));
         busy.ConcurrentRequestCount = 100;
         for (var i = 0; i < 100; i++)
-        {
             Assert.Same(idle, Pick(busy, idle));
-            Assert.Same(idle, PodLoad.Least([busy, idle]));
-        }
     }
 
     [Fact]
     public void Pods_that_are_equally_busy_are_taken_equally_often()
     {
         DestinationState[] pods = [Pod("a", 0), Pod("b", 0), Pod("c", 0)];
-        foreach (var pick in (Func<DestinationState?>[])[() => Pick(pods), () => PodLoad.Least(pods)])
-            Assert.All(Enumerable.Range(0, 3000).CountBy(_ => pick()!.DestinationId), static each => Assert.InRange(each.Value, 800, 1200));
+        Assert.All(Enumerable.Range(0, 3000).CountBy(_ => Pick(pods)!.DestinationId), static each => Assert.InRange(each.Value, 800, 1200));
     }
 
     DestinationState? Pick(params DestinationState[] pods) => _share.PickDestination(new DefaultHttpContext(), new ClusterState("web"), pods);

@@ -39,10 +39,6 @@ static class AdmissionWarnings
     static IEnumerable<string> OfClass(Resource resource) =>
         resource switch
         {
-            Ingress { IsOurs: false, Spec.IngressClassName: var name } =>
-            [
-                $"spec.ingressClassName: the ingresses here do not serve class {name}; leave it out, or say {Ingress.OwnClass}",
-            ],
             Gateway { IsOurs: false, Spec.GatewayClassName: var name } =>
             [
                 $"spec.gatewayClassName: the ingresses here do not serve class {name}; say {Gateway.OwnClass}",

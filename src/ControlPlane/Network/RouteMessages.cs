@@ -12,9 +12,12 @@ static class RouteMessages
     public static Contract.RouteTable Of(RouteTable table)
     {
         var message = new Contract.RouteTable { Revision = table.Revision };
-        message.Routes.AddRange(table.Routes.Select(Of));
+        message.Routes.AddRange(table.Routes.SelectMany(route => PolicyMessages.With(Of(route), route)));
+        message.Passthroughs.AddRange(table.Passthroughs.Select(PolicyMessages.Of));
+        if (message.Routes.Any(route => route.Blocked) && !table.Backends.Contains(Backend.Blocked)) message.Backends.Add(Of(Backend.Blocked));
         message.Backends.AddRange(table.Backends.Select(Of));
-        message.Certificates.AddRange(table.Certificates.Select(each => new Contract.SiteCertificate { Id = each.Id, Hosts = { each.Hosts }, Chain = ByteString.CopyFrom(each.Chain), Key = ByteString.CopyFrom(each.Key) }));
+        message.Certificates.AddRange(table.Certificates.Select(each => new Contract.SiteCertificate { Id = each.Id, Hosts = { each.Hosts }, OptionalHosts = { each.OptionalHosts },
+            Chain = ByteString.CopyFrom(each.Chain), Key = ByteString.CopyFrom(each.Key) }));
         message.Challenges.AddRange(table.Challenges.Select(each => new Contract.Challenge { Host = each.Spec.DnsName, Token = each.Spec.Token, Answer = each.Spec.Key }));
         return message;
     }
@@ -46,6 +49,7 @@ static class RouteMessages
         Missing = route.Missing,
         Blocked = route.IsBlocked,
         TextPrefix = route.TextPrefix,
+        Compress = route.Settings.Compresses,
     };
 
     static Contract.NamedValue Of(HttpValueMatch match) => new() { Name = match.Name, Value = match.Value };
@@ -69,6 +73,11 @@ static class RouteMessages
         Wakes = backend.Wakes,
         Http2 = backend.IsHttp2,
         HealthPath = backend.HealthPath,
+        Tls = PolicyMessages.TlsOf(backend),
+        Cookie = PolicyMessages.Of(backend.Upstream.Cookie),
+        ConnectTimeoutSeconds = backend.Upstream.ConnectTimeoutSeconds,
+        IdleTimeoutSeconds = backend.Upstream.IdleTimeoutSeconds,
+        HashKey = backend.Upstream.HashKey,
         Destinations = { backend.Destinations.Select(each => new Contract.Destination { Id = each.Id, Address = each.Address, CanaryPercent = each.CanaryPercent, Group = each.Group, Weight = each.Weight }) },
     };
 }

@@ -107,7 +107,8 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         }
     }
 
-    static bool SameRoutes(Contract.RouteTable left, Contract.RouteTable right) => left.Routes.Equals(right.Routes) && left.Backends.Equals(right.Backends) && left.Certificates.Equals(right.Certificates) && left.Challenges.Equals(right.Challenges);
+    static bool SameRoutes(Contract.RouteTable left, Contract.RouteTable right) => left.Routes.Equals(right.Routes) && left.Backends.Equals(right.Backends) && left.Certificates.Equals(right.Certificates) && left.Challenges.Equals(right.Challenges)
+        && left.Passthroughs.Equals(right.Passthroughs);
 
     [LoggerMessage(EventIds.Woken, LogLevel.Information, "{Because}")]
     partial void Woken(string because);

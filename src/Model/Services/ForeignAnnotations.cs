@@ -1,14 +1,20 @@
+using Orchestrator.Model.Services.Nginx;
+
 namespace Orchestrator.Model.Services;
 
 /// <summary>An access restriction that an annotation asks for and that the ingress does not enforce.</summary>
 /// <param name="Key">The annotation.</param>
 /// <param name="Feature">What it asks for, to be used in a sentence.</param>
 /// <param name="WholeHost">Its controller applies it to every path of the host, also those of other objects.</param>
-public sealed record Restriction(string Key, string Feature, bool WholeHost);
+public sealed record Restriction(string Key, string Feature, bool WholeHost)
+{
+    /// <summary>Follows the annotation's key in a sentence.</summary>
+    public string Why { get; init; } = $"asks for {Feature}, which this ingress does not enforce";
+}
 
 /// <summary>
 /// Classifies the annotations of other ingress controllers. Those in <see cref="Rules"/> restrict access, so their
-/// routes are blocked; all others only have no effect. Remove a name from the table when it is implemented.
+/// routes are blocked; all others only have no effect. On an Ingress, <see cref="NginxAnnotations"/> are exempt.
 /// Sources: the annotation references of ingress-nginx, F5 NGINX, Traefik 1 to 3, both HAProxy controllers and the
 /// OpenShift router.
 /// </summary>
@@ -105,9 +111,27 @@ public static class ForeignAnnotations
     /// <summary>Whether an annotation belongs to another ingress controller.</summary>
     public static bool IsForeign(string key) => ControllerOf(key) is not null;
 
-    /// <summary>The restrictions among the annotations of an Ingress or HTTPRoute, by key.</summary>
+    /// <summary>The restrictions among the annotations of an HTTPRoute, by key.</summary>
     public static IReadOnlyList<Restriction> OfRoute(IReadOnlyDictionary<string, string> annotations) =>
         [.. Restrictions(annotations).OrderBy(each => each.Key, StringComparer.Ordinal)];
+
+    /// <summary>Those that are not implemented, and those that are, but have a value that can't be used.</summary>
+    public static IReadOnlyList<Restriction> OfIngress(Ingress ingress) =>
+        [
+            .. OfRoute(ingress.Metadata.Annotations).Where(each => !NginxAnnotations.IsImplemented(each.Key)),
+            .. ingress.NginxProblems().Where(each => NginxAnnotations.Restricts(each.Key)).Select(AsRestriction),
+        ];
+
+    public static Restriction AsRestriction(AnnotationProblem problem) =>
+        new(
+            problem.Key,
+            "an invalid setting",
+            problem.Key.Split('/')[^1] is var name
+                && (name == "ssl-passthrough" || name.StartsWith("auth-tls-", StringComparison.Ordinal))
+        )
+        {
+            Why = problem.Why,
+        };
 
     /// <summary>The restrictions among the annotations of a Service. They apply to the routes that lead to it.</summary>
     public static IReadOnlyList<Restriction> OfService(IReadOnlyDictionary<string, string> annotations) =>

@@ -12,9 +12,15 @@ public sealed record Ingress() : Resource<IngressSpec, IngressStatus>("networkin
     /// <summary>The class of the ingresses here.</summary>
     public const string OwnClass = "orch";
 
-    /// <summary>True when it is for the ingresses here; one of another class is for somebody else's.</summary>
-    [JsonIgnore]
-    public bool IsOurs => Spec.IngressClassName is null or OwnClass;
+    /// <summary>The class of ingress-nginx.</summary>
+    public const string NginxClass = "nginx";
+
+    /// <summary>What named the class before the spec had a field for it.</summary>
+    public const string ClassAnnotation = "kubernetes.io/ingress.class";
+
+    /// <summary>Null if it names none.</summary>
+    public string? ClassName() =>
+        Spec.IngressClassName ?? (Metadata.Annotations.GetValueOrDefault(ClassAnnotation) is { Length: > 0 } name ? name : null);
 
     /// <summary>The hosts of its rules. An empty one stands for every host, as does an Ingress with only a default backend.</summary>
     public IEnumerable<string> Hosts() => Spec.Rules.Select(rule => rule.Host ?? "").DefaultIfEmpty("").Distinct();

@@ -11,7 +11,9 @@ namespace Orchestrator.Model.Services;
 /// <param name="ConcurrencyLimit">Requests under way at one time; more are answered with 503. 0: no limit.</param>
 /// <param name="HealthPath">What each ingress asks every pod for now and then; one that does not answer well is set aside. Empty: nothing is asked.</param>
 /// <param name="RedirectsToTls">Requests without TLS are sent to the same place over TLS. For an Ingress only.</param>
-public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimit, int TimeoutSeconds, int ConcurrencyLimit, string HealthPath = "", bool RedirectsToTls = false)
+/// <param name="Compresses">Responses of text are compressed for clients that accept it.</param>
+public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimit, int TimeoutSeconds, int ConcurrencyLimit, string HealthPath = "", bool RedirectsToTls = false,
+    bool Compresses = false)
 {
     public const string Prefix = "ingress.orchestrator/";
 
@@ -19,6 +21,7 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
     public const string TlsRedirectKey = Prefix + "ssl-redirect";
 
     const string AffinityKey = Prefix + "affinity", BodyLimitKey = Prefix + "body-limit", RateLimitKey = Prefix + "rate-limit", TimeoutKey = Prefix + "timeout-seconds", ConcurrencyKey = Prefix + "concurrency-limit", HealthKey = Prefix + "health-path";
+    const string CompressionKey = Prefix + "compression";
     const string Cookie = "cookie";
     const int MostRequests = 10_000, MostSeconds = 86_400, MostCharacters = 1_024;
 
@@ -42,7 +45,8 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
                 ConcurrencyKey => Whole(value, MostRequests) is { } many ? settings with { ConcurrencyLimit = many } : Wrong($"is \"{value}\", but must be a number of requests at one time between 1 and {MostRequests}"),
                 HealthKey => IsPath(value) ? settings with { HealthPath = value } : Wrong($"is \"{value}\", but must be a path, such as /healthz"),
                 TlsRedirectKey => value is "true" or "false" ? settings with { RedirectsToTls = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
-                _ => Wrong($"is not known: there are {AffinityKey}, {BodyLimitKey}, {ConcurrencyKey}, {HealthKey}, {RateLimitKey}, {TlsRedirectKey} and {TimeoutKey}"),
+                CompressionKey => value is "true" or "false" ? settings with { Compresses = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
+                _ => Wrong($"is not known: there are {AffinityKey}, {BodyLimitKey}, {CompressionKey}, {ConcurrencyKey}, {HealthKey}, {RateLimitKey}, {TlsRedirectKey} and {TimeoutKey}"),
             };
 
             IngressSettings Wrong(string what)
@@ -56,7 +60,7 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
     }
 
     /// <summary>Whether ignoring one of these annotations could let requests through that it should keep out. An unknown one could.</summary>
-    public static bool MayRestrict(string key) => key is not (AffinityKey or HealthKey or TimeoutKey);
+    public static bool MayRestrict(string key) => key is not (AffinityKey or CompressionKey or HealthKey or TimeoutKey);
 
     static bool IsPath(string text) => text.StartsWith('/') && text.Length <= MostCharacters && !text.AsSpan().ContainsAnyExceptInRange('!', '~');
 

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
@@ -16,8 +17,18 @@ public static class BlockWarnings
         if (requested.Any(resource => resource is Ingress or HttpRoute))
         {
             var applied = requested
-                .Where(resource => resource is Ingress or HttpRoute or Gateway or Service or Namespace)
+                .Where(resource =>
+                    resource is Ingress or HttpRoute or Gateway or Service or Namespace or Secret or ConfigMap
+                    || resource.Key.Kind == IngressClasses.Kind
+                )
                 .Aggregate(state, (known, resource) => known.With(WithAge(state, resource)));
+            warnings.AddRange(
+                requested
+                    .OfType<Ingress>()
+                    .SelectMany(ingress =>
+                        Of(applied, (Ingress)WithAge(state, ingress)).Select(text => (ingress.Key, text))
+                    )
+            );
             var blocks = new RouteBlocks(applied, RouteReconciler.OldestFirst(applied));
             warnings.AddRange(
                 from resource in requested
@@ -31,6 +42,28 @@ public static class BlockWarnings
         }
 
         return warnings.ToLookup(each => each.Key, each => each.Warning);
+    }
+
+    static IEnumerable<string> Of(ClusterState state, Ingress ingress)
+    {
+        // It may be meant for another controller; more often it comes from another cluster.
+        if (!IngressClasses.IsOurs(state, ingress))
+            return
+            [
+                $"{(ingress.Spec.IngressClassName is null ? $"metadata.annotations.{Ingress.ClassAnnotation}" : "spec.ingressClassName")}: "
+                    + $"the ingresses here do not serve class {ingress.ClassName()}; leave it out, or say {Ingress.OwnClass}, "
+                    + $"or create an IngressClass of that name with the controller {IngressClasses.Controller}",
+            ];
+        // The manifest's own check passes over classes that it can't know to be ours.
+        var unseen = ingress.ClassName() is null or Ingress.OwnClass or Ingress.NginxClass
+            ? []
+            : ForeignAnnotations.OfIngress(ingress);
+        return unseen
+            .Concat(RouteRestrictions.InCluster(state, ingress).Select(ForeignAnnotations.AsRestriction))
+            .Select(each =>
+                $"metadata.annotations.{each.Key}: {each.Why}, so the Ingress is blocked and responds with 503"
+            )
+            .Concat(IngressReconciler.Unserved(state, ingress).Select(problem => $"spec: {problem}"));
     }
 
     // A new object is younger than all stored ones.

@@ -2,6 +2,7 @@ using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile.Routes;
@@ -23,7 +24,8 @@ public static class IngressReconciler
         foreach (var ingress in ingresses)
         {
             List<string> blocked = [.. blocks.Explain(ingress).Select(each => each.Message)];
-            List<string> problems = [.. blocked, .. Taken(ingress, taken), .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress)];
+            List<string> problems = [.. blocked, .. ingress.Nginx().Canary is null ? Taken(ingress, taken) : WithoutMain(ingress, ingresses), .. Unserved(state, ingress),
+                .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress)];
             var condition = new Condition
             {
                 Type = IngressStatus.Served,
@@ -39,10 +41,32 @@ public static class IngressReconciler
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations);
     }
 
+    /// <summary>Paths that are left out for what they say themselves.</summary>
+    internal static IEnumerable<string> Unserved(ClusterState state, Ingress ingress)
+    {
+        foreach (var (host, path, _, backend) in RouteReconciler.PathsOf(ingress))
+        {
+            if (PathSyntax.Problem(ingress, host, path) is { } why)
+                yield return $"path {path} is not served: it {why}";
+            if (state.Find<Service>(Service.KindName, ingress.Namespace, backend.Service.Name) is { } service
+                && IngressBackends.WhyUnserved(state, service) is { } unserved)
+                yield return $"service {service.Name} is not served: it {unserved}";
+        }
+    }
+
+    static IEnumerable<string> WithoutMain(Ingress canary, IReadOnlyList<Ingress> ingresses) =>
+        from path in RouteReconciler.PathsOf(canary)
+        let main = ingresses.FirstOrDefault(each => each.Namespace == canary.Namespace && each.Nginx().Canary is null
+            && RouteReconciler.PathsOf(each).Any(its => (its.Host, its.Path, its.Exact) == (path.Host, path.Path, path.Exact)))
+        where main is null || !IngressRoutes.MayBeCanaryOf(canary, main)
+        select main is null
+            ? $"the canary for {path.Host}{path.Path} has no main Ingress with that host and path in its namespace"
+            : $"the canary for {path.Host}{path.Path} gets no requests: it has other access rules than Ingress {main.Name}";
+
     static IEnumerable<string> Taken(Ingress ingress, Dictionary<(string, string, bool), Ingress> taken)
     {
         Dictionary<(string, string, bool), IngressBackend> own = [];
-        foreach (var (host, path, exact, backend) in RouteReconciler.PathsOf(ingress))
+        foreach (var (host, path, exact, backend) in RouteReconciler.PathsOf(ingress, withDefault: ingress.Spec.Rules.Count == 0))
         {
             var place = $"{(host.Length > 0 ? host : "*")}{path}";
             if (!taken.TryAdd((host, path, exact), ingress) && taken[(host, path, exact)] is var older && older != ingress) yield return $"{place} belongs to the older ingress {older.Namespace}/{older.Name}";
@@ -54,14 +78,14 @@ public static class IngressReconciler
         from tls in ingress.Spec.Tls
         where tls.SecretName.Length > 0
         let secret = state.Find<Secret>(Secret.KindName, ingress.Namespace, tls.SecretName)
-        where secret?.Type != SecretTypes.Tls
-        select secret is null ? $"there is no secret {tls.SecretName} with a certificate" : $"secret {tls.SecretName} is of type {secret.Type}, not {SecretTypes.Tls}";
+        where secret is null || !RouteCertificates.IsCertificate(secret)
+        select secret is null ? $"there is no secret {tls.SecretName} with a certificate" : $"secret {tls.SecretName} has no {SecretTypes.TlsChain} and {SecretTypes.TlsKey}";
 
     static IEnumerable<string> WithoutService(ClusterState state, Ingress ingress) =>
         RouteReconciler.PathsOf(ingress).Select(path => path.Backend.Service).Distinct().Select(wanted => state.Find<Service>(Service.KindName, ingress.Namespace, wanted.Name) switch
         {
             null => $"there is no service {wanted.Name}",
-            { } service when RouteReconciler.PortOf(service, wanted) is null => $"service {wanted.Name} has no port {wanted.Port.Name ?? wanted.Port.Number?.ToString(System.Globalization.CultureInfo.InvariantCulture)}",
+            { } service when IngressBackends.PortOf(service, wanted.Port) is null => $"service {wanted.Name} has no TCP port {wanted.Port.Name ?? wanted.Port.Number?.ToString(System.Globalization.CultureInfo.InvariantCulture)}",
             _ => null,
         }).OfType<string>();
 }

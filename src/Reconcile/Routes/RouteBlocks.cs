@@ -21,12 +21,7 @@ sealed class RouteBlocks
             (path == Path && exact == Exact)
             || (path.Length <= Reach && path.StartsWith(Path, StringComparison.OrdinalIgnoreCase));
 
-        public bool HasRightOver(Resource owner) =>
-            owner.Namespace == Ingress.Namespace
-            || (
-                Nullable.Compare(Ingress.Metadata.CreationTimestamp, owner.Metadata.CreationTimestamp) is var age
-                && (age == 0 ? string.CompareOrdinal(Ingress.Namespace, owner.Namespace) : age) < 0
-            );
+        public bool HasRightOver(Resource owner) => RouteBlocks.HasRightOver(Ingress, owner);
     }
 
     readonly ClusterState _state;
@@ -38,6 +33,13 @@ sealed class RouteBlocks
         _byHost = ingresses.SelectMany(BlocksOf).ToLookup(block => block.Host, StringComparer.Ordinal);
     }
 
+    public static bool HasRightOver(Ingress ingress, Resource owner) =>
+        owner.Namespace == ingress.Namespace
+        || (
+            Nullable.Compare(ingress.Metadata.CreationTimestamp, owner.Metadata.CreationTimestamp) is var age
+            && (age == 0 ? string.CompareOrdinal(ingress.Namespace, owner.Namespace) : age) < 0
+        );
+
     /// <summary>The routes with those that are covered blocked, and with routes for what no rule names.</summary>
     public List<Route> Apply(IReadOnlyList<Route> routes)
     {
@@ -48,7 +50,9 @@ sealed class RouteBlocks
             var neighbours = onHost[block.Host];
             var byText = block.ByText && Enclosing(neighbours, block.Path).Select(OwnerOf).All(block.HasRightOver);
             var isThere = neighbours.Any(route =>
-                (route.Path, route.Exact) == (block.Path, block.Exact) && route.Only == RouteConditions.None
+                (route.Path, route.Exact) == (block.Path, block.Exact)
+                && (route.IsBlocked || !route.IsDefault)
+                && route.Only == RouteConditions.None
             );
             if (isThere && !byText)
                 continue;
@@ -82,14 +86,19 @@ sealed class RouteBlocks
 
     IEnumerable<Block> BlocksOf(Ingress ingress)
     {
-        var own = RouteRestrictions.Of(ingress);
+        var own = RouteRestrictions.Of(_state, ingress);
         foreach (var cause in own.Where(cause => cause.Restriction.WholeHost))
         {
             foreach (var host in ingress.Hosts())
                 yield return new Block(ingress, cause, host, "/", Exact: false, ByText: false, Reach: int.MaxValue);
         }
 
-        foreach (var (host, path, exact, backend) in RouteReconciler.PathsOf(ingress))
+        foreach (
+            var (host, path, exact, backend) in RouteReconciler.PathsOf(
+                ingress,
+                withDefault: ingress.Spec.Rules.Count == 0
+            )
+        )
         {
             foreach (
                 var cause in own.Concat(RouteRestrictions.OfService(_state, ingress.Namespace, backend.Service.Name))
@@ -149,7 +158,7 @@ sealed class RouteBlocks
     IEnumerable<(string Host, string Path, bool Exact, IEnumerable<Cause> Own)> PathsOf(Resource owner) =>
         owner switch
         {
-            Ingress { IsOurs: true } ingress => RouteReconciler
+            Ingress ingress when IngressClasses.IsOurs(_state, ingress) => RouteReconciler
                 .PathsOf(ingress)
                 .Select(each => (each.Host, each.Path, each.Exact, Enumerable.Empty<Cause>())),
             HttpRoute route => from parent in route.Spec.ParentRefs
@@ -167,12 +176,14 @@ sealed class RouteBlocks
             _ => [],
         };
 
-    Resource OwnerOf(Route route)
+    Resource OwnerOf(Route route) => OwnerOf(_state, route);
+
+    public static Resource OwnerOf(ClusterState state, Route route)
     {
         var parts = route.Id.Split('/');
         var (kind, name) = parts[1].EndsWith(Route.OfHttpRoute, StringComparison.Ordinal)
             ? (HttpRoute.KindName, parts[1][..^Route.OfHttpRoute.Length])
             : (Ingress.KindName, parts[1]);
-        return _state.Find(new ResourceKey(kind, parts[0], name))!; // the route was made from it
+        return state.Find(new ResourceKey(kind, parts[0], name))!; // the route was made from it
     }
 }

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile.Routes;
@@ -14,8 +15,7 @@ sealed record Cause(Resource Source, Restriction Restriction)
     public override string ToString() =>
         IsInSpec
             ? $"of {Restriction.Feature}"
-            : $"annotation {Restriction.Key} of {Source.Kind} {Source.Namespace}/{Source.Name} asks for "
-                + $"{Restriction.Feature}, which this ingress does not enforce";
+            : $"annotation {Restriction.Key} of {Source.Kind} {Source.Namespace}/{Source.Name} {Restriction.Why}";
 }
 
 /// <summary>Finds the restrictions that a route has by its own object and by its Services.</summary>
@@ -25,9 +25,15 @@ static class RouteRestrictions
     public const string BackendTlsPolicy = $"BackendTLSPolicy.{ControllerSwitches.GatewayApi}";
 
     /// <summary>Those of an Ingress or HTTPRoute itself.</summary>
-    public static List<Cause> Of(Resource route)
+    public static List<Cause> Of(ClusterState state, Resource route)
     {
-        List<Restriction> found = [.. ForeignAnnotations.OfRoute(route.Metadata.Annotations)];
+        List<Restriction> found = route is Ingress ingress
+            ?
+            [
+                .. ForeignAnnotations.OfIngress(ingress),
+                .. InCluster(state, ingress).Select(ForeignAnnotations.AsRestriction),
+            ]
+            : [.. ForeignAnnotations.OfRoute(route.Metadata.Annotations)];
         // Admission refuses these, but another version may have stored them.
         IngressSettings.Read(route.Metadata.Annotations, (key, _) =>
         {
@@ -35,6 +41,35 @@ static class RouteRestrictions
                 found.Add(new Restriction(key, "an invalid or unknown setting", WholeHost: false));
         });
         return [.. found.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => new Cause(route, each))];
+    }
+
+    /// <summary>Annotations that are valid, and can't be enforced as the cluster is.</summary>
+    public static IEnumerable<AnnotationProblem> InCluster(ClusterState state, Ingress ingress)
+    {
+        var nginx = ingress.Nginx();
+        if (ReferenceEquals(nginx, NginxSettings.None))
+            yield break;
+        foreach (var problem in new NginxReferences(state, ingress).Problems())
+            yield return problem;
+        foreach (var host in nginx.PassesThrough ? ingress.Hosts() : [])
+        {
+            if (host.Length == 0)
+                yield return new(NginxAnnotations.Prefix + "ssl-passthrough", "needs a host in each rule");
+            else if (HostPolicies.Rival(state, ingress, host) is { } older)
+                yield return new(
+                    NginxAnnotations.Prefix + "ssl-passthrough",
+                    $"would take {host} from the older {older.Key}"
+                );
+        }
+
+        foreach (var (host, path, _, _) in nginx.Access.GuardsPaths ? RouteReconciler.PathsOf(ingress) : [])
+        {
+            if (PathSyntax.Problem(ingress, host, path) is { } why)
+                yield return new(
+                    NginxAnnotations.Prefix + "use-regex",
+                    $"makes {path} a regular expression, which {why}"
+                );
+        }
     }
 
     public static IEnumerable<Cause> OfService(ClusterState state, string @namespace, string name) =>
@@ -45,7 +80,7 @@ static class RouteRestrictions
     public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>
         rule.WhyUnsupported() is { } why
             ? [new Cause(route, new Restriction("", why, WholeHost: false)) { IsInSpec = true }]
-            : Of(route)
+            : Of(state, route)
                 .Concat(
                     rule.BackendRefs.SelectMany(backend =>
                         OfService(state, route.Namespace, backend.Name)

@@ -5,7 +5,10 @@ using Orchestrator.Model.Services;
 namespace Orchestrator.Reconcile.Routes;
 
 /// <summary>Where an ingress sends requests, with nothing left for it to decide.</summary>
-public sealed record RouteTable(long Revision, IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates, IReadOnlyList<Challenge> Challenges);
+public sealed record RouteTable(long Revision, IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates, IReadOnlyList<Challenge> Challenges)
+{
+    public IReadOnlyList<Passthrough> Passthroughs { get; init; } = [];
+}
 
 /// <summary>Sends the requests for a host and path to a backend.</summary>
 /// <param name="Id">Begins with the Ingress, as namespace/name, or the HTTPRoute, as namespace/name and <see cref="OfHttpRoute"/>; its requests are counted under that.</param>
@@ -28,11 +31,22 @@ public sealed record Route(string Id, string Host, string Path, bool Exact, stri
     /// <summary>It has an access restriction that is not enforced, and is not served.</summary>
     public bool IsBlocked => Backend == Routes.Backend.Blocked.Id;
 
-    /// <summary>For a blocked route: its path ignores case, and need not end at a slash.</summary>
+    public RoutePolicy Policy { get; init; } = RoutePolicy.None;
+
+    /// <summary>Takes the place of the path, which still says how long it is.</summary>
+    public PathRegex? Regex { get; init; }
+
+    /// <summary>Stands for the length of its path when it is ordered among the routes of other namespaces.</summary>
+    internal int? Rank { get; init; }
+
+    /// <summary>It takes what no rule of its host takes.</summary>
+    internal bool IsDefault { get; init; }
+
+    /// <summary>Its path ignores case, and need not end at a slash.</summary>
     public bool TextPrefix { get; init; }
 
     /// <summary>Takes the same requests and serves none of them.</summary>
-    internal Route AsBlocked() => this with { Backend = Routes.Backend.Blocked.Id, Settings = IngressSettings.None, Does = RouteActions.None, Missing = 0 };
+    internal Route AsBlocked() => this with { Backend = Routes.Backend.Blocked.Id, Settings = IngressSettings.None, Does = RouteActions.None, Missing = 0, Policy = RoutePolicy.None };
 }
 
 /// <summary>What else has to be true of a request.</summary>
@@ -58,6 +72,11 @@ public sealed record RouteActions(HttpHeaderModifier? Request, HttpHeaderModifie
 /// <param name="HealthPath">What each pod is asked for, to see whether it is well; empty where none is asked.</param>
 public sealed record Backend(string Id, IReadOnlyList<Destination> Destinations, bool KeepsPod, bool Wakes, bool IsHttp2 = false, string HealthPath = "")
 {
+    public Model.Services.Nginx.UpstreamRules Upstream { get; init; } = Model.Services.Nginx.NginxSettings.None.Upstream;
+
+    /// <summary>Null unless the pods are spoken to over TLS.</summary>
+    public BackendKeys? Keys { get; init; }
+
     /// <summary>The backend of blocked routes. It has no pods, so an ingress of any release responds with 503.</summary>
     public static readonly Backend Blocked = new("blocked", [], KeepsPod: false, Wakes: false);
 }
@@ -76,6 +95,9 @@ public sealed record Destination(string Id, string Address, int CanaryPercent = 
 /// <param name="Key">Its private key, in PEM.</param>
 public sealed record SiteCertificate(string Id, IReadOnlyList<string> Hosts, byte[] Chain, byte[] Key)
 {
+    /// <summary>Served with it if it names them, and they have no other.</summary>
+    public IReadOnlyList<string> OptionalHosts { get; init; } = [];
+
     /// <summary>Says nothing of the key: records print all they have, and some of it might end in a log.</summary>
     public override string ToString() => $"{Id} for {string.Join(", ", Hosts)}";
 }

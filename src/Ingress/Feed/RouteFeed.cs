@@ -1,0 +1,107 @@
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
+using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
+
+namespace Orchestrator.Ingress.Feed;
+
+/// <summary>Follows the control plane's route table, from whichever server answers. While none does, the last table stays in force.</summary>
+sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider routes, Sites sites, Challenges challenges, TableFile file, Reports reports, TimeProvider clock, ILogger<RouteFeed> log) : BackgroundService
+{
+    /// <summary>The pause before the next server is tried.</summary>
+    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>A table has all certificates with their chains: thousands of sites take some megabytes.</summary>
+    const int MostTableBytes = 256 << 20;
+
+    /// <summary>The failures logged since the last table: an outage of hours must not log three lines a second.</summary>
+    readonly Dictionary<Uri, string> _logged = [];
+
+    /// <summary>The last table is in force before the proxy, which starts after this, takes requests.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (file.Read() is { } last) await PublishAsync(last, cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            for (var i = 0; ; i++)
+            {
+                Uri[] servers = [.. options.Servers]; // they come and go
+                await FollowAsync(servers[i % servers.Length], stoppingToken);
+                await Task.Delay(Pause, clock, stoppingToken);
+            }
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // Asked to stop.
+        }
+    }
+
+    // A host's certificate is there before its routes are.
+    Task<bool> PublishAsync(RouteTable table, CancellationToken token)
+    {
+        sites.Publish(table.Certificates);
+        challenges.Publish(table.Challenges);
+        return routes.PublishAsync(table, token);
+    }
+
+    async Task FollowAsync(Uri server, CancellationToken token)
+    {
+        var handler = GrpcHandler.Create(connectTimeout: TimeSpan.FromSeconds(1), silence: TimeSpan.FromSeconds(2));
+        options.ConfigureConnections?.Invoke(handler);
+        using var channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MostTableBytes });
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
+        try
+        {
+            using var call = new Routes.RoutesClient(channel).Watch(cancellationToken: over.Token);
+            await call.RequestStream.WriteAsync(new RoutesRequest { Ingress = options.Name }, over.Token);
+            var reporting = reports.SendAsync(call.RequestStream, over.Token);
+            try
+            {
+                await foreach (var table in call.ResponseStream.ReadAllAsync(over.Token))
+                {
+                    // Pods are asked to stop, and their addresses given away, once it is said that a table is in force.
+                    if (!await PublishAsync(table, over.Token))
+                    {
+                        Refused(table.Revision);
+                        continue;
+                    }
+
+                    _logged.Clear();
+                    file.Keep(table);
+                    reports.Applied(table.Revision);
+                    Published(table.Revision, table.Routes.Count, table.Backends.Sum(backend => backend.Destinations.Count));
+                }
+            }
+            finally
+            {
+                await over.CancelAsync();
+                await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        catch (Exception lost) when (lost is RpcException or HttpRequestException or IOException or InvalidOperationException or OperationCanceledException)
+        {
+            // A server that ends amid a message is not always told of by an RpcException.
+            token.ThrowIfCancellationRequested();
+            var reason = lost.Reason();
+            if (_logged.GetValueOrDefault(server) != reason) Lost(server.ToString(), reason);
+            _logged[server] = reason;
+        }
+    }
+
+    [LoggerMessage(3000, LogLevel.Information, "Routes of revision {Revision}: {Routes} routes to {Destinations} pods")]
+    partial void Published(long revision, int routes, int destinations);
+
+    [LoggerMessage(3001, LogLevel.Warning, "The routes from {Server} have stopped; the last ones stay in force: {Detail}")]
+    partial void Lost(string server, string detail);
+
+    [LoggerMessage(3002, LogLevel.Error, "The proxy refuses the routes of revision {Revision}; the last ones stay in force")]
+    partial void Refused(long revision);
+}

@@ -1,0 +1,26 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Orchestrator.Ingress.Listeners;
+
+/// <summary>Who is at the other end of a connection, as limits and lists of networks see it.</summary>
+static class Peers
+{
+    const int NetworkBytes = 8; // of an IPv6 address
+
+    /// <summary>What one client has: an IPv4 address, or a /64 of IPv6, of which everybody has a whole one.</summary>
+    public static string NetworkOf(IPAddress? address) => address switch
+    {
+        null => "", // not a connection of the network
+        { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false } => Convert.ToHexString(address.GetAddressBytes().AsSpan(0, NetworkBytes)),
+        _ => Plain(address).ToString(),
+    };
+
+    /// <summary>True when the other end of a connection is in one of the networks.</summary>
+    public static bool Have(this IReadOnlyList<IPNetwork> networks, EndPoint? peer) => networks.Have((peer as IPEndPoint)?.Address);
+
+    public static bool Have(this IReadOnlyList<IPNetwork> networks, IPAddress? address) =>
+        networks.Count > 0 && address is not null && Plain(address) is var plain && networks.Any(network => network.Contains(plain));
+
+    static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+}

@@ -1,0 +1,48 @@
+using Microsoft.AspNetCore.Http;
+using Orchestrator.Contracts;
+using Orchestrator.Ingress.Routing;
+
+namespace Orchestrator.Ingress.Middleware;
+
+/// <summary>Responds for routes with a redirect or a fixed status. Source: Gateway API, HTTPRequestRedirectFilter.</summary>
+sealed class RedirectMiddleware(RequestDelegate next)
+{
+    public Task InvokeAsync(HttpContext context)
+    {
+        var entry = context.Entry();
+        switch (entry.Route)
+        {
+            case { Redirect: { } redirect, Path: var own }:
+                context.Response.Headers.Location = Location(context.Request, redirect, own);
+                return context.Respond(redirect.Status);
+            case { UrlRedirect: { } redirect }:
+                var groups = entry.PathRegex?.Match(context.Request.Path.Value ?? "");
+                context.Response.Headers.Location = NginxVariables.Expand(
+                    redirect.Url,
+                    context,
+                    NginxVariables.EscapeForUrl,
+                    groups
+                );
+                return context.Respond(redirect.Status);
+            default:
+                return entry.Route.Status == 0 ? next(context) : context.Respond(entry.Route.Status);
+        }
+    }
+
+    // The port that the client came to stands unless the scheme changes, with which its usual port goes.
+    static string Location(HttpRequest request, Redirect redirect, string own)
+    {
+        var scheme = redirect.Scheme.Length > 0 ? redirect.Scheme : request.Scheme;
+        var host = redirect.Host.Length > 0 ? redirect.Host : request.Host.Host;
+        var port =
+            redirect.Port > 0 ? redirect.Port
+            : redirect.Scheme.Length > 0 ? null
+            : request.Host.Port;
+        var shown =
+            port is null || port == (scheme == "https" ? 443 : 80)
+                ? new HostString(host)
+                : new HostString(host, port.Value);
+        var path = new PathString(RouteTransforms.Changed(request.Path.Value ?? "/", own, redirect.Path));
+        return $"{scheme}://{shown.ToUriComponent()}{path.ToUriComponent()}{request.QueryString.ToUriComponent()}";
+    }
+}

@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Http;
+using Orchestrator.Contracts;
+using Orchestrator.Ingress.Routing;
+
+namespace Orchestrator.Ingress.Middleware;
+
+/// <summary>Measures requests by route. The labels come from the table, so clients can't add series.</summary>
+sealed class RouteMetricsMiddleware(RequestDelegate next, IMeterFactory meters)
+{
+    public const string MeterName = "Orchestrator.Ingress";
+
+    /// <summary>Boxed once, not for each request.</summary>
+    static readonly object[] Statuses = [.. Enumerable.Range(0, 1000).Select(status => (object)status)];
+
+    readonly Histogram<double> _durations = meters
+        .Create(MeterName)
+        .CreateHistogram(
+            "orch.ingress.request.duration",
+            "s",
+            "Duration of requests, by route.",
+            advice: new InstrumentAdvice<double>
+            {
+                HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+            }
+        );
+
+    public Task InvokeAsync(HttpContext context) => _durations.Enabled ? MeasureAsync(context) : next(context);
+
+    async Task MeasureAsync(HttpContext context)
+    {
+        var (start, status) = (Stopwatch.GetTimestamp(), StatusCodes.Status500InternalServerError);
+        try
+        {
+            await next(context);
+            status = context.Response.StatusCode;
+        }
+        finally
+        {
+            var entry = context.Entry();
+            TagList tags = new()
+            {
+                { "route", entry.Owner },
+                { "host", entry.Route.Host },
+                { "path", entry.Route.Path },
+                { "status", Statuses[status % Statuses.Length] },
+            };
+            _durations.Record(Stopwatch.GetElapsedTime(start).TotalSeconds, tags);
+        }
+    }
+}

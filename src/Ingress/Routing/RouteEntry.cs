@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+using Google.Protobuf.Collections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Orchestrator.Contracts;
+
+namespace Orchestrator.Ingress.Routing;
+
+/// <summary>
+/// A route of the table, and whether it takes a request to one of its hosts. Sources: Kubernetes Ingress, "Path types";
+/// Gateway API, HTTPRouteMatch.
+/// </summary>
+sealed class RouteEntry(Route route, Endpoint? endpoint, Patterns patterns)
+{
+    readonly string _prefix = route.Path.TrimEnd('/');
+
+    public Route Route => route;
+
+    /// <summary>The object that it comes from, as namespace/name.</summary>
+    public string Owner { get; } = route.Id[..Math.Max(0, route.Id.LastIndexOf('/'))];
+
+    /// <summary>Leads into YARP's pipeline. Null if YARP rejected the route.</summary>
+    public Endpoint? Endpoint => endpoint;
+
+    public bool IsBlocked => route.Blocked && route.GuardedBackend.Length == 0;
+
+    public bool IsRestricted => route.Blocked || route.Access is not null;
+
+    public bool ChangesPath =>
+        route.Redirect is not null
+        || route.UrlRedirect is not null
+        || route.Rewrite?.Path is not null
+        || route.RewriteTarget.Length > 0;
+
+    /// <summary>Null without one, or if it can't be compiled.</summary>
+    public Regex? PathRegex => route.Regex is { } regex ? patterns.Get(regex.Pattern, regex.IgnoreCase) : null;
+
+    public Patterns Patterns => patterns;
+
+    public bool Takes(HttpRequest request, string path) =>
+        TakesPath(path)
+        && (route.Method.Length == 0 || route.Method == request.Method)
+        && (route.Door == Door.Any || route.Door == Door.Tls == request.IsHttps)
+        && (route.Headers.Count == 0 || All(route.Headers, name => WithItems(request.Headers[name])))
+        && (route.Query.Count == 0 || All(route.Query, name => request.Query[name]));
+
+    // A header may be one line with a list.
+    static StringValues WithItems(StringValues lines) =>
+        new([.. lines, .. lines.SelectMany(line => (line ?? "").Split(',', StringSplitOptions.TrimEntries))]);
+
+    bool TakesPath(string path)
+    {
+        // One that can't be compiled takes all that it might match, and responds with 503.
+        if (route.Regex is { } regex)
+            return path.StartsWith(regex.LiteralPrefix, StringComparison.OrdinalIgnoreCase)
+                && PathRegex?.IsMatch(path) != false;
+        if (route.TextPrefix)
+            return path.StartsWith(route.Path, StringComparison.OrdinalIgnoreCase);
+        if (route.PathType == Route.Types.PathType.Exact)
+            return path == route.Path;
+        // /shop takes /shop and /shop/cart, and not /shopping.
+        return path.StartsWith(_prefix, StringComparison.Ordinal)
+            && (path.Length == _prefix.Length || path[_prefix.Length] == '/');
+    }
+
+    bool All(RepeatedField<NamedValue> matches, Func<string, StringValues> valuesOf) =>
+        matches.All(match =>
+            valuesOf(match.Name)
+                .Any(value =>
+                    match.Regex
+                        ? patterns.Get($@"\A(?:{match.Value})\z", ignoreCase: false)?.IsMatch(value ?? "") == true
+                        : value == match.Value
+                )
+        );
+}

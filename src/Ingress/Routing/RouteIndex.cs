@@ -1,0 +1,76 @@
+using System.Collections.Frozen;
+using Microsoft.AspNetCore.Http;
+using Orchestrator.Contracts;
+
+namespace Orchestrator.Ingress.Routing;
+
+/// <summary>Finds the route of a request in one table. Source: Kubernetes Ingress, "Hostname wildcards".</summary>
+sealed class RouteIndex
+{
+    /// <summary>By host, by ".suffix" for a wildcard, and by "" for every host; each in order.</summary>
+    readonly FrozenDictionary<string, RouteEntry[]>.AlternateLookup<ReadOnlySpan<char>> _byHost;
+    readonly FrozenSet<string> _withClientCertificates;
+    readonly FrozenDictionary<string, Passthrough> _passthroughs;
+
+    public RouteIndex(IEnumerable<RouteEntry> entries, IEnumerable<Passthrough> passthroughs)
+    {
+        var byHost = entries
+            .OrderBy(entry => entry.Route.Order)
+            .GroupBy(entry => KeyOf(entry.Route.Host), StringComparer.OrdinalIgnoreCase)
+            .ToFrozenDictionary(same => same.Key, same => same.ToArray(), StringComparer.OrdinalIgnoreCase);
+        _byHost = byHost.GetAlternateLookup<ReadOnlySpan<char>>();
+        _withClientCertificates = byHost
+            .Where(host => host.Value.Any(entry => entry.Route.Access?.Certificates is not null))
+            .Select(host => host.Key)
+            .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+        _passthroughs = passthroughs
+            .DistinctBy(each => KeyOf(each.Host), StringComparer.OrdinalIgnoreCase)
+            .ToFrozenDictionary(each => KeyOf(each.Host), StringComparer.OrdinalIgnoreCase);
+    }
+
+    public static RouteIndex Empty { get; } = new([], []);
+
+    /// <param name="host">See <see cref="HostNames.Of"/>.</param>
+    public RouteEntry? Find(HttpRequest request, string host, string path)
+    {
+        RouteEntry? best = null;
+        if (host is not ['.', ..])
+            Consider(host, oneLabel: true);
+        var first = host.IndexOf('.', StringComparison.Ordinal);
+        for (var dot = first; dot > 0; dot = host.IndexOf('.', dot + 1))
+            Consider(host.AsSpan(dot), oneLabel: dot == first);
+        Consider("", oneLabel: true);
+        return best;
+
+        void Consider(ReadOnlySpan<char> key, bool oneLabel)
+        {
+            if (!_byHost.TryGetValue(key, out var entries))
+                return;
+            foreach (var entry in entries)
+            {
+                if (entry.Route.Order >= best?.Route.Order)
+                    return;
+                if ((oneLabel || entry.Route.AnyLabels) && entry.Takes(request, path))
+                    best = entry;
+            }
+        }
+    }
+
+    /// <summary>Whether a TLS handshake for the host has to ask for a client certificate.</summary>
+    public bool WantsClientCertificate(string host) =>
+        _withClientCertificates.Count > 0
+        && (
+            _withClientCertificates.Contains(host)
+            || _withClientCertificates.Contains(WildcardOf(host))
+            || (_withClientCertificates.Contains("") && !_byHost.ContainsKey(host))
+        );
+
+    public Passthrough? PassthroughOf(string host) =>
+        _passthroughs.GetValueOrDefault(host)
+        ?? (_byHost.ContainsKey(host) ? null : _passthroughs.GetValueOrDefault(WildcardOf(host)));
+
+    static string WildcardOf(string host) =>
+        host.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? host[dot..] : host;
+
+    static string KeyOf(string host) => HostNames.Shown(host).TrimStart('*');
+}

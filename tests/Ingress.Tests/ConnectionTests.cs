@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
+using CsCheck;
+using Orchestrator.Contracts;
+using Orchestrator.Testing;
+
+namespace Orchestrator.Ingress.Tests;
+
+/// <summary>Connections of clients, and what is measured of their requests.</summary>
+public sealed class ConnectionTests
+{
+    const string Host = "shop.example", Ok = "HTTP/1.1 200 OK\r\n", Hi = $"{Ok}Content-Length: 2\r\n\r\nhi";
+
+    [Theory]
+    [InlineData("HTTP/1.1 200 OK\r\nServer: x\r\nContent-Type: text/plain\r\nSet-Cookie: a=1\r\nSet-Cookie: b=2\r\nKeep-Alive: timeout=5\r\nConnection: keep-alive\r\nContent-Length: 2\r\n\r\nhi")]
+    [InlineData("HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 2026 00:00:00 GMT\r\ncontent-length: 2\r\nX-Empty:\r\n\r\nhi")]
+    [InlineData("HTTP/1.1 404 Not here\r\nContent-Length: 2\r\n\r\nno")]
+    [InlineData("HTTP/1.1 200 OK\r\n░Content-Length: 4\r\n\r\n░he░ll")]
+    [InlineData("HTTP/1.1 304 Not Modified\r\nETag: \"a\"\r\n\r\n")]
+    [InlineData("HTTP/1.1 204 No Content\r\n\r\n")]
+    [InlineData("HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nContent-Length: 0\r\n\r\n")]
+    [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n")]
+    [InlineData("HTTP/1.1 200 OK\r\nProxy-Authenticate: x\r\nUpgrade: h2c\r\nContent-Length: 2\r\n\r\nhi")]
+    public async Task The_fast_path_gives_the_response_that_YARP_gives(string said)
+    {
+        await using RawPod pod = new(_ => said);
+        await using var ingress = await IngressTo(pod);
+        Assert.Equal(await HeardAsync(pipeline: true), await HeardAsync(pipeline: false));
+
+        async Task<string> HeardAsync(bool pipeline)
+        {
+            using var answer = await ingress.SendAsync(HttpMethod.Get, Host, "/", more: request => request.Headers.TE.ParseAdd(pipeline ? "trailers" : ""));
+            var headers = answer.Headers.Concat(answer.Content.Headers).Select(header => $"{header.Key}: {(header.Key == "Date" && !said.Contains("Date", StringComparison.Ordinal) ? "now" : string.Join(", ", header.Value))}");
+            return $"{(int)answer.StatusCode} {answer.ReasonPhrase}\n{string.Join('\n', headers.Order(StringComparer.Ordinal))}\n\n{await answer.Content.ReadAsStringAsync()}";
+        }
+    }
+
+    [Fact]
+    public async Task Requests_are_measured_by_route()
+    {
+        await using RawPod pod = new(static _ => Hi);
+        await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Prefix(Host, "/measured")], Given.Backend("web", pod.Address)));
+        ConcurrentQueue<string> measured = [];
+        using MeterListener listener = new()
+        {
+            InstrumentPublished = static (instrument, listener) =>
+            {
+                if (instrument.Name == "orch.ingress.request.duration") listener.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<double>((_, _, tags, _) => measured.Enqueue(string.Join('\n', tags.ToArray().Select(static tag => $"{tag.Key}={tag.Value}").Order(StringComparer.Ordinal))));
+        listener.Start();
+        using Talk talk = new(ingress);
+        await talk.AskAsync("/measured");
+        await ByPipelineAsync(ingress, Host, "/measured");
+        // Those of other tests are measured, too.
+        await Eventually.HoldsAsync(() => Own().Count() == 2, "both are measured");
+        Assert.Equal("host=shop.example\npath=/measured\nroute=\nstatus=200", Assert.Single(Own().Distinct()));
+
+        IEnumerable<string> Own() => measured.Where(static tags => tags.Contains("/measured", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Requests_that_come_together_are_answered_one_after_the_other()
+    {
+        await using RawPod pod = new(static head => $"{Ok}Content-Length: 2\r\n\r\n{head.Split(' ')[1]}");
+        await using var ingress = await IngressTo(pod);
+        using Talk talk = new(ingress);
+        await talk.SayAsync(string.Concat(Enumerable.Range(1, 9).Select(static number => Talk.Request($"/{number}"))) + "GET /a HTTP/1.1\r\nHo");
+        for (var number = 1; number <= 9; number++) Assert.EndsWith($"/{number}", await talk.HearAsync($"/{number}"), StringComparison.Ordinal);
+        await talk.SayAsync($"st: {Host}\r\n\r\n");
+        Assert.EndsWith("/a", await talk.HearAsync("/a"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_pod_that_fails_now_and_then_stays_in_use()
+    {
+        await using RawPod often = new(static head => head.Contains("/break", StringComparison.Ordinal) ? $"{RawPod.Close}" : Hi), other = new(static _ => Hi);
+        await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Prefix(Host, "/")], Given.Backend("web", often.Address, other.Address)));
+        for (var i = 0; i < 200; i++) Assert.Equal("hi", await ingress.TextAsync(Host, i % 8 == 0 ? "/break" : "/"));
+        var asked = often.Requests.Count;
+        for (var i = 0; i < 40; i++) Assert.Equal("hi", await ingress.TextAsync(Host));
+        Assert.True(often.Requests.Count > asked);
+    }
+
+    [Fact]
+    public async Task A_client_that_leaves_before_it_is_answered_takes_its_connection_to_the_pod_along()
+    {
+        await using RawPod pod = new(static _ => ""); // says nothing
+        await using var ingress = await IngressTo(pod);
+        using (Talk talk = new(ingress))
+        {
+            await talk.SayAsync(Talk.Request("/"));
+            await Eventually.HoldsAsync(() => pod.Requests.Count == 1, "the pod is asked");
+        }
+
+        await Eventually.HoldsAsync(() => pod.Closed == 1, "the pod knows that nobody waits");
+        Assert.Single(pod.Requests);
+    }
+
+    [Fact]
+    public async Task A_connection_that_waits_is_closed_when_the_ingress_stops()
+    {
+        await using RawPod pod = new(static _ => Hi);
+        var ingress = await IngressTo(pod);
+        using Talk talk = new(ingress);
+        await talk.AskAsync("/");
+        await ingress.DisposeAsync();
+        Assert.Equal("", await talk.HearAsync("nothing"));
+    }
+
+    static Task<RunningIngress> IngressTo(RawPod pod) => RunningIngress.StartAsync(Given.Table([Given.Prefix(Host, "/")], Given.Backend("web", pod.Address)));
+
+    static async Task<string> ByPipelineAsync(RunningIngress ingress, string host, string path)
+    {
+        using var answer = await ingress.SendAsync(HttpMethod.Get, host, path, more: static request => request.Headers.TE.ParseAdd("trailers"));
+        return answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync() : $"{(int)answer.StatusCode}";
+    }
+
+    /// <summary>A client's connection, byte by byte.</summary>
+    sealed class Talk(RunningIngress ingress) : IDisposable
+    {
+        readonly TcpClient _client = new(ingress.Address.Host, ingress.Address.Port);
+
+        public static string Request(string path, string host = Host) => $"GET {path} HTTP/1.1\r\nHost: {host}\r\naccept: */*\r\n\r\n";
+
+        public void Dispose() => _client.Dispose();
+
+        public async Task SayAsync(string text) => await _client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(text));
+
+        /// <summary>All that comes until something has been said, or the connection ends.</summary>
+        public async Task<string> HearAsync(string end)
+        {
+            StringBuilder heard = new();
+            var one = new byte[1];
+            while (!heard.ToString().EndsWith(end, StringComparison.Ordinal) && await _client.GetStream().ReadAsync(one) > 0) heard.Append((char)one[0]);
+            return heard.ToString();
+        }
+
+        /// <summary>The body of a good answer, or the status of another one.</summary>
+        public async Task<string> AskAsync(string path, string host = Host)
+        {
+            await SayAsync(Request(path, host));
+            var head = await HearAsync("\r\n\r\n");
+            if (!head.StartsWith(Ok, StringComparison.Ordinal)) return head.Split(' ')[1];
+            if (head.Contains("chunked", StringComparison.Ordinal)) return (await HearAsync("0\r\n\r\n")).Split("\r\n")[1];
+            var body = new byte[int.Parse(head.Split("Content-Length: ")[1].Split('\r')[0], CultureInfo.InvariantCulture)];
+            await _client.GetStream().ReadExactlyAsync(body);
+            return Encoding.Latin1.GetString(body);
+        }
+    }
+}
