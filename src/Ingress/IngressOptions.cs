@@ -2,9 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Orchestrator.Ingress.Feed;
 using Orchestrator.Ingress.Listeners;
-using Orchestrator.Ingress.Middleware;
 
 namespace Orchestrator.Ingress;
 

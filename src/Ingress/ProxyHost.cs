@@ -1,4 +1,3 @@
-using System.Security.Authentication;
 using System.Text;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
@@ -6,7 +5,6 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -61,7 +59,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     readonly WebApplication _app = Build(options, routes, sites, challenges, counts, awaited, logs);
 
     /// <summary>Where requests come in: the endpoint of the options, with the port that was found when they leave it open. Known once started.</summary>
-    public Uri Address => new(_app.Urls.First(url => url.StartsWith("http:", StringComparison.Ordinal)));
+    public Uri Address => new(_app.Urls.First(url => url.StartsWith("http:", StringComparison.Ordinal) && url != "http://h2c"));
 
     /// <summary>The same for requests over TLS; null where none are taken.</summary>
     public Uri? TlsAddress => _app.Urls.FirstOrDefault(url => url.StartsWith("https:", StringComparison.Ordinal)) is { } url ? new Uri(url) : null;
@@ -108,6 +106,8 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => TcpKeepAlive.Listener(options.Listener(endpoint))));
         var hasHttp3 = options.TlsEndpoint is { } door && Http3.TryUse(builder.WebHost, options, door, logs.CreateLogger<ProxyHost>());
         ClientConnections clients = new(options, logs.CreateLogger<ClientConnections>());
+        CleartextHttp2 h2c = new(routes);
+        builder.Services.AddSingleton<Microsoft.AspNetCore.Connections.IConnectionListenerFactory>(h2c);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             StrictHeads.Use(kestrel);
@@ -121,11 +121,13 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
             kestrel.Limits.MaxRequestBodySize = null; // bodies flow through and are not kept: how much is too much is the service's word, or its Ingress's
             kestrel.Limits.MinRequestBodyDataRate = null; // a client may stream at its own pace, and stop for a while; one that is gone the kernel finds out
+            h2c.AddEndpoint(kestrel);
             kestrel.Listen(options.Endpoint, listen =>
             {
                 listen.Use(InlineCompletions.Use);
                 ProxiedConnections.Use(listen, options.ProxyProtocolFrom);
                 clients.Use(listen);
+                listen.Use(h2c.Use);
             });
             if (options.TlsEndpoint is not { } tls) return;
             kestrel.Listen(tls, listen =>

@@ -15,25 +15,18 @@ static class GatewayProjection
 {
     /// <summary>Whether a field that no record declares has its effect all the same, or needs none.</summary>
     public static bool Interprets(string path) =>
-        path.Split('.') is ["spec", var list, .., "group" or "kind" or "kinds" or "port" or "name"]
-        && list.EndsWith(']');
+        path.Split('.') is ["spec", var list, .., "group" or "kind" or "port" or "name"] && list.EndsWith(']');
 
     /// <param name="spec">The record's, in which unsupported values are missing or replaced. It is changed.</param>
     /// <param name="unsupported">Their paths. More are added.</param>
-    public static void OfGateway(JsonObject spec, string @namespace, List<string> unsupported)
+    public static void OfGateway(JsonObject spec, List<string> unsupported)
     {
         var listeners = spec.ObjectsIn("listeners")
             .Select((json, i) => (Json: json, Path: $"spec.listeners[{i}]"))
             .ToList();
         unsupported.AddRange(
             from listener in listeners
-            where
-                listener
-                    .Json["tls"]
-                    .ObjectsIn("certificateRefs")
-                    .Any(each =>
-                        !RefersTo(each, "", "Secret") || (each["namespace"].AsString() ?? @namespace) != @namespace
-                    )
+            where listener.Json["tls"].ObjectsIn("certificateRefs").Any(each => !RefersTo(each, "", "Secret"))
             select $"{listener.Path}.tls.certificateRefs"
         );
         var dropsAll = unsupported.Exists(path =>
@@ -46,16 +39,7 @@ static class GatewayProjection
             || listeners.Exists(each => Any(unsupported, $"{each.Path}.tls.frontendValidation"));
         foreach (var (listener, path) in listeners)
         {
-            var kinds = listener["allowedRoutes"].ObjectsIn("kinds");
-            var takesRoutes =
-                kinds.Count == 0
-                || kinds.Any(each => RefersTo(each, ControllerSwitches.GatewayApi, HttpRoute.KindName));
-            if (
-                dropsAll
-                || !takesRoutes
-                || Any(unsupported, path)
-                || (dropsHttps && listener.StringIn("protocol") == "HTTPS")
-            )
+            if (dropsAll || Any(unsupported, path) || (dropsHttps && listener.StringIn("protocol") == "HTTPS"))
                 spec["listeners"]?.AsArray().Remove(listener);
         }
     }
@@ -68,6 +52,14 @@ static class GatewayProjection
             from rule in rules
             where rule.Json.ObjectsIn("backendRefs").Any(each => !RefersTo(each, "", "Service"))
             select $"{rule.Path}.backendRefs"
+        );
+        unsupported.AddRange(
+            from rule in rules
+            where
+                rule
+                    .Json.ObjectsIn("filters")
+                    .Any(each => !RefersTo(each["requestMirror"].Child("backendRef"), "", "Service"))
+            select $"{rule.Path}.filters"
         );
         (spec["parentRefs"] as JsonArray)?.RemoveAll(each =>
             Any(unsupported, "spec.hostnames") || !RefersTo(each, ControllerSwitches.GatewayApi, Gateway.KindName)

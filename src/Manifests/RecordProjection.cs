@@ -51,7 +51,7 @@ public static class RecordProjection
         var stored = JsonNode.Parse(ModelJson.Encode(typed))!.AsObject(); // a record is an object
         var spec = stored["spec"]!.AsObject(); // each of these records has both parts
         if (typed is Gateway)
-            GatewayProjection.OfGateway(spec, typed.Namespace, unsupported);
+            GatewayProjection.OfGateway(spec, unsupported);
         else if (typed is HttpRoute)
             GatewayProjection.OfRoute(spec, unsupported);
         else if (typed is ClusterIssuer && unsupported.Count > 0)

@@ -86,7 +86,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
         if (change.Key == ControllerSwitches.Key) yield return Balanced;
-        if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy) yield return Gateways;
+        if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy
+            or GrpcRoutes.StorageName or ReferenceGrants.Kind) yield return Gateways;
         switch (resource)
         {
             case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.Ingress.Tls;
 using Orchestrator.Manifests;
 using Orchestrator.Model.State;
 using RouteReconciler = Orchestrator.Reconcile.Routes.RouteReconciler;

@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using CsCheck;
-using Orchestrator.Contracts;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;

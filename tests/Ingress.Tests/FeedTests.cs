@@ -164,7 +164,7 @@ public sealed class FeedTests
 
     static Task<bool> Has(RouteConfigProvider routes, string host) => Task.FromResult(routes.GetConfig().Routes.Any(route => route.ClusterId == host));
 
-    static RouteTable TableOf(string host) => Given.Table([Given.Prefix(host, "/")], Given.Backend("web", "127.0.0.1:1"));
+    static RouteTable TableOf(string host) => Given.Table([Given.Prefix(host, "/", host)], Given.Backend(host, "127.0.0.1:1"));
 
     /// <summary>A server of the control plane that knows nothing but routes.</summary>
     sealed class RouteServer : Routes.RoutesBase, IAsyncDisposable

@@ -57,6 +57,25 @@ public sealed class GrpcTests
         await pod.Ended;
     }
 
+    [Fact]
+    public async Task The_cleartext_port_takes_HTTP_2_with_prior_knowledge_beside_HTTP_1()
+    {
+        await using var pod = await EchoPod.StartAsync();
+        var backend = Given.Backend("web", pod.Address);
+        backend.Http2 = true;
+        await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Prefix("", "/")], backend));
+        using var channel = GrpcChannel.ForAddress(ingress.Address);
+        using var call = new Routes.RoutesClient(channel).Watch();
+
+        await call.RequestStream.WriteAsync(new RoutesRequest { AppliedRevision = 7 });
+
+        Assert.True(await call.ResponseStream.MoveNext(CancellationToken.None));
+        Assert.Equal(7, call.ResponseStream.Current.Revision);
+        using HttpClient client = new();
+        using var response = await client.GetAsync(ingress.Address);
+        Assert.Equal((HttpStatusCode.NotFound, HttpVersion.Version11), (response.StatusCode, response.Version));
+    }
+
     static Task<RunningIngress> IngressTo(EchoPod pod)
     {
         var backend = Given.Backend("web", pod.Address);

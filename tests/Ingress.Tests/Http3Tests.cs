@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Middleware;
 using Orchestrator.Ingress.Tests.Http3;
 using Orchestrator.Testing;
 

@@ -10,7 +10,6 @@ using System.Text;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Tls;
 
 namespace Orchestrator.Ingress.Tests;
 

@@ -56,13 +56,22 @@ public static class BuiltInResources
         return definitions;
     }
 
-    // Model.Kinds has these too, but loading it takes longer than all the rest.
+    // Model.Kinds has most of these too, but loading it takes longer than all the rest.
     static ResourceDefinition[] OfOtherProjects() =>
         [
             Custom("acme.cert-manager.io", "v1", "Challenge", "challenges", namespaced: true),
             Custom("cert-manager.io", "v1", "ClusterIssuer", "clusterissuers", namespaced: false),
             Custom("gateway.networking.k8s.io", "v1", "Gateway", "gateways", namespaced: true, "gtw"),
+            Custom("gateway.networking.k8s.io", "v1", "GRPCRoute", "grpcroutes", namespaced: true),
             Custom("gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes", namespaced: true),
+            Custom(
+                "gateway.networking.k8s.io",
+                "v1beta1",
+                "ReferenceGrant",
+                "referencegrants",
+                namespaced: true,
+                "refgrant"
+            ),
             Custom("metallb.io", "v1beta1", "IPAddressPool", "ipaddresspools", namespaced: true),
             Custom("scheduling.x-k8s.io", "v1alpha1", "PodGroup", "podgroups", namespaced: true, "pg"),
         ];

@@ -22,15 +22,8 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
                 Check(draft.State, switches)
                     .Select(each => new WriteProblem(write.Index, each.Path, each.Message) { Key = write.Key })
             );
-        if (IsOtherRouteOfOurs(draft.State, resource))
-            return write with
-            {
-                Warnings =
-                [
-                    .. write.Warnings,
-                    $"kind: a {resource.Kind} has no effect on a Gateway of class {Gateway.OwnClass}",
-                ],
-            };
+        if (resource is Unstructured other && IsOtherRouteOfOurs(draft.State, other))
+            return write with { Warnings = [.. write.Warnings, .. WarningsOf(other)] };
         if (
             SourceForm.SpecOf(resource) is not { } spec
             || draft.Registry.FindFor(resource) is not { Custom: not null } defined
@@ -47,20 +40,30 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
         return write with { Warnings = [.. write.Warnings, .. warnings] };
     }
 
-    static bool IsOtherRouteOfOurs(ClusterState state, Resource resource) =>
-        resource is Unstructured
-        && resource.ApiVersion.StartsWith($"{ControllerSwitches.GatewayApi}/", StringComparison.Ordinal)
+    static IEnumerable<string> WarningsOf(Unstructured route) =>
+        route.Key.Kind == GrpcRoutes.StorageName
+            ? GrpcRoutes.Problems(route)
+            : [$"kind: a {route.Kind} has no effect on a Gateway of class {Gateway.OwnClass}"];
+
+    // A GRPCRoute is ours too while its Gateway is still to come.
+    static bool IsOtherRouteOfOurs(ClusterState state, Unstructured resource) =>
+        resource.ApiVersion.StartsWith($"{ControllerSwitches.GatewayApi}/", StringComparison.Ordinal)
         && ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)
         && SourceForm.JsonOf(resource)["spec"] is var spec
         && spec.ObjectsIn("parentRefs")
             .Append(spec.Child("parentRef"))
             .Any(parent =>
-                state.Find<Gateway>(
-                    Gateway.KindName,
-                    parent.Child("namespace").AsString() ?? resource.Namespace,
-                    parent.StringIn("name")
+                parent is not null
+                && (
+                    state
+                        .Find<Gateway>(
+                            Gateway.KindName,
+                            parent.Child("namespace").AsString() ?? resource.Namespace,
+                            parent.StringIn("name")
+                        )
+                        ?.IsOurs
+                    ?? resource.Key.Kind == GrpcRoutes.StorageName
                 )
-                    is { IsOurs: true }
             );
 
     static bool IsOurs(ClusterState state, Resource resource) =>

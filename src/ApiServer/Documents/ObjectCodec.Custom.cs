@@ -39,9 +39,11 @@ public sealed partial class ObjectCodec
 
     Resource StoreCustom(JsonObject document, Resource? live)
     {
-        var stored = registry.BuiltIn.FindByStorageName(served.StorageName) is { } own
-            ? RecordProjection.Of(document, own, served.Schema.Structural).Record
-            : (Resource)document.Deserialize(ModelJson.SchemaOf<Unstructured>())!; // it is an object
+        var stored =
+            registry.BuiltIn.FindByStorageName(served.StorageName) is { } own
+            && Kinds.Find(own.ApiVersion, own.Kind) is not null
+                ? RecordProjection.Of(document, own, served.Schema.Structural).Record
+                : (Resource)document.Deserialize(ModelJson.SchemaOf<Unstructured>())!; // it is an object
         return stored with
         {
             Metadata = stored.Metadata with

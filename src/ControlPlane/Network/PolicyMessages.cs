@@ -29,6 +29,9 @@ static class PolicyMessages
         message.Cors = policy.Cors is { } cors ? Of(cors) : null;
         message.Canary = policy.Canary is var (canary, rules) ? Of(canary, rules) : null;
         message.ClientLimits.AddRange(policy.Limits.Select(Of));
+        message.Mirrors.AddRange(
+            policy.Mirrors.Select(each => new Contract.Mirror { Backend = each.Backend, Fraction = each.Fraction })
+        );
         if (policy.Access is not { } access)
             return [message];
         (message.Access, message.GuardedBackend) = (Of(access), message.Backend);

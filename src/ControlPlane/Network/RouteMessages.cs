@@ -52,7 +52,9 @@ static class RouteMessages
         Compress = route.Settings.Compresses,
     };
 
-    static Contract.NamedValue Of(HttpValueMatch match) => new() { Name = match.Name, Value = match.Value };
+    static Contract.NamedValue Of(HttpValueMatch match) => match.Type == HttpValueMatchType.RegularExpression
+        ? new() { Name = match.Name, Value = Model.Services.LinearRegex.Translate(match.Value), Regex = true }
+        : new() { Name = match.Name, Value = match.Value };
 
     static Contract.NamedValue Of(HttpHeader header) => new() { Name = header.Name, Value = header.Value };
 

@@ -47,6 +47,13 @@ static class InlineCompletions
         await YieldAsync();
     }
 
+    /// <inheritdoc cref="LeaveAsync(HttpContext)"/>
+    public static async ValueTask LeaveAsync(ConnectionContext connection)
+    {
+        if (connection.Features.Get<IConnectionSocketFeature>() is { } client) Leave(client.Socket);
+        await YieldAsync();
+    }
+
     /// <summary>Goes on elsewhere for now: for who has not waited.</summary>
     public static ValueTask YieldAsync() => IsHere ? new ValueTask(AwayAsync(Task.CompletedTask)) : ValueTask.CompletedTask;
 

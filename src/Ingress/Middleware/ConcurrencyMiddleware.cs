@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Ingress.Feed;
 using Orchestrator.Ingress.Routing;

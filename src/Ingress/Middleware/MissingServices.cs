@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Ingress.Routing;
 
@@ -16,7 +15,10 @@ static class MissingServices
         if (context.Entry().Route.Missing is not (> 0 and var part)) return next(context);
         if (context.GetReverseProxyFeature().Cluster.Config.SessionAffinity is { AffinityKeyName: var cookie } && context.Request.Cookies.ContainsKey(cookie)) return next(context);
         if (Random.Shared.NextDouble() >= part) return next(context);
-        context.Response.StatusCode = StatusCodes.Status500InternalServerError;
+        var isGrpc = context.Request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
+        context.Response.StatusCode = isGrpc // its clients read 503 as UNAVAILABLE, which GRPCRoute asks for
+            ? StatusCodes.Status503ServiceUnavailable
+            : StatusCodes.Status500InternalServerError;
         return Task.CompletedTask;
     };
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Http;
-using Orchestrator.Contracts;
 using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Middleware;

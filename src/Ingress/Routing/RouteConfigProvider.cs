@@ -21,6 +21,8 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
     /// <summary>Those of its destinations, as address:port.</summary>
     public IReadOnlySet<string> Addresses { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new HashSet<string>();
 
+    public bool HasHttp2Backends { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>True once requests have gone by any table.</summary>
     public bool HasTable => _hasTable;
 
@@ -80,6 +82,7 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
             .Select(route => new RouteEntry(route, endpoints.Remove(route.Id, out var own) ? own : null, patterns))
             .Where(entry => entry.Endpoint is not null || entry.IsRestricted);
         Index = new RouteIndex(entries, table.Passthroughs);
+        HasHttp2Backends = table.Backends.Any(backend => backend.Http2);
         Addresses = table.Backends.SelectMany(backend => backend.Destinations).Select(each => each.Address).ToHashSet();
     }
 

@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using Orchestrator.Contracts;
-using Yarp.ReverseProxy.Configuration;
 
 namespace Orchestrator.Ingress.Routing;
 

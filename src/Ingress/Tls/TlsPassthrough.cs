@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Orchestrator.Contracts;
 using Orchestrator.Ingress.Forwarding;
 using Orchestrator.Ingress.Middleware;

@@ -15,7 +15,7 @@ static class AnnotationWarnings
     {
         // An Ingress of another class is for a controller that may well know them.
         if (
-            resource is not (HttpRoute or Service)
+            resource is not (HttpRoute or Service or { Key.Kind: GrpcRoutes.StorageName })
             && (
                 resource is not Ingress named
                 || named.ClassName() is not (null or Ingress.OwnClass or Ingress.NginxClass)

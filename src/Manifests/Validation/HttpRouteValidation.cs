@@ -32,19 +32,22 @@ static class HttpRouteValidation
 
         for (var i = 0; i < spec.Hostnames.Count; i++) GatewayValidation.Hostname(findings, $"spec.hostnames[{i}]", spec.Hostnames[i]);
         findings.Require(spec.Rules.Count > 0, "spec.rules", "needs at least one");
-        for (var i = 0; i < spec.Rules.Count; i++) Rule(findings, $"spec.rules[{i}]", spec.Rules[i], route.Metadata.Namespace);
+        for (var i = 0; i < spec.Rules.Count; i++) Rule(findings, $"spec.rules[{i}]", spec.Rules[i]);
     }
 
-    static void Rule(Findings findings, string path, HttpRouteRule rule, string? home)
+    static void Rule(Findings findings, string path, HttpRouteRule rule)
     {
         for (var i = 0; i < rule.Matches.Count; i++) Match(findings, $"{path}.matches[{i}]", rule.Matches[i]);
         for (var i = 0; i < rule.Filters.Count; i++) Filter(findings, $"{path}.filters[{i}]", rule.Filters[i], rule);
-        findings.Unique(rule.Filters, filter => filter.Type.ToString(), i => $"{path}.filters[{i}].type");
+        var mirrors = 0; // the only filter that may repeat
+        findings.Unique(
+            [.. rule.Filters.Select(each => $"{each.Type}{(each.Type == HttpRouteFilterType.RequestMirror ? mirrors++ : null)}")],
+            type => type, i => $"{path}.filters[{i}].type");
         var redirects = rule.Filters.Any(filter => filter.Type == HttpRouteFilterType.RequestRedirect);
         findings.Require(!redirects || rule.Filters.All(filter => filter.Type != HttpRouteFilterType.URLRewrite), $"{path}.filters", "a redirect and a rewrite do not go together");
         if (redirects) findings.Require(rule.BackendRefs.Count == 0, $"{path}.backendRefs", "does not go with a redirect, which answers by itself");
         else findings.Require(rule.BackendRefs.Count > 0, $"{path}.backendRefs", "needs a service, unless a filter redirects");
-        for (var i = 0; i < rule.BackendRefs.Count; i++) Backend(findings, $"{path}.backendRefs[{i}]", rule.BackendRefs[i], home);
+        for (var i = 0; i < rule.BackendRefs.Count; i++) Backend(findings, $"{path}.backendRefs[{i}]", rule.BackendRefs[i]);
         findings.Require(rule.BackendRefs.Count <= MaxBackends, $"{path}.backendRefs", $"has {rule.BackendRefs.Count} services; at most {MaxBackends} are allowed");
         if (rule.BackendRefs.Count > 0) findings.Require(rule.BackendRefs.Any(each => each.Weight > 0), $"{path}.backendRefs", "needs one with a weight");
         var whole = Timeout(findings, $"{path}.timeouts.request", rule.Timeouts?.Request);
@@ -62,22 +65,42 @@ static class HttpRouteValidation
 
     static void Match(Findings findings, string path, HttpRouteMatch match)
     {
-        if (match.Path is { } wanted) Path(findings, $"{path}.path.value", wanted.Value);
+        if (match.Path is { Type: HttpPathMatchType.RegularExpression } regex) Pattern(findings, $"{path}.path.value", regex.Value);
+        else if (match.Path is { } wanted) Path(findings, $"{path}.path.value", wanted.Value);
         if (match.Method is { } method) findings.Require(Methods.Contains(method), $"{path}.method", $"\"{method}\" is no method; there are {string.Join(", ", Methods)}");
         for (var i = 0; i < match.Headers.Count; i++)
         {
             Token(findings, $"{path}.headers[{i}].name", match.Headers[i].Name);
-            findings.Require(match.Headers[i].Value.Length > 0, $"{path}.headers[{i}].value", "is required");
+            Value(findings, $"{path}.headers[{i}].value", match.Headers[i]);
         }
 
         for (var i = 0; i < match.QueryParams.Count; i++)
         {
             findings.Require(match.QueryParams[i].Name.Length > 0, $"{path}.queryParams[{i}].name", "is required");
-            findings.Require(match.QueryParams[i].Value.Length > 0, $"{path}.queryParams[{i}].value", "is required");
+            Value(findings, $"{path}.queryParams[{i}].value", match.QueryParams[i]);
         }
 
         findings.Unique(match.Headers, header => header.Name.ToLowerInvariant(), i => $"{path}.headers[{i}].name");
         findings.Unique(match.QueryParams, parameter => parameter.Name, i => $"{path}.queryParams[{i}].name");
+    }
+
+    static void Value(Findings findings, string path, HttpValueMatch match)
+    {
+        findings.Require(match.Value.Length > 0, path, "is required");
+        if (match.Type == HttpValueMatchType.RegularExpression) Pattern(findings, path, match.Value);
+    }
+
+    static void Pattern(Findings findings, string path, string pattern)
+    {
+        if (LinearRegex.Problem(pattern) is { } why) findings.Add(path, why);
+    }
+
+    static void Mirror(Findings findings, string path, HttpRequestMirror mirror)
+    {
+        Backend(findings, $"{path}.backendRef", mirror.BackendRef.AsBackend());
+        findings.Require(mirror.Percent is null || mirror.Fraction is null, path, "takes percent or fraction, not both");
+        findings.Require(mirror.Share() is >= 0 and <= 1 && mirror.Fraction?.Denominator is null or > 0,
+            $"{path}.{(mirror.Fraction is null ? "percent" : "fraction")}", "must be between 0 and 100 %");
     }
 
     static void Filter(Findings findings, string path, HttpRouteFilter filter, HttpRouteRule rule)
@@ -88,11 +111,13 @@ static class HttpRouteValidation
             HttpRouteFilterType.ResponseHeaderModifier => filter.ResponseHeaderModifier,
             HttpRouteFilterType.RequestRedirect => filter.RequestRedirect,
             HttpRouteFilterType.URLRewrite => filter.UrlRewrite,
+            HttpRouteFilterType.RequestMirror => filter.RequestMirror,
         };
         findings.Require(content is not null, path, $"of type {filter.Type} needs {char.ToLowerInvariant(filter.Type.ToString()[0])}{filter.Type.ToString()[1..]}".Replace("uRLRewrite", "urlRewrite", StringComparison.Ordinal));
         if (filter.RequestHeaderModifier is { } request) Headers(findings, $"{path}.requestHeaderModifier", request);
         if (filter.ResponseHeaderModifier is { } response) Headers(findings, $"{path}.responseHeaderModifier", response);
         if (filter.RequestRedirect is { } redirect) Redirect(findings, $"{path}.requestRedirect", redirect, rule);
+        if (filter.RequestMirror is { } mirror) Mirror(findings, $"{path}.requestMirror", mirror);
         if (filter.UrlRewrite is not { } rewrite) return;
         if (rewrite.Hostname is { } hostname) Names.Subdomain(findings, $"{path}.urlRewrite.hostname", hostname);
         if (rewrite.Path is { } change) Change(findings, $"{path}.urlRewrite.path", change, rule);
@@ -150,11 +175,11 @@ static class HttpRouteValidation
         findings.Require(!value.Contains("//", StringComparison.Ordinal) && !value.Split('/').Any(part => part is "." or "..") && value.All(each => each is > ' ' and <= '~' and not ('?' or '#')), path, "must be a plain path, without //, . or .., and without a query");
     }
 
-    static void Backend(Findings findings, string path, HttpBackendRef backend, string? home)
+    static void Backend(Findings findings, string path, HttpBackendRef backend)
     {
         Names.Label(findings, $"{path}.name", backend.Name);
         Names.Port(findings, $"{path}.port", backend.Port);
         findings.Require(backend.Weight is >= 0 and <= MaxWeight, $"{path}.weight", $"must be between 0 and {MaxWeight}");
-        findings.Require(backend.Namespace is null || home is null || backend.Namespace == home, $"{path}.namespace", "must be the route's own: services of other namespaces are not sent to");
+        if (backend.Namespace is { } home) Names.Label(findings, $"{path}.namespace", home);
     }
 }

@@ -61,7 +61,7 @@ public sealed record GatewayTls : Extensible
     [Default("\"Terminate\"")]
     public GatewayTlsMode Mode { get; init; }
 
-    /// <summary>Secrets of type kubernetes.io/tls in the gateway's namespace.</summary>
+    /// <summary>Secrets of type kubernetes.io/tls.</summary>
     public IReadOnlyList<GatewaySecret> CertificateRefs { get; init => field = value ?? []; } = [];
 }
 
@@ -71,16 +71,29 @@ public enum GatewayTlsMode
     Terminate,
 }
 
-[KnownUpstream("group", "kind", "namespace")]
+[KnownUpstream("group", "kind")]
 public sealed record GatewaySecret : Extensible
 {
     public required string Name { get; init; }
+
+    /// <summary>The gateway's own when null. Another one must allow it with a ReferenceGrant.</summary>
+    public string? Namespace { get; init; }
 }
 
-[KnownUpstream("kinds")]
 public sealed record AllowedRoutes : Extensible
 {
     public RouteNamespaces? Namespaces { get; init; }
+
+    /// <summary>None for HTTPRoute and GRPCRoute.</summary>
+    public IReadOnlyList<RouteKind> Kinds { get; init => field = value ?? []; } = [];
+}
+
+public sealed record RouteKind : Extensible
+{
+    /// <summary>That of the Gateway API when null.</summary>
+    public string? Group { get; init; }
+
+    public required string Kind { get; init; }
 }
 
 public sealed record RouteNamespaces : Extensible

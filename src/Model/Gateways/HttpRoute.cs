@@ -44,6 +44,10 @@ public sealed record HttpRouteRule : Extensible
     public IReadOnlyList<HttpBackendRef> BackendRefs { get; init => field = value ?? []; } = [];
 
     public HttpRouteTimeouts? Timeouts { get; init; }
+
+    public IEnumerable<HttpRequestMirror> Mirrors() => Filters
+        .Where(each => each.Type == HttpRouteFilterType.RequestMirror)
+        .Select(each => each.RequestMirror).OfType<HttpRequestMirror>();
 }
 
 /// <summary>What all has to be true of a request.</summary>
@@ -71,9 +75,10 @@ public enum HttpPathMatchType
 {
     Exact,
     PathPrefix,
+    RegularExpression,
 }
 
-/// <summary>A header or a parameter of the query with exactly this value.</summary>
+/// <summary>A header or a parameter of the query with this value, or one that this expression matches whole.</summary>
 public sealed record HttpValueMatch : Extensible
 {
     [Default("\"Exact\"")]
@@ -87,15 +92,16 @@ public sealed record HttpValueMatch : Extensible
 public enum HttpValueMatchType
 {
     Exact,
+    RegularExpression,
 }
 
 [KnownUpstream("group", "kind")]
 public sealed record HttpBackendRef : Extensible
 {
-    /// <summary>A service in the route's namespace.</summary>
+    /// <summary>A service.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The service's namespace; only the route's own.</summary>
+    /// <summary>The route's own when null. Another one must allow it with a ReferenceGrant.</summary>
     public string? Namespace { get; init; }
 
     public required int Port { get; init; }

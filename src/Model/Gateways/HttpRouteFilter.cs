@@ -15,6 +15,8 @@ public sealed record HttpRouteFilter : Extensible
     public HttpRequestRedirect? RequestRedirect { get; init; }
 
     public HttpUrlRewrite? UrlRewrite { get; init; }
+
+    public HttpRequestMirror? RequestMirror { get; init; }
 }
 
 public enum HttpRouteFilterType
@@ -23,6 +25,7 @@ public enum HttpRouteFilterType
     ResponseHeaderModifier,
     RequestRedirect,
     URLRewrite,
+    RequestMirror,
 }
 
 public sealed record HttpHeaderModifier : Extensible

@@ -24,9 +24,11 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
         if (!gateway.IsOurs) return null;
         var named = gateway.Spec.Listeners.Where(listener => parent.SectionName is null || listener.Name == parent.SectionName).ToList();
         if (named.Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no listener {parent.SectionName}");
-        if (PortOf(state, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");
+        if (PortOf(state, route, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");
         var open = named.Where(listener => Allows(state, gateway, listener, route)).ToList();
         if (open.Count == 0) return Refused("NotAllowedByListeners", $"gateway {gateway.Namespace}/{gateway.Name} takes no routes of namespace {route.Namespace}: its listeners' allowedRoutes say so");
+        if ((open = open.FindAll(listener => TakesKind(listener, route))).Count == 0)
+            return Refused("NotAllowedByListeners", $"the allowedRoutes of gateway {gateway.Namespace}/{gateway.Name} have no kind {route.Kind}");
         var attached = open.Select(listener => new AttachedListener(listener, Hosts(listener.Hostname, route.Spec.Hostnames))).Where(each => each.Hosts.Count > 0).ToList();
         return attached.Count == 0
             ? Refused("NoMatchingListenerHostname", $"no listener of gateway {gateway.Name} is for {string.Join(", ", route.Spec.Hostnames)}")
@@ -36,8 +38,11 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
     }
 
     // Without the real CRD the field is announced as having no effect, and routes may rely on that.
-    static int? PortOf(ClusterState state, ParentRef parent) =>
-        parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null ? port : null;
+    static int? PortOf(ClusterState state, HttpRoute route, ParentRef parent) =>
+        parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && (route.IsGrpc() || state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null) ? port : null;
+
+    static bool TakesKind(GatewayListener listener, HttpRoute route) => listener.AllowedRoutes?.Kinds is not [_, ..] kinds
+        || kinds.Any(each => each.Kind == route.Kind && each.Group is null or ControllerSwitches.GatewayApi);
 
     static bool Allows(ClusterState state, Gateway gateway, GatewayListener listener, HttpRoute route) => listener.AllowedRoutes?.Namespaces switch
     {

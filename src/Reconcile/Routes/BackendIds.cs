@@ -19,16 +19,27 @@ static class BackendIds
         string.Create(CultureInfo.InvariantCulture, $"{@namespace}/{service.Name}:{service.Port.Name ?? service.Port.Number?.ToString(CultureInfo.InvariantCulture)}{Of(settings)}");
 
     /// <summary>The services of an HTTPRoute's rule, with their weights; a single one is called as an Ingress calls it.</summary>
-    public static string Of(string @namespace, IReadOnlyList<HttpBackendRef> services, IngressSettings settings) => services is [{ Weight: > 0 } only]
-        ? string.Create(CultureInfo.InvariantCulture, $"{@namespace}/{only.Name}:{only.Port}{Of(settings)}")
-        : $"{@namespace}/{string.Join(Next, services.Select(each => string.Create(CultureInfo.InvariantCulture, $"{each.Name}:{each.Port}*{each.Weight}")))}{Of(settings)}";
+    /// <remarks>
+    /// One of another namespace is NAME.NAMESPACE, so that routes with and without a grant share no backend.
+    /// </remarks>
+    public static string Of(HttpRoute route, IReadOnlyList<HttpBackendRef> services, IngressSettings settings)
+    {
+        var names = services is [{ Weight: > 0 } only]
+            ? PortOf(only)
+            : string.Join(Next, services.Select(each => FormattableString.Invariant($"{PortOf(each)}*{each.Weight}")));
+        return $"{route.Namespace}/{names}{Of(settings)}{(route.IsGrpc() ? "+grpc" : "")}";
+
+        string PortOf(HttpBackendRef service) => FormattableString.Invariant(
+            $"{service.Name}{((service.Namespace ?? route.Namespace) == route.Namespace ? "" : "." + service.Namespace)}:{service.Port}");
+    }
 
     /// <summary>The services that requests for it go to; none for a name that nobody has given.</summary>
     public static IEnumerable<(string Namespace, string Name)> ServicesOf(string id) => id.Split(Setting)[0].Split('/') is [var home, var services]
         ? from service in services.Split(Next)
           let colon = service.LastIndexOf(':')
           where colon > 0 && !service.EndsWith(Unused, StringComparison.Ordinal)
-          select (home, service[..colon])
+          let name = service[..colon].Split('.')
+          select (name.ElementAtOrDefault(1) ?? home, name[0])
         : [];
 
     // One service may be behind a route that keeps pods and one that does not.

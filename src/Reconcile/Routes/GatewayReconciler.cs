@@ -4,6 +4,7 @@ using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile.Routes;
@@ -28,7 +29,15 @@ public static class GatewayReconciler
         var blocks = new RouteBlocks(state, RouteReconciler.OldestFirst(state));
         foreach (var route in GatewayRoutes.OldestFirst(state))
         {
-            var status = Status(state, route, string.Join("; ", blocks.Explain(route).Select(each => each.Message)), now);
+            var blocked = string.Join("; ", blocks.Explain(route).Select(each => each.Message));
+            if (route.IsGrpc() && state.Find<Unstructured>(GrpcRoutes.StorageName, route.Namespace, route.Name) is { } stored)
+            {
+                var own = Status(state, route with { Status = GrpcRouteStatus.Read(stored) }, blocked, now);
+                if (GrpcRouteStatus.With(stored, own) is { } changed) operations.Add(new UpdateStatus(changed));
+                continue;
+            }
+
+            var status = Status(state, route, blocked, now);
             if (!ModelJson.Same(Own(status), Own(route.Status))) operations.Add(new UpdateStatus(route with { Status = status }));
         }
 
@@ -42,9 +51,11 @@ public static class GatewayReconciler
     {
         var problems = (from listener in gateway.Spec.Listeners
                         from reference in listener.Tls?.CertificateRefs ?? []
-                        let secret = state.Find<Secret>(Secret.KindName, gateway.Namespace, reference.Name)
+                        let secret = ReferenceGrants.SecretOf(state, gateway, reference)
                         where secret?.Type != SecretTypes.Tls
-                        select secret is null ? $"there is no secret {reference.Name} with a certificate" : $"secret {reference.Name} is of type {secret.Type}, not {SecretTypes.Tls}").Distinct().ToList();
+                        select !ReferenceGrants.Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name)
+                            ? ReferenceGrants.Refusal(gateway, Secret.KindName, reference.Namespace, reference.Name)
+                            : secret is null ? $"there is no secret {reference.Name} with a certificate" : $"secret {reference.Name} is of type {secret.Type}, not {SecretTypes.Tls}").Distinct().ToList();
         if (gateway.Spec.Listeners.Count == 0) problems.Add("no listener can be served");
         return new GatewayStatus
         {
@@ -65,10 +76,13 @@ public static class GatewayReconciler
 
     static HttpRouteStatus Status(ClusterState state, HttpRoute route, string blocked, DateTimeOffset now)
     {
-        var missing = (from rule in route.Spec.Rules
-                       from reference in rule.BackendRefs
-                       where GatewayRoutes.Find(state, route, reference) is null
-                       select string.Create(CultureInfo.InvariantCulture, $"there is no service {reference.Name} with a port {reference.Port}")).Distinct().ToList();
+        var unresolved = route.Spec.Rules.SelectMany(GatewayBackends.ReferencesOf)
+            .Where(reference => GatewayBackends.Find(state, route, reference) is null)
+            .ToLookup(reference => GatewayBackends.IsAllowed(state, route, reference));
+        var missing = unresolved[false].Select(each => ReferenceGrants.Refusal(route, Service.KindName, each.Namespace, each.Name))
+            .Concat(unresolved[true].Select(each => string.Create(CultureInfo.InvariantCulture, $"there is no service {each.Name} with a port {each.Port}")))
+            .Distinct().ToList();
+        var reason = unresolved.Contains(false) ? "RefNotPermitted" : "BackendNotFound";
         return new HttpRouteStatus
         {
             Parents =
@@ -86,7 +100,7 @@ public static class GatewayReconciler
                            .With(attachment.Problem is null && blocked.Length > 0
                                ? Holds(RouteParentStatus.Accepted, false, "UnsupportedValue", blocked, now)
                                : Holds(RouteParentStatus.Accepted, attachment.Problem is null, attachment.Reason, attachment.Problem, now))
-                           .With(Holds(RouteParentStatus.ResolvedRefs, missing.Count == 0, missing.Count == 0 ? "ResolvedRefs" : "BackendNotFound", missing.Count == 0 ? null : string.Join("; ", missing), now)),
+                           .With(Holds(RouteParentStatus.ResolvedRefs, missing.Count == 0, missing.Count == 0 ? "ResolvedRefs" : reason, missing.Count == 0 ? null : string.Join("; ", missing), now)),
                    },
             ],
         };

@@ -2,23 +2,20 @@ using System.Globalization;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Reconcile.Autoscaling;
 
 namespace Orchestrator.Reconcile.Routes;
 
 /// <summary>What HTTPRoutes and their gateways add to the route table.</summary>
 static class GatewayRoutes
 {
-    /// <summary>The backend of rules that are answered by the ingress itself.</summary>
-    const string Nobody = "-";
-
     static readonly HttpRouteMatch Everything = new();
 
     public static (IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates) Compute(ClusterState state, ILookup<(string, string), EndpointSlice> slices, IReadOnlyList<HorizontalPodAutoscaler> sleepers)
     {
-        var (routes, backends, hosts) = (new List<Route>(), new List<Backend>(), new HashSet<string>(StringComparer.Ordinal));
+        var (routes, backends, hosts) = (new List<Route>(), new GatewayBackends(state, slices, sleepers), new HashSet<string>(StringComparer.Ordinal));
         foreach (var route in OldestFirst(state))
         {
             var listeners = route.Spec.ParentRefs.Select(parent => Attachment.Of(state, route, parent)).OfType<Attachment>().SelectMany(each => each.Listeners).ToList();
@@ -28,15 +25,16 @@ static class GatewayRoutes
             for (var i = 0; i < route.Spec.Rules.Count; i++)
             {
                 var rule = route.Spec.Rules[i];
-                var backend = BackendOf(state, slices, sleepers, route, rule, settings);
-                var missing = MissingOf(state, route, rule);
+                var backend = backends.Add(route, rule.BackendRefs, settings);
+                var missing = backends.MissingOf(route, rule);
+                var policy = backends.AddMirrors(route, rule) is [_, ..] mirrors ? new() { Mirrors = mirrors } : RoutePolicy.None;
+                var owner = $"{route.Namespace}/{route.Name}{(route.IsGrpc() ? Route.OfGrpcRoute : Route.OfHttpRoute)}";
                 var isBlocked = RouteRestrictions.Of(state, route, rule).Any();
-                backends.Add(backend);
                 foreach (var match in rule.Matches.DefaultIfEmpty(Everything).Where(IsUsable))
                 {
                     foreach (var door in Doors(listeners))
                     {
-                        var made = RouteOf(rule, match, door, backend.Id, string.Create(CultureInfo.InvariantCulture, $"{route.Namespace}/{route.Name}{Route.OfHttpRoute}/{i}.{routes.Count}"), settings) with { Missing = missing };
+                        var made = RouteOf(rule, match, door, backend, string.Create(CultureInfo.InvariantCulture, $"{owner}/{i}.{routes.Count}"), settings) with { Missing = missing, Policy = policy };
                         routes.Add(isBlocked ? made.AsBlocked() : made);
                     }
                 }
@@ -47,7 +45,7 @@ static class GatewayRoutes
         var named = Named(state);
         hosts.RemoveWhere(host => IsNamed(named, host));
         var certificates = OwnGateways(state).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts));
-        return (routes, backends, [.. certificates.OrderBy(each => each.Hosts.Contains(""))]);
+        return (routes, backends.All, [.. certificates.OrderBy(each => each.Hosts.Contains(""))]);
     }
 
     /// <summary>Those of our class; none while our controller is turned off.</summary>
@@ -66,16 +64,24 @@ static class GatewayRoutes
     static bool IsUsable(HttpRouteMatch match) => match.Headers.All(header => header.Value.Length > 0) && match.QueryParams.All(parameter => parameter.Value.Length > 0);
 
     /// <summary>Of two routes that ask for the same, the older one has it.</summary>
-    public static IEnumerable<HttpRoute> OldestFirst(ClusterState state) => state.All<HttpRoute>(HttpRoute.KindName)
+    public static IEnumerable<HttpRoute> OldestFirst(ClusterState state) => All(state)
         .OrderBy(route => route.Metadata.CreationTimestamp).ThenBy(route => route.Namespace, StringComparer.Ordinal).ThenBy(route => route.Name, StringComparer.Ordinal);
 
     /// <summary>The services that any route may lead to.</summary>
     public static IEnumerable<(string Namespace, string Name)> ServicesOf(ClusterState state) =>
-        state.All<HttpRoute>(HttpRoute.KindName).SelectMany(route => route.Spec.Rules.SelectMany(rule => rule.BackendRefs).Select(reference => (route.Namespace, reference.Name)));
+        All(state).SelectMany(route => route.Spec.Rules.SelectMany(GatewayBackends.ReferencesOf)
+            .Select(reference => (reference.Namespace ?? route.Namespace, reference.Name)));
 
-    /// <summary>The port of a service that a rule sends requests to; null when there is none.</summary>
-    public static (Service Service, ServicePort Port)? Find(ClusterState state, HttpRoute route, HttpBackendRef reference) =>
-        state.Find<Service>(Service.KindName, route.Namespace, reference.Name) is { } service && service.Spec.Ports.FirstOrDefault(port => port.Port == reference.Port) is { } port ? (service, port) : null;
+    /// <summary>HTTPRoutes, and GRPCRoutes read as such.</summary>
+    public static IEnumerable<HttpRoute> All(ClusterState state) => state.All<HttpRoute>(HttpRoute.KindName)
+        .Concat(state.All<Unstructured>(GrpcRoutes.StorageName).Select(GrpcRoutes.View));
+
+    /// <summary>That of an expression starts with a slash too, so that whatever blocks a whole host covers it.</summary>
+    public static string PathOf(HttpPathMatch? match) => match switch
+    {
+        { Type: HttpPathMatchType.RegularExpression } => "/" + match.Value.TrimStart('^').TrimStart('/'),
+        _ => RoutePaths.Read(match?.Value ?? "/", match?.Type == HttpPathMatchType.Exact),
+    };
 
     /// <summary>Each host once, and whether requests for it have to come over TLS, or must not.</summary>
     static IEnumerable<(string Host, bool? Tls)> Doors(IEnumerable<AttachedListener> listeners) =>
@@ -88,8 +94,11 @@ static class GatewayRoutes
     {
         var path = match.Path ?? new HttpPathMatch();
         var exact = path.Type == HttpPathMatchType.Exact;
-        return new Route(id, door.Host, RoutePaths.Read(path.Value, exact), exact, backend, 0, settings)
+        var regex = path.Type == HttpPathMatchType.RegularExpression ? RegexOf(path.Value) : null;
+        return new Route(id, door.Host, PathOf(path), exact, backend, 0, settings)
         {
+            Regex = regex,
+            Rank = regex?.LiteralPrefix.Length + 1, // before the prefix that it starts with, after longer ones
             Only = new RouteConditions(AnyLabels: true, door.Tls, match.Method, match.Headers, match.QueryParams),
             Does = new RouteActions(
                 rule.Filters.FirstOrDefault(each => each.Type == HttpRouteFilterType.RequestHeaderModifier)?.RequestHeaderModifier,
@@ -100,44 +109,24 @@ static class GatewayRoutes
         };
     }
 
+    static PathRegex RegexOf(string pattern)
+    {
+        var text = pattern.TrimStart('^');
+        var literal = text.StartsWith('/') ? PathPatterns.Bounds(text + "$")?.Text : null;
+        return new PathRegex($@"\A(?:{LinearRegex.Translate(pattern)})\z", IgnoreCase: false, literal ?? "/");
+    }
+
     static TimeSpan Shorter(params string?[] timeouts) =>
         timeouts.Select(text => text is null ? TimeSpan.Zero : GatewayDuration.Parse(text) ?? TimeSpan.Zero).Where(each => each > TimeSpan.Zero).DefaultIfEmpty(TimeSpan.Zero).Min();
-
-    static Backend BackendOf(ClusterState state, ILookup<(string, string), EndpointSlice> slices, IReadOnlyList<HorizontalPodAutoscaler> sleepers, HttpRoute route, HttpRouteRule rule, IngressSettings settings)
-    {
-        if (rule.BackendRefs.Count == 0) return new Backend(Nobody, [], KeepsPod: false, Wakes: false);
-        var weighted = rule.BackendRefs.Count > 1;
-        var wakes = rule.BackendRefs.Any(reference => reference.Weight > 0 && Awakening.Wakes(state, sleepers, route.Namespace, reference.Name));
-        var destinations = rule.BackendRefs.SelectMany((reference, group) => reference.Weight > 0 && Find(state, route, reference) is var (service, port)
-            ? RouteReconciler.Destinations(state, slices, service, port, wakes).Select(each => each with { Id = weighted ? $"{group}/{each.Id}" : each.Id, Group = group, Weight = weighted ? reference.Weight : 0 })
-            : []);
-        // One way of speaking for all of a rule: where services differ in it, all are spoken to as the older way has it.
-        var ports = rule.BackendRefs.Select(reference => Find(state, route, reference)?.Port).OfType<ServicePort>().ToList();
-        return new Backend(BackendIds.Of(route.Namespace, rule.BackendRefs, settings), [.. destinations], settings.KeepsPod,
-            wakes, IsHttp2: ports.Count > 0 && ports.TrueForAll(port => port.IsHttp2), settings.HealthPath);
-    }
-
-    /// <summary>The part of a rule's requests, by weight, whose service is not there. Source: Gateway API, HTTPRouteRule.backendRefs.</summary>
-    static double MissingOf(ClusterState state, HttpRoute route, HttpRouteRule rule)
-    {
-        var (all, missing) = (0L, 0L);
-        foreach (var reference in rule.BackendRefs)
-        {
-            all += reference.Weight;
-            if (Find(state, route, reference) is null) missing += reference.Weight;
-        }
-
-        return missing == 0 ? 0 : (double)missing / all;
-    }
 
     // A listener without a name is for all hosts, which "" stands for; those that routes name are said, too, for ingresses of releases that don't know that.
     static IEnumerable<SiteCertificate> CertificatesOf(ClusterState state, Gateway gateway, IReadOnlySet<string> attached) =>
         from listener in gateway.Spec.Listeners
         where listener.Protocol == GatewayProtocol.HTTPS
         from reference in listener.Tls?.CertificateRefs ?? []
-        let secret = state.Find<Secret>(Secret.KindName, gateway.Namespace, reference.Name)
+        let secret = ReferenceGrants.SecretOf(state, gateway, reference)
         where secret?.Type == SecretTypes.Tls
         let content = secret.Content().ToDictionary(StringComparer.Ordinal)
         where content.ContainsKey(SecretTypes.TlsChain) && content.ContainsKey(SecretTypes.TlsKey)
-        select new SiteCertificate($"{gateway.Namespace}/{reference.Name}", listener.Hostname is { } name ? [name] : [.. attached.Where(host => host.Length > 0).Order(StringComparer.Ordinal), ""], content[SecretTypes.TlsChain], content[SecretTypes.TlsKey]);
+        select new SiteCertificate($"{secret.Namespace}/{secret.Name}", listener.Hostname is { } name ? [name] : [.. attached.Where(host => host.Length > 0).Order(StringComparer.Ordinal), ""], content[SecretTypes.TlsChain], content[SecretTypes.TlsKey]);
 }

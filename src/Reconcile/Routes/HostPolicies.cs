@@ -23,9 +23,7 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
         state
             .All<Ingress>(Ingress.KindName)
             .Where(other => other.Hosts().Contains(host) && IngressClasses.IsOurs(state, other))
-            .Concat<Model.Meta.Resource>(
-                state.All<HttpRoute>(HttpRoute.KindName).Where(other => other.Spec.Hostnames.Contains(host))
-            )
+            .Concat<Model.Meta.Resource>(GatewayRoutes.All(state).Where(other => other.Spec.Hostnames.Contains(host)))
             .FirstOrDefault(other => !RouteBlocks.HasRightOver(ingress, other));
 
     /// <param name="ingresses">Oldest first.</param>

@@ -1,12 +1,10 @@
 using System.Text;
-using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
-using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.Reconcile.Routes;
 

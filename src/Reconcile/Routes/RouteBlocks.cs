@@ -167,12 +167,7 @@ sealed class RouteBlocks
             from rule in route.Spec.Rules
             from match in rule.Matches.Select(match => match.Path).DefaultIfEmpty()
             let exact = match?.Type == HttpPathMatchType.Exact
-            select (
-                host,
-                RoutePaths.Read(match?.Value ?? "/", exact),
-                exact,
-                RouteRestrictions.Of(_state, route, rule)
-            ),
+            select (host, GatewayRoutes.PathOf(match), exact, RouteRestrictions.Of(_state, route, rule)),
             _ => [],
         };
 
@@ -181,6 +176,10 @@ sealed class RouteBlocks
     public static Resource OwnerOf(ClusterState state, Route route)
     {
         var parts = route.Id.Split('/');
+        if (parts[1].EndsWith(Route.OfGrpcRoute, StringComparison.Ordinal))
+            return GrpcRoutes.View(
+                state.Find<Unstructured>(GrpcRoutes.StorageName, parts[0], parts[1][..^Route.OfGrpcRoute.Length])!
+            ); // the route was made from it
         var (kind, name) = parts[1].EndsWith(Route.OfHttpRoute, StringComparison.Ordinal)
             ? (HttpRoute.KindName, parts[1][..^Route.OfHttpRoute.Length])
             : (Ingress.KindName, parts[1]);

@@ -24,6 +24,9 @@ public sealed record RoutePolicy
     public (string Backend, CanaryRules Rules)? Canary { get; init; }
 
     public string FallbackBackend { get; init; } = "";
+
+    /// <summary>Of the Gateway API: backends that get a copy of this share of the requests.</summary>
+    public IReadOnlyList<(string Backend, double Fraction)> Mirrors { get; init; } = [];
 }
 
 /// <param name="Rules">Its client certificates may be those of another Ingress of the host.</param>

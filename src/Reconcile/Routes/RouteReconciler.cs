@@ -1,7 +1,4 @@
-using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Certificates;
-using Orchestrator.Model.Configuration;
-using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
@@ -69,7 +66,8 @@ public static class RouteReconciler
     }
 
     static IEnumerable<string?> BackendsOf(Route route) =>
-        [route.Backend, route.Policy.Canary?.Backend, route.Policy.FallbackBackend, route.Policy.Access?.AuthBackend];
+        [route.Backend, route.Policy.Canary?.Backend, route.Policy.FallbackBackend, route.Policy.Access?.AuthBackend,
+            .. route.Policy.Mirrors.Select(each => each.Backend)];
 
     /// <summary>Those that are for the ingresses here. Of two that want the same, the older one has it.</summary>
     public static IReadOnlyList<Ingress> OldestFirst(ClusterState state) =>

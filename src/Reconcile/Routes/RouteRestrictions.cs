@@ -82,10 +82,11 @@ static class RouteRestrictions
             ? [new Cause(route, new Restriction("", why, WholeHost: false)) { IsInSpec = true }]
             : Of(state, route)
                 .Concat(
-                    rule.BackendRefs.SelectMany(backend =>
-                        OfService(state, route.Namespace, backend.Name)
-                            .Concat(OfPolicies(state, route.Namespace, backend.Name))
-                    )
+                    from backend in GatewayBackends.ReferencesOf(rule)
+                    where GatewayBackends.IsAllowed(state, route, backend)
+                    let home = backend.Namespace ?? route.Namespace
+                    from cause in OfService(state, home, backend.Name).Concat(OfPolicies(state, home, backend.Name))
+                    select cause
                 );
 
     static IEnumerable<Cause> OfPolicies(ClusterState state, string @namespace, string service) =>

@@ -21,6 +21,8 @@ public sealed record Route(string Id, string Host, string Path, bool Exact, stri
     /// <summary>What is behind an HTTPRoute's name in ids; no name has it.</summary>
     public const string OfHttpRoute = "+httproute";
 
+    public const string OfGrpcRoute = "+grpcroute";
+
     public RouteConditions Only { get; init; } = RouteConditions.None;
 
     public RouteActions Does { get; init; } = RouteActions.None;

@@ -96,16 +96,17 @@ public sealed class ExtendedKindTests : IAsyncLifetime
         "matches: [{path: {value: /a}}], backendRefs: [{name: a, port: 80, filters: [{type: ExtensionRef}]}]",
         "/a blocked, /"
     )]
-    [InlineData(
-        "matches: [{path: {value: /a}}], backendRefs: [{name: a, port: 80, namespace: other}]",
-        "/a blocked, /"
-    )]
+    [InlineData("matches: [{path: {value: /a}}], backendRefs: [{name: a, port: 80, namespace: other}]", "/a, /")]
     [InlineData("matches: [{path: {value: /a}}], backendRefs: [{name: a, port: 80, kind: Bucket}]", "/a blocked, /")]
     [InlineData(
         "matches: [{path: {value: /a}}], backendRefs: [{name: a, port: 80, kind: Service, group: ''}]",
         "/a, /"
     )]
-    [InlineData($"matches: [{{path: {{type: RegularExpression, value: /a.*}}}}], {Backend}", "/ blocked, / blocked")]
+    [InlineData($"matches: [{{path: {{type: RegularExpression, value: /a.*}}}}], {Backend}", "/a.*, /")]
+    [InlineData(
+        $"matches: [{{path: {{type: RegularExpression, value: '/(?!a)'}}}}], {Backend}",
+        "/ blocked, / blocked"
+    )]
     public async Task A_rule_that_is_not_implemented_is_blocked(string rule, string expected)
     {
         await _server.OrchApplyAsync(
@@ -142,12 +143,12 @@ public sealed class ExtendedKindTests : IAsyncLifetime
     public async Task Other_kinds_of_the_Gateway_API_are_not_ignored_in_silence()
     {
         await _server.OrchApplyAsync(
-            Crd(Group, Version("v1"), "GRPCRoute", Unapproved),
+            Crd(Group, Version("v1"), "TLSRoute", Unapproved),
             Crd(Group, Version("v1"), "BackendTLSPolicy", Unapproved)
         );
 
         var outcome = await _server.OrchApplyAsync(
-            Custom(Api, "spec: {parentRefs: [{name: a}]}", kind: "GRPCRoute"),
+            Custom(Api, "spec: {parentRefs: [{name: a}]}", kind: "TLSRoute"),
             Custom(Api, "spec: {targetRefs: [{kind: Service, name: a}]}", kind: "BackendTLSPolicy")
         );
 

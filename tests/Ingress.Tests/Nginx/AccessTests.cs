@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Http;
-using Orchestrator.Ingress.Tls;
 using static Orchestrator.Ingress.Tests.Nginx.ManifestSite;
 
 namespace Orchestrator.Ingress.Tests.Nginx;

@@ -51,34 +51,33 @@ public sealed class FastPathTests
             Gen.Bool
         );
         var (served, refused) = (0, 0);
-        await Gen.Select(annotations, annotations, requests.Array[5])
-            .SampleAsync(
-                async (root, below, sent) =>
-                {
-                    foreach (var site in (ManifestSite[])[fast, yarp])
-                        await site.ApplyAsync([
-                            .. objects,
-                            IngressOf("web", ["/"], root, spec: Pki.Tls()),
-                            IngressOf("inner", ["/a"], below),
-                        ]);
-                    foreach (var (method, scheme, path, isKnown) in sent)
-                    {
-                        var (ours, theirs) = (await SendAsync(fast), await SendAsync(yarp));
-                        Assert.Equal(Describe(theirs), Describe(ours));
-                        _ = ours.Status == 200 ? served++ : refused++;
+        var cases = Gen.Select(annotations, annotations, requests.Array[5]);
+        PCG random = new(0, 1);
+        for (var i = 0; i < Testing.Cases.Or(30, 500); i++)
+        {
+            var (root, below, sent) = cases.Generate(random, null, out _);
+            foreach (var site in (ManifestSite[])[fast, yarp])
+                await site.ApplyAsync([
+                    .. objects,
+                    IngressOf("web", ["/"], root, spec: Pki.Tls()),
+                    IngressOf("inner", ["/a"], below),
+                ]);
+            foreach (var (method, scheme, path, isKnown) in sent)
+            {
+                var (ours, theirs) = (await SendAsync(fast), await SendAsync(yarp));
+                Assert.Equal((i, path, Describe(theirs)), (i, path, Describe(ours)));
+                _ = ours.Status == 200 ? served++ : refused++;
 
-                        Task<Reply> SendAsync(ManifestSite site) =>
-                            site.SendAsync(
-                                $"{method} {scheme}://{Host}{path}",
-                                isKnown ? client : null,
-                                method == "POST" ? new StringContent("body") : null,
-                                isKnown ? [Basic("ann:secret"), "Origin: https://a.example"] : []
-                            );
-                    }
-                },
-                iter: Testing.Cases.Or(30, 500),
-                threads: 1
-            );
+                Task<Reply> SendAsync(ManifestSite site) =>
+                    site.SendAsync(
+                        $"{method} {scheme}://{Host}{path}",
+                        isKnown ? client : null,
+                        method == "POST" ? new StringContent("body") : null,
+                        isKnown ? [Basic("ann:secret"), "Origin: https://a.example"] : []
+                    );
+            }
+        }
+
         Assert.True(served > 10 && refused > 10, $"{served} served, {refused} refused");
 
         async Task<ManifestSite> SiteAsync(bool usesFastPath) =>

@@ -32,6 +32,6 @@ metadata: {name: mirror}
 spec:
   parentRefs: [{name: outer}]
   rules:
-    - matches: [{path: {type: RegularExpression, value: "/.*"}}]
-      filters: [{type: RequestMirror, requestMirror: {backendRef: {name: copy, port: 80}}}]
+    - matches: [{path: {type: RegularExpression, value: "/(?!a).*"}}]
+      filters: [{type: RequestMirror, requestMirror: {backendRef: {name: copy, port: 80}, percent: 101}}]
       backendRefs: [{name: web, port: 80}]
