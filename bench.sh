@@ -14,7 +14,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7)
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
-  ingress   the ingress beside nginx and haproxy: HTTP/1.1, TLS, HTTP/2, idle and slow connections   (root; ROUNDS=3)
+  ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)
   images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
   service   connections and throughput through a service's address beside the direct one; 10,000 services, one change   (root; ROUNDS=5)
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
@@ -42,7 +42,7 @@ recovery() { # NAME COUNT
 }
 losses() { recovery losses "${ROUNDS:-100}"; }
 herd() { recovery herd "${AGENTS:-200}"; }
-ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; ./build.sh; bench/edge.sh; }
+ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
 images() {
   need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
   dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"

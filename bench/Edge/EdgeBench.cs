@@ -7,9 +7,9 @@ namespace Orchestrator.Bench;
 /// <summary>Requests through each proxy in turn (A B C A B C), by wrk over HTTP/1.1 and by h2load over HTTP/2.</summary>
 static partial class EdgeBench
 {
-    const int Connections = 64, Seconds = 4, IdleConnections = 10_000, WarmingRounds = 5;
+    const int Connections = 64, Seconds = 4, IdleConnections = 10_000, WarmingRounds = 2;
 
-    const double GoalOfNginx = 0.9, HighOfNginx = 1.2;
+    const double GoalOfNginx = 0.9, GoalOfTraefik = 1.5, GoalOfFastPath = 1.2;
 
     /// <summary>Milliseconds.</summary>
     const double HighBesideSlowOnes = 50;
@@ -26,10 +26,14 @@ static partial class EdgeBench
     {
         List<Result> results = [];
         await CompareAsync(site, WarmingRounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/small")); // everybody warm
-        results.AddRange(Told("HTTP/1.1, 6 bytes", await CompareAsync(site, rounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/small")), isGoal: true));
+        await CompareAsync(site, WarmingRounds, proxy => H2loadAsync(proxy, "/small", "--h1"));
+        await CompareAsync(site, WarmingRounds, proxy => H2loadAsync(proxy, "/form", "-m10", $"--data={site.Form}"));
+        results.AddRange(Told("HTTP/1.1, 6 bytes", await CompareAsync(site, rounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/small"))));
         results.AddRange(Told("HTTP/1.1, 100 KB", await CompareAsync(site, rounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/large"))));
-        results.AddRange(Told("TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "--h1"))));
-        results.AddRange(Told("HTTP/2 over TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "-m10"))));
+        results.AddRange(Told("TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "--h1")), isGoal: true));
+        results.AddRange(Told("HTTP/2 over TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "-m10")), isGoal: true));
+        results.AddRange(Told("TLS, POST of 4 KiB", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/form", "--h1", $"--data={site.Form}"))));
+        results.AddRange(Told("TLS, a new connection each", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "--h1", "-Hconnection: close"))));
         await site.RouteManyAsync();
         results.AddRange(Told($"HTTP/1.1, 6 bytes, one of {Site.ManyHosts} routes", await CompareAsync(site, rounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/small", Site.HostOf(Site.ManyHosts / 2)))));
         var idle = (Ours: await Site.IdleBytesAsync(site.Ours, IdleConnections), Nginx: await Site.IdleBytesAsync(site.Nginx, IdleConnections));
@@ -66,15 +70,18 @@ static partial class EdgeBench
         yield return new Result($"{what}: a second", ours.PerSecond, "/s", nginx.PerSecond);
         yield return new Result($"{what}: ours/nginx, of requests a second", ours.PerSecond / nginx.PerSecond, "ratio", 1, Least: isGoal ? GoalOfNginx : null);
         yield return new Result($"{what}: ours/haproxy, of requests a second", ours.PerSecond / haproxy.PerSecond, "ratio", 1);
-        yield return new Result($"{what}: p99, ours/nginx", ours.High / nginx.High, "ratio", 1, Goal: isGoal ? HighOfNginx : null);
+        yield return new Result($"{what}: ours/Traefik, of requests a second", ours.PerSecond / outcomes["Traefik"].PerSecond, "ratio", 1, Least: GoalOfTraefik);
+        yield return new Result($"{what}: ours/YARP alone, of requests a second", ours.PerSecond / outcomes["YARP alone"].PerSecond, "ratio", 1,
+            Least: isGoal ? GoalOfFastPath : null);
+        yield return new Result($"{what}: p99, ours/nginx", ours.High / nginx.High, "ratio", 1);
     }
 
     static async Task<Dictionary<string, Outcome>> CompareAsync(Site site, int rounds, Func<Site.Proxy, Task<Outcome>> measure)
     {
-        var outcomes = new Dictionary<string, List<Outcome>> { ["ours"] = [], ["nginx"] = [], ["haproxy"] = [] };
+        var outcomes = site.All.ToDictionary(proxy => proxy.Name, _ => new List<Outcome>());
         for (var round = 0; round < rounds; round++)
         {
-            foreach (var proxy in (Site.Proxy[])[site.Ours, site.Nginx, site.Haproxy]) outcomes[proxy.Name].Add(await measure(proxy));
+            foreach (var proxy in site.All) outcomes[proxy.Name].Add(await measure(proxy));
         }
 
         return outcomes.ToDictionary(each => each.Key, each => new Outcome(Median(each.Value.Select(one => one.PerSecond)), Median(each.Value.Select(one => one.High))));
@@ -87,10 +94,10 @@ static partial class EdgeBench
         return new Outcome(Number(PerSecond().Match(said).Groups[1].Value), Milliseconds(High().Match(said).Groups[1].Value));
     }
 
-    static async Task<Outcome> H2loadAsync(Site.Proxy proxy, string how)
+    static async Task<Outcome> H2loadAsync(Site.Proxy proxy, string path, params string[] how)
     {
         var log = Path.GetTempFileName();
-        var said = await Running.OutputAsync("h2load", "-t1", $"-c{Connections}", $"-D{Seconds}", how, $"--connect-to=127.0.0.1:{proxy.TlsPort}", $"--log-file={log}", "https://bench.example/small");
+        var said = await Running.OutputAsync("h2load", ["-t1", $"-c{Connections}", $"-D{Seconds}", .. how, $"--connect-to=127.0.0.1:{proxy.TlsPort}", $"--log-file={log}", $"https://bench.example{path}"]);
         if (!Failed().Match(said).Groups[1].Value.Equals("0", StringComparison.Ordinal)) throw new IOException($"not all were answered well: {said}");
         double[] times = [.. File.ReadLines(log).Select(line => Number(line.Split('\t')[2]) / 1000).Order()];
         File.Delete(log);

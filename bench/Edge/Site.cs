@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Orchestrator.Bench;
 
-/// <summary>One backend, and three proxies in front of it: ours in a cluster of one machine, nginx and haproxy, each with connections to the backend that are kept.</summary>
+/// <summary>One backend, and proxies in front of it: ours in a cluster of one machine, ours without its fast path, nginx, haproxy and Traefik, each with connections to the backend that are kept.</summary>
 sealed class Site : IAsyncDisposable
 {
     /// <summary>Hosts that a table of many routes has besides.</summary>
@@ -47,9 +47,34 @@ sealed class Site : IAsyncDisposable
 
     public Proxy Haproxy { get; private set; } = null!; // as above
 
+    public Proxy Traefik { get; private set; } = null!; // as above
+
+    /// <summary>A second ingress of the same cluster, which forwards everything with YARP.</summary>
+    public Proxy Yarp { get; private set; } = null!; // as above
+
+    public IReadOnlyList<Proxy> All => [Ours, Yarp, Nginx, Haproxy, Traefik];
+
+    /// <summary>A file of 4 KiB to post.</summary>
+    public string Form { get; private init; } = "";
+
     public static async Task<Site> StartAsync(string bin, string directory)
     {
-        Site site = new();
+        Site site = new() { Form = $"{directory}/form.bin" };
+        try
+        {
+            await site.StartAllAsync(bin, directory);
+            return site;
+        }
+        catch
+        {
+            await site.DisposeAsync();
+            throw;
+        }
+    }
+
+    async Task StartAllAsync(string bin, string directory)
+    {
+        await File.WriteAllBytesAsync(Form, new byte[4096]);
         const string Pass = "proxy_pass http://pods; proxy_http_version 1.1; proxy_set_header Connection \"\"; proxy_set_header Host $host; proxy_set_header X-Forwarded-For $remote_addr;";
         var hosts = Enumerable.Range(0, ManyHosts).Select(HostOf).ToList();
         await File.WriteAllLinesAsync($"{directory}/hosts", hosts);
@@ -60,10 +85,10 @@ sealed class Site : IAsyncDisposable
             "-addext", "subjectAltName=DNS:bench.example", "-keyout", $"{directory}/key.pem", "-out", $"{directory}/cert.pem");
         await File.WriteAllTextAsync($"{directory}/both.pem", await File.ReadAllTextAsync($"{directory}/cert.pem") + await File.ReadAllTextAsync($"{directory}/key.pem"));
 
-        site.Start("nginx", "-p", directory, "-c", await ConfigAsync(directory, "backend.conf", $$"""
-            server { listen {{BackendHost}}:{{Backend}} reuseport; root {{directory}}; keepalive_requests 1000000; access_log off; location /form { proxy_pass http://{{BackendHost}}:{{Backend}}/small; } }
+        Start("nginx", "-p", directory, "-c", await ConfigAsync(directory, "backend.conf", $$"""
+            server { listen {{BackendHost}}:{{Backend}} reuseport; root {{directory}}; keepalive_requests 1000000; access_log off; location /form { return 200 "hello\n"; } }
             """), "-g", "daemon off;");
-        site.Nginx = new Proxy("nginx", site.Start("nginx", "-p", directory, "-c", await ConfigAsync(directory, "nginx.conf", $$"""
+        Nginx = new Proxy("nginx", Start("nginx", "-p", directory, "-c", await ConfigAsync(directory, "nginx.conf", $$"""
             upstream pods { server {{BackendHost}}:{{Backend}}; keepalive 256; keepalive_requests 1000000; }
             server {
               listen 127.0.0.1:8081; listen 127.0.0.1:8481 ssl http2; keepalive_requests 1000000; access_log off;
@@ -93,10 +118,11 @@ sealed class Site : IAsyncDisposable
               server one {BackendHost}:{Backend}
 
             """);
-        site.Haproxy = new Proxy("haproxy", site.Start("haproxy", "-f", $"{directory}/haproxy.cfg", "-db"), 8082, 8482);
-        site.Ours = new Proxy("ours", site.Start($"{bin}/orchd", "dev", "--data-dir", $"{directory}/orchd", "--run-dir", $"{directory}/run"), 8080, 8443);
-        await site.ConfigureAsync(bin, directory);
-        return site;
+        Haproxy = new Proxy("haproxy", Start("haproxy", "-f", $"{directory}/haproxy.cfg", "-db"), 8082, 8482);
+        var traefik = await TraefikConfig.WriteAsync(directory, hosts, $"{BackendHost}:{Backend}", 8083, 8483);
+        Traefik = new Proxy("Traefik", Start("traefik", $"--configFile={traefik}"), 8083, 8483);
+        Ours = new Proxy("ours", Start($"{bin}/orchd", "dev", "--data-dir", $"{directory}/orchd", "--run-dir", $"{directory}/run"), 8080, 8443);
+        await ConfigureAsync(bin, directory);
     }
 
     // An address outside the cluster behind a service: an EndpointSlice of one's own.
@@ -132,8 +158,13 @@ sealed class Site : IAsyncDisposable
         };
         await Running.OutputAsync("env", $"ORCH_CONFIG={admin}", $"{bin}/orch", "create", "secret", "tls", "bench", "--cert", $"{directory}/cert.pem", "--key", $"{directory}/key.pem");
         await _orch("site", objects);
+        var token = (await Running.OutputAsync("env", $"ORCH_CONFIG={admin}", $"{bin}/orch", "token", "create", "--role", "ingress"))
+            .Split([' ', '\n']).First(word => word.StartsWith("orch1.", StringComparison.Ordinal));
+        Yarp = new Proxy("YARP alone", Start("env", "ORCH_INGRESS_FAST_PATH=0", $"{bin}/orchd", "ingress", "--join", "127.0.0.1", "--token", token,
+            "--name", "yarp", "--advertise", "127.0.0.1", "--port", "7440", "--ingress-port", "8084", "--ingress-tls-port", "8484",
+            "--data-dir", $"{directory}/yarp", "--run-dir", $"{directory}/yarp-run"), 8084, 8484);
         using HttpClient client = new() { DefaultRequestHeaders = { Host = "bench.example" } };
-        foreach (var proxy in (Proxy[])[Ours, Nginx, Haproxy])
+        foreach (var proxy in All)
         {
             while (!await AnswersAsync(client, proxy.Port)) await Task.Delay(50);
         }
