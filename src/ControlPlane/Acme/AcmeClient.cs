@@ -8,68 +8,92 @@ using System.Text.Json.Nodes;
 namespace Orchestrator.ControlPlane.Acme;
 
 /// <summary>An authority does not give what it is asked for, or says what can't be understood.</summary>
-sealed class AcmeException(string message) : Exception(message);
+sealed class AcmeException(string message) : Exception(message)
+{
+    /// <summary>The authority is overloaded or limits its rate; the request itself may be right.</summary>
+    public bool IsTemporary { get; init; }
+
+    public TimeSpan? RetryAfter { get; init; }
+}
 
 /// <summary>
 /// An account with an authority, and signed requests to it (RFC 8555; signatures by RFC 7515 with ES256). One caller at a time.
 /// </summary>
 /// <param name="http">Whose certificates it trusts is its maker's business.</param>
 /// <param name="directory">Where the authority says where everything is.</param>
-/// <param name="key">The account's.</param>
-sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key)
+sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
 {
-    const int MostNonces = 3;
+    const int MostNonces = 10;
+    const int MaxAttempts = 4;
     const string BadNonce = "urn:ietf:params:acme:error:badNonce";
 
+    /// <summary>A longer Retry-After ends the attempt, so that other certificates don't wait.</summary>
+    static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
+
+    ECDsa? _key;
     JsonNode _directory = new JsonObject();
     string? _account;
     string? _nonce;
 
+    ECDsa Key => _key ?? throw new InvalidOperationException("no account is open");
+
+    public async Task DiscoverAsync(CancellationToken token) =>
+        _directory = Parse((await GetAsync(directory.AbsoluteUri, token)).Text);
+
     /// <summary>Looks the authority up and makes the account, or finds it.</summary>
     /// <exception cref="AcmeException">The authority refuses.</exception>
-    public async Task OpenAsync(string? email, CancellationToken token)
+    public async Task OpenAsync(ECDsa key, string? email, (string KeyId, byte[] Key)? binding, CancellationToken token)
     {
-        using var answer = await http.GetAsync(directory, token);
-        if (!answer.IsSuccessStatusCode) throw new AcmeException($"{directory} answers {(int)answer.StatusCode}");
-        _directory = Parse(await answer.Content.ReadAsStringAsync(token));
+        _key = key;
+        await DiscoverAsync(token);
         var payload = new JsonObject { ["termsOfServiceAgreed"] = true };
         if (email is not null) payload["contact"] = new JsonArray($"mailto:{email}");
+        if (binding is var (id, mac))
+        {
+            var head = new JsonObject { ["alg"] = "HS256", ["kid"] = id, ["url"] = Place("newAccount") };
+            payload["externalAccountBinding"] = Signed(head, PublicKey(), input => HMACSHA256.HashData(mac, input));
+        }
+
         var made = await PostAsync(Place("newAccount"), payload, token);
         _account = made.Location ?? throw new AcmeException("the authority does not say where the account is");
     }
 
+    /// <summary>Null if the authority does not offer it (RFC 9773). It needs no account.</summary>
+    public async Task<AcmeAnswer?> RenewalInfoAsync(string certificate, CancellationToken token) =>
+        (string?)_directory["renewalInfo"] is { } place ? await GetAsync($"{place.TrimEnd('/')}/{certificate}", token) : null;
+
     /// <summary>What is to be found under the path of a token (RFC 8555, section 8.1): the token and the digest of the account's key.</summary>
     public string AnswerTo(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(PublicKey().ToJsonString())))}";
 
-    public Task<AcmeAnswer> NewOrderAsync(IEnumerable<string> names, CancellationToken token) => PostAsync(
-        Place("newOrder"), new JsonObject { ["identifiers"] = new JsonArray([.. names.Select(name => new JsonObject { ["type"] = "dns", ["value"] = name })]) }, token);
+    /// <param name="replaces">The certificate that it renews, which exempts the order from some rate limits.</param>
+    public async Task<AcmeAnswer> NewOrderAsync(IReadOnlyList<string> names, string? replaces, CancellationToken token)
+    {
+        var order = new JsonObject { ["identifiers"] = new JsonArray([.. names.Select(name => new JsonObject { ["type"] = "dns", ["value"] = name })]) };
+        if (replaces is not null && _directory["renewalInfo"] is not null) order["replaces"] = replaces;
+        try
+        {
+            return await PostAsync(Place("newOrder"), order, token);
+        }
+        catch (AcmeException refused) when (!refused.IsTemporary && order.ContainsKey("replaces"))
+        {
+            return await NewOrderAsync(names, replaces: null, token); // it is replaced already, or another account's
+        }
+    }
 
     /// <summary>Reads something that only the account may (RFC 8555, section 6.3).</summary>
     public Task<AcmeAnswer> ReadAsync(string place, CancellationToken token) => PostAsync(place, null, token);
 
-    public async Task<AcmeAnswer> PostAsync(string place, JsonObject? payload, CancellationToken token)
+    public Task<AcmeAnswer> PostAsync(string place, JsonObject? payload, CancellationToken token) => SendAsync(async () =>
     {
-        for (var attempt = 1; ; attempt++)
-        {
-            var nonce = _nonce ?? await NonceAsync(token);
-            _nonce = null;
-            var head = new JsonObject { ["alg"] = "ES256", ["nonce"] = nonce, ["url"] = place };
-            if (_account is null) head["jwk"] = PublicKey();
-            else head["kid"] = _account;
-            var (protectedPart, body) = (Encoded(head), payload is null ? "" : Encoded(payload));
-            var signature = key.SignData(Encoding.ASCII.GetBytes($"{protectedPart}.{body}"), HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
-            var signed = new JsonObject { ["protected"] = protectedPart, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) };
-            using var content = new StringContent(signed.ToJsonString());
-            content.Headers.ContentType = new MediaTypeHeaderValue("application/jose+json"); // without a charset, which the specification does not have
-            using var answer = await http.PostAsync(Checked(place), content, token);
-            _nonce = Header(answer, "Replay-Nonce");
-            var text = await answer.Content.ReadAsStringAsync(token);
-            if (answer.IsSuccessStatusCode) return new AcmeAnswer(text, answer.Headers.Location?.ToString(), answer.Headers.RetryAfter?.Delta);
-            var problem = TryParse(text);
-            if ((string?)problem?["type"] == BadNonce && attempt < MostNonces) continue;
-            throw new AcmeException(ProblemOf(problem) is { } said ? said : $"{place} answers {(int)answer.StatusCode}");
-        }
-    }
+        if (_nonce is null) await SendAsync(() => Task.FromResult(new HttpRequestMessage(HttpMethod.Head, Checked(Place("newNonce")))), token);
+        var head = new JsonObject { ["alg"] = "ES256", ["nonce"] = _nonce ?? throw new AcmeException("the authority gives no nonce"), ["url"] = place };
+        if (_account is null) head["jwk"] = PublicKey();
+        else head["kid"] = _account;
+        var signed = Signed(head, payload, input => Key.SignData(input, HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation));
+        var content = new StringContent(signed.ToJsonString());
+        content.Headers.ContentType = new MediaTypeHeaderValue("application/jose+json"); // without a charset, which the specification does not have
+        return new HttpRequestMessage(HttpMethod.Post, Checked(place)) { Content = content };
+    }, token);
 
     /// <summary>What the authority says in words (RFC 9457), its parts as well.</summary>
     public static string? ProblemOf(JsonNode? problem)
@@ -81,11 +105,43 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key)
 
     public static JsonNode Parse(string text) => TryParse(text) ?? throw new AcmeException("the authority does not answer in JSON");
 
-    async Task<string> NonceAsync(CancellationToken token)
+    Task<AcmeAnswer> GetAsync(string place, CancellationToken token) =>
+        SendAsync(() => Task.FromResult(new HttpRequestMessage(HttpMethod.Get, Checked(place))), token);
+
+    /// <summary>Retries after a bad nonce, and after a temporary failure that is soon over.</summary>
+    async Task<AcmeAnswer> SendAsync(Func<Task<HttpRequestMessage>> make, CancellationToken token)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Head, Checked(Place("newNonce")));
-        using var answer = await http.SendAsync(request, token);
-        return Header(answer, "Replay-Nonce") ?? throw new AcmeException("the authority gives no nonce");
+        for (var (nonces, attempts) = (1, 1); ;)
+        {
+            using var request = await make();
+            _nonce = null;
+            using var response = await http.SendAsync(request, token);
+            _nonce = Header(response, "Replay-Nonce");
+            var (text, status) = (await response.Content.ReadAsStringAsync(token), (int)response.StatusCode);
+            var retryAfter = response.Headers.RetryAfter is { } header ? header.Delta ?? header.Date - clock.GetUtcNow() : null;
+            if (response.IsSuccessStatusCode) return new AcmeAnswer(text, response.Headers.Location?.ToString(), retryAfter);
+            var problem = TryParse(text) as JsonObject;
+            if ((string?)problem?["type"] == BadNonce && nonces++ < MostNonces) continue;
+            var delay = retryAfter ?? TimeSpan.FromSeconds(1 << attempts);
+            var retries = status >= 500 || (status == 429 && retryAfter is not null);
+            if (!retries || delay > MaxRetryDelay || attempts++ == MaxAttempts)
+            {
+                throw new AcmeException(ProblemOf(problem) ?? $"{request.RequestUri} responds with {status}")
+                {
+                    IsTemporary = status is >= 500 or 429,
+                    RetryAfter = retryAfter,
+                };
+            }
+
+            await Task.Delay(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, clock, token);
+        }
+    }
+
+    static JsonObject Signed(JsonObject head, JsonObject? payload, Func<byte[], byte[]> sign)
+    {
+        var (protectedPart, body) = (Encoded(head), payload is null ? "" : Encoded(payload));
+        var signature = sign(Encoding.ASCII.GetBytes($"{protectedPart}.{body}"));
+        return new JsonObject { ["protected"] = protectedPart, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) };
     }
 
     string Place(string name) => (string?)_directory[name] ?? throw new AcmeException($"the authority's directory has no {name}");
@@ -96,7 +152,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key)
     // In the order and without the blanks that the digest wants (RFC 7638).
     JsonObject PublicKey()
     {
-        var point = key.ExportParameters(includePrivateParameters: false).Q;
+        var point = Key.ExportParameters(includePrivateParameters: false).Q;
         return new JsonObject { ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y) };
     }
 

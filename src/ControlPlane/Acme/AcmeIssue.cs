@@ -13,6 +13,12 @@ sealed record Issued(string Chain, string Key, DateTimeOffset NotBefore, DateTim
 /// <summary>What an authority wants to hear on port 80 of a name.</summary>
 sealed record Asked(string Name, string Token, string Answer);
 
+/// <summary>An order that may have its certificate. It outlives a failed attempt: authorities issue few for one set of names.</summary>
+sealed class OpenOrder
+{
+    public (string Place, string Key)? Finalized { get; set; }
+}
+
 /// <summary>One certificate, from the order to the chain (RFC 8555, section 7.1: the flow).</summary>
 sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
 {
@@ -24,23 +30,51 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
     /// <param name="names">What it is for.</param>
     /// <param name="publish">Sees to it that every ingress answers so; the authority looks as soon as this is done.</param>
     /// <exception cref="AcmeException">The authority does not give it.</exception>
-    public async Task<Issued> RunAsync(IReadOnlyList<string> names, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
+    public async Task<Issued> RunAsync(
+        IReadOnlyList<string> names, string? replaces, OpenOrder open, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
     {
-        var made = await client.NewOrderAsync(names, token);
-        var place = made.Location ?? throw new AcmeException("the authority does not say where the order is");
-        var order = AcmeClient.Parse(made.Text);
-        await ShowAsync(order, publish, token);
-        order = await AwaitAsync(place, static status => status is "ready" or "valid", token);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        if ((string?)order["status"] != "valid")
+        if (open.Finalized is not var (place, pem))
         {
-            var finalize = (string?)order["finalize"] ?? throw new AcmeException("the order does not say how it is finished");
-            await client.PostAsync(finalize, new JsonObject { ["csr"] = Base64Url.EncodeToString(SigningRequest(names, key)) }, token);
-            order = await AwaitAsync(place, static status => status == "valid", token);
+            var made = await client.NewOrderAsync(names, replaces, token);
+            place = made.Location ?? throw new AcmeException("the authority does not say where the order is");
+            await ShowAsync(AcmeClient.Parse(made.Text), publish, token);
+            pem = key.ExportPkcs8PrivateKeyPem();
         }
 
-        var chain = (await client.ReadAsync((string?)order["certificate"] ?? throw new AcmeException("the order has no certificate"), token)).Text;
-        return Checked(chain, key);
+        key.ImportFromPem(pem);
+        try
+        {
+            var order = await AwaitAsync(place, static status => status is "ready" or "valid", token);
+            open.Finalized = (place, pem);
+            if ((string?)order["status"] != "valid")
+            {
+                var finalize = (string?)order["finalize"] ?? throw new AcmeException("the order does not say how it is finished");
+                await FinalizeAsync(place, finalize, SigningRequest(names, key), token);
+                order = await AwaitAsync(place, static status => status == "valid", token);
+            }
+
+            var chain = (await client.ReadAsync((string?)order["certificate"] ?? throw new AcmeException("the order has no certificate"), token)).Text;
+            return Checked(chain, key);
+        }
+        catch (AcmeException refused) when (!refused.IsTemporary)
+        {
+            open.Finalized = null;
+            throw;
+        }
+    }
+
+    async Task FinalizeAsync(string order, string finalize, byte[] request, CancellationToken token)
+    {
+        try
+        {
+            await client.PostAsync(finalize, new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, token);
+        }
+        catch (AcmeException refused) when (!refused.IsTemporary)
+        {
+            // A retry is refused if the first request arrived and its response was lost.
+            if ((string?)AcmeClient.Parse((await client.ReadAsync(order, token)).Text)["status"] is not ("processing" or "valid")) throw;
+        }
     }
 
     async Task ShowAsync(JsonNode order, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
@@ -76,7 +110,7 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
             await Task.Delay(pause < LongestPause ? pause : LongestPause, clock, token);
         }
 
-        throw new AcmeException($"the authority does not come to a decision about {name ?? "the order"}");
+        throw new AcmeException($"the authority does not come to a decision about {name ?? "the order"}") { IsTemporary = true };
     }
 
     static string WhyOf(JsonNode json)

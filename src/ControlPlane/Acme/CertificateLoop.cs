@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Leading;
@@ -22,8 +20,7 @@ namespace Orchestrator.ControlPlane.Acme;
 /// </summary>
 sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log)
 {
-    const string Author = "certificates";
-    const int MostAnswerBytes = 1 << 20;
+    public const string Author = "certificates";
 
     /// <summary>Before an authority is asked again for what it did not give, doubled each time: authorities count failures, and shut out who has many.</summary>
     static readonly TimeSpan FirstPause = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromHours(6);
@@ -31,32 +28,94 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     /// <summary>A timer can't be set for months.</summary>
     static readonly TimeSpan LongestLook = TimeSpan.FromDays(1);
 
-    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30), SpreadTimeout = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The longest window of Let's Encrypt's rate limits.</summary>
+    static readonly TimeSpan MaxRetryAfter = TimeSpan.FromDays(7);
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
-        Dictionary<CertificateOrder, (DateTimeOffset Until, TimeSpan Pause)> asked = [];
+        Dictionary<string, Attempt> attempts = [];
+        Dictionary<string, RenewalAdvice> advice = [];
         await ForgetAsync(store.Current.All<Challenge>(Challenge.KindName).Where(each => each.IsOurs()).Select(each => each.Key).ToList(), writer, token); // of a leader before
         while (true)
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
-            var (due, next) = CertificateOrders.Due(state, now);
-            foreach (var gone in asked.Keys.Where(order => !due.Any(each => Same(each, order))).ToList()) asked.Remove(gone);
-            foreach (var order in due)
+            await CheckRenewalsAsync(state, advice, token);
+            var (due, next) = CertificateOrders.Due(state, now, order => advice.GetValueOrDefault(order.Name)?.RenewAt);
+            foreach (var (name, attempt) in attempts)
             {
-                var known = asked.Keys.FirstOrDefault(each => Same(each, order));
-                if (known is not null && asked[known].Until > now) continue;
-                await TryIssueAsync(order, writer, token);
-                // Also after one that came: if it is due again at once, something is wrong with it, and the authority must not be asked without end.
-                var pause = known is null ? FirstPause : TimeSpan.FromTicks(Math.Min(asked[known].Pause.Ticks * 2, LongestPause.Ticks));
-                asked[known ?? order] = (clock.GetUtcNow() + pause, pause);
+                if (!due.Any(order => Same(order, attempt.Order)) || attempt.Inputs != InputsOf(state, attempt.Order, state)) attempts.Remove(name);
             }
 
-            await AwaitAsync(state.Revision, asked.Values.Select(each => (DateTimeOffset?)each.Until).Append(next).Min(), token);
+            var isReported = await ReportAsync(attempts, writer, token);
+            if (due.FirstOrDefault(order => !(attempts.GetValueOrDefault(order.Name)?.Until > now)) is { } ready)
+            {
+                attempts[ready.Name] = await TryIssueAsync(state, ready, attempts.GetValueOrDefault(ready.Name), writer, token);
+                continue;
+            }
+
+            DateTimeOffset?[] times =
+                [next, isReported ? null : now + FirstPause, .. attempts.Values.Select(each => each.Until), .. advice.Values.Select(each => each.NextCheck)];
+            await AwaitAsync(state.Revision, times.Min(), token);
         }
     }
 
     static bool Same(CertificateOrder left, CertificateOrder right) => left.Name == right.Name && left.Issuer == right.Issuer && left.Hosts.SequenceEqual(right.Hosts, StringComparer.Ordinal);
+
+    // An authority that responds in JSON of another shape is an InvalidOperationException of whoever reads it.
+    static bool IsFailure(Exception failure, CancellationToken token) =>
+        failure is AcmeException or HttpRequestException or StoreUnavailableException or CryptographicException or FormatException or InvalidOperationException
+        || (failure is OperationCanceledException && !token.IsCancellationRequested);
+
+    static AcmeIssuer IssuerOf(ClusterState state, CertificateOrder order) =>
+        state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", order.Issuer)?.Spec.Acme ?? throw new AcmeException($"issuer {order.Issuer} has gone");
+
+    static Secret? SecretOf(ClusterState state, CertificateOrder order) => state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName);
+
+    /// <summary>What a user would change to mend an issuer, which ends the backoff.</summary>
+    /// <param name="after">Has the account's key, which the attempt itself may have stored.</param>
+    static string InputsOf(ClusterState before, CertificateOrder order, ClusterState after)
+    {
+        var acme = IssuerOf(before, order);
+        return $"{Encoding.UTF8.GetString(Model.ModelJson.Encode(acme))} {AcmeAccounts.SecretOf(after, acme.PrivateKeySecretRef.Name)?.Metadata.ResourceVersion}"
+            + $" {AcmeAccounts.SecretOf(before, acme.ExternalAccountBinding?.KeySecretRef.Name)?.Metadata.ResourceVersion}";
+    }
+
+    /// <summary>Asks the authorities when each issued certificate should be renewed.</summary>
+    async Task CheckRenewalsAsync(ClusterState state, Dictionary<string, RenewalAdvice> advice, CancellationToken token)
+    {
+        var issued = (from order in CertificateOrders.Wanted(state)
+                      let secret = SecretOf(state, order)
+                      where secret is not null && CertificateOrders.Fits(secret, order)
+                      let id = RenewalAdvice.IdOf(secret)
+                      where id is not null
+                      select (Order: order, Id: id)).ToDictionary(each => each.Order.Name);
+        foreach (var (name, known) in advice)
+        {
+            if (issued.GetValueOrDefault(name).Id != known.Certificate) advice.Remove(name);
+        }
+
+        HashSet<string> unreachable = []; // one timeout for an issuer, not one for each of its certificates
+        foreach (var (order, id) in issued.Values.Where(each => !(advice.GetValueOrDefault(each.Order.Name)?.NextCheck > clock.GetUtcNow())))
+        {
+            advice[order.Name] = new(id, advice.GetValueOrDefault(order.Name)?.RenewAt, clock.GetUtcNow() + RenewalAdvice.Interval);
+            if (unreachable.Contains(order.Issuer)) continue;
+            try
+            {
+                var acme = IssuerOf(state, order);
+                using var http = AcmeAccounts.HttpClientOf(acme);
+                var client = new AcmeClient(http, new Uri(acme.Server), clock);
+                await client.DiscoverAsync(token);
+                if (await client.RenewalInfoAsync(id, token) is { } response) advice[order.Name] = RenewalAdvice.Read(id, response, clock.GetUtcNow());
+            }
+            catch (Exception failure) when (IsFailure(failure, token))
+            {
+                RenewalInfoFailed(order.Name, order.Issuer, failure.Message);
+                if (failure is not (AcmeException { IsTemporary: false } or FormatException)) unreachable.Add(order.Issuer);
+            }
+        }
+    }
 
     async Task AwaitAsync(long revision, DateTimeOffset? until, CancellationToken token)
     {
@@ -73,33 +132,39 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         }
     }
 
-    async Task TryIssueAsync(CertificateOrder order, LeaderWriter writer, CancellationToken token)
+    async Task<Attempt> TryIssueAsync(ClusterState state, CertificateOrder order, Attempt? last, LeaderWriter writer, CancellationToken token)
     {
+        // Also after a success: if it is due again at once, the authority must not be asked without end.
+        var pause = last is null ? FirstPause : TimeSpan.FromTicks(Math.Min(last.Pause.Ticks * 2, LongestPause.Ticks));
+        var open = last?.Open ?? new OpenOrder();
         try
         {
-            await IssueAsync(order, writer, token);
+            await IssueAsync(state, order, open, writer, token);
             Came(order.Name, string.Join(", ", order.Hosts), order.Issuer);
-            await ReportAsync(order.Issuer, ConditionStatus.True, "Issued", $"{order.Name} for {string.Join(", ", order.Hosts)}", writer, token);
+            return new Attempt(order, InputsOf(state, order, store.Current), pause, clock.GetUtcNow() + pause, new OpenOrder(), null);
         }
-        // An authority that answers in JSON of another shape is an InvalidOperationException of whoever reads it.
-        catch (Exception failure) when (failure is AcmeException or HttpRequestException or StoreUnavailableException or CryptographicException or FormatException or InvalidOperationException || (failure is OperationCanceledException && !token.IsCancellationRequested))
+        catch (Exception failure) when (IsFailure(failure, token))
         {
             NotCame(order.Name, order.Issuer, failure.Message);
-            await ReportAsync(order.Issuer, ConditionStatus.False, "NotIssued", $"{order.Name}: {failure.Message}", writer, token);
+            var asked = Math.Min((failure as AcmeException)?.RetryAfter?.Ticks ?? 0, MaxRetryAfter.Ticks);
+            var until = clock.GetUtcNow().AddTicks(Math.Max(pause.Ticks, asked));
+            return new Attempt(order, InputsOf(state, order, store.Current), pause, until, open,
+                string.Create(CultureInfo.InvariantCulture, $"{failure.Message} (next attempt at {until.UtcDateTime:s}Z)"));
         }
     }
 
-    async Task IssueAsync(CertificateOrder order, LeaderWriter writer, CancellationToken token)
+    async Task IssueAsync(ClusterState state, CertificateOrder order, OpenOrder open, LeaderWriter writer, CancellationToken token)
     {
-        var acme = store.Current.Find<ClusterIssuer>(ClusterIssuer.KindName, "", order.Issuer)?.Spec.Acme ?? throw new AcmeException($"issuer {order.Issuer} has gone");
-        using var key = await AccountKeyAsync(acme, writer, token);
-        using var http = Client(acme);
-        var client = new AcmeClient(http, new Uri(acme.Server), key);
-        await client.OpenAsync(acme.Email, token);
+        var acme = IssuerOf(state, order);
+        using var key = await AcmeAccounts.KeyAsync(store.Current, acme, writer, token);
+        using var http = AcmeAccounts.HttpClientOf(acme);
+        var client = new AcmeClient(http, new Uri(acme.Server), clock);
+        await client.OpenAsync(key, acme.Email, AcmeAccounts.BindingOf(state, acme), token);
+        var replaces = RenewalAdvice.IdOf(SecretOf(state, order));
         List<ResourceKey> shown = [];
         try
         {
-            var issued = await new AcmeIssue(client, clock).RunAsync(order.Hosts, asked => PublishAsync(order, asked, shown, writer, token), token);
+            var issued = await new AcmeIssue(client, clock).RunAsync(order.Hosts, replaces, open, asked => PublishAsync(order, asked, shown, writer, token), token);
             await StoreAsync(order, issued, writer, token);
         }
         finally
@@ -161,59 +226,23 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         if (result is not Applied) throw new AcmeException("somebody else has written the Secret meanwhile");
     }
 
-    async Task<ECDsa> AccountKeyAsync(AcmeIssuer acme, LeaderWriter writer, CancellationToken token)
+    /// <returns>False if the store was unavailable. A conflict is a change, which wakes the loop.</returns>
+    async Task<bool> ReportAsync(Dictionary<string, Attempt> attempts, LeaderWriter writer, CancellationToken token)
     {
-        var name = acme.PrivateKeySecretRef.Name;
-        var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        if (store.Current.Find<Secret>(Secret.KindName, Namespace.Default, name) is { } kept)
+        Dictionary<string, string> failures = [];
+        foreach (var (name, attempt) in attempts)
         {
-            if (!kept.Data.TryGetValue(SecretTypes.TlsKey, out var text)) throw new AcmeException($"Secret {Namespace.Default}/{name} has no {SecretTypes.TlsKey} for the account's key");
-            try
-            {
-                key.ImportFromPem(Encoding.UTF8.GetString(Convert.FromBase64String(text)));
-            }
-            catch (ArgumentException)
-            {
-                throw new AcmeException($"Secret {Namespace.Default}/{name} holds no key of an elliptic curve");
-            }
-
-            return key.KeySize == 256 ? key : throw new AcmeException($"Secret {Namespace.Default}/{name} holds no key of the curve P-256");
+            if (attempt.Failure is { } why) failures[name] = why;
         }
 
-        var secret = new Secret
-        {
-            Metadata = new ObjectMeta { Name = name, Namespace = Namespace.Default, Uid = Guid.NewGuid().ToString() },
-            Data = new Dictionary<string, string> { [SecretTypes.TlsKey] = Base64(key.ExportPkcs8PrivateKeyPem()) },
-        };
-        return await writer.WriteAsync([new Create(secret)], Author, token) is Applied ? key : throw new AcmeException("the account's key could not be stored");
-    }
-
-    static HttpClient Client(AcmeIssuer acme)
-    {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        if (acme.CaBundle is { } bundle)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.ImportFromPem(Encoding.UTF8.GetString(Convert.FromBase64String(bundle)));
-            handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        }
-
-        var client = new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MostAnswerBytes };
-        client.DefaultRequestHeaders.UserAgent.ParseAdd("orchd"); // the specification asks for a name
-        return client;
-    }
-
-    async Task ReportAsync(string issuer, ConditionStatus status, string reason, string message, LeaderWriter writer, CancellationToken token)
-    {
-        if (store.Current.Find<ClusterIssuer>(ClusterIssuer.KindName, "", issuer) is not { } present) return;
-        var condition = new Condition { Type = ClusterIssuerStatus.Ready, Status = status, Reason = reason, Message = message, LastTransitionTime = clock.GetUtcNow() };
         try
         {
-            await writer.WriteAsync([new UpdateStatus(present with { Status = new ClusterIssuerStatus { Conditions = present.Status.Conditions.With(condition) } })], Author, token);
+            foreach (var update in CertificateConditions.Updates(store.Current, failures, clock.GetUtcNow())) await writer.WriteAsync([update], Author, token);
+            return true;
         }
         catch (StoreUnavailableException)
         {
-            // It is in the log of this server.
+            return false;
         }
     }
 
@@ -224,4 +253,11 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
     [LoggerMessage(EventIds.CertificateNotCame, LogLevel.Warning, "Certificate {Secret} did not come from {Issuer}, which is asked again later: {Why}")]
     partial void NotCame(string secret, string issuer, string why);
+
+    [LoggerMessage(EventIds.RenewalInfoFailed, LogLevel.Information, "Renewal information for certificate {Secret} could not be read from {Issuer}: {Why}")]
+    partial void RenewalInfoFailed(string secret, string issuer, string why);
+
+    /// <summary>The last attempt at an order that is still due.</summary>
+    /// <param name="Failure">Null if it was issued.</param>
+    sealed record Attempt(CertificateOrder Order, string Inputs, TimeSpan Pause, DateTimeOffset Until, OpenOrder Open, string? Failure);
 }

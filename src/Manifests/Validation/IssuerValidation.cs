@@ -21,6 +21,14 @@ static class IssuerValidation
         Names.Subdomain(findings, "spec.acme.privateKeySecretRef.name", acme.PrivateKeySecretRef.Name);
         findings.Require(acme.Email is null || (acme.Email.Contains('@') && !acme.Email.Any(char.IsWhiteSpace)), "spec.acme.email", $"\"{acme.Email}\" is no address of mail");
         findings.Require(acme.CaBundle is null || HoldsCertificates(acme.CaBundle), "spec.acme.caBundle", "must be certificates in PEM, as base64");
+        if (acme.ExternalAccountBinding is { } binding)
+        {
+            const string Path = "spec.acme.externalAccountBinding";
+            findings.Require(binding.KeyID.Length > 0, $"{Path}.keyID", "is required");
+            Names.Subdomain(findings, $"{Path}.keySecretRef.name", binding.KeySecretRef.Name);
+            findings.Require(binding.KeySecretRef.Key.Length > 0, $"{Path}.keySecretRef.key", "is required");
+        }
+
         for (var i = 0; i < acme.Solvers.Count; i++)
             findings.Require(acme.Solvers[i].Http01?.Ingress is not null, $"spec.acme.solvers[{i}]", "must be http01: {ingress: {}}, which may be left out as a whole; there is no other way");
     }

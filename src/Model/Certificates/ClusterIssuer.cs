@@ -18,7 +18,7 @@ public sealed record ClusterIssuerSpec : Extensible
     public AcmeIssuer? Acme { get; init; }
 }
 
-[KnownUpstream("disableAccountKeyGeneration", "enableDurationFeature", "externalAccountBinding", "preferredChain", "profile", "skipTLSVerify")]
+[KnownUpstream("disableAccountKeyGeneration", "enableDurationFeature", "preferredChain", "profile", "skipTLSVerify")]
 public sealed record AcmeIssuer : Extensible
 {
     /// <summary>Where the authority's directory is, such as https://acme-v02.api.letsencrypt.org/directory. Its terms of service are agreed to.</summary>
@@ -33,8 +33,29 @@ public sealed record AcmeIssuer : Extensible
     /// <summary>Roots that the authority's own server is trusted by, in PEM as base64; null for those of the system.</summary>
     public string? CaBundle { get; init; }
 
+    /// <summary>For an authority that gives accounts only to its customers.</summary>
+    public ExternalAccountBinding? ExternalAccountBinding { get; init; }
+
     /// <summary>How it is shown that a name is ours. The one way that there is may be left out.</summary>
     public IReadOnlyList<AcmeSolver> Solvers { get; init => field = value ?? []; } = [];
+}
+
+/// <summary>Source: RFC 8555, section 7.3.4. The MAC is HS256.</summary>
+[KnownUpstream("keyAlgorithm")]
+public sealed record ExternalAccountBinding : Extensible
+{
+    [System.Text.Json.Serialization.JsonPropertyName("keyID")]
+    public required string KeyID { get; init; }
+
+    /// <summary>The MAC key in base64url, in a Secret of the namespace default.</summary>
+    public required BindingKeyReference KeySecretRef { get; init; }
+}
+
+public sealed record BindingKeyReference : Extensible
+{
+    public required string Name { get; init; }
+
+    public string Key { get; init => field = value ?? ""; } = "";
 }
 
 [KnownUpstream("key")]

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
 

@@ -27,19 +27,16 @@ public static class CertificateOrders
     const double RenewAfter = 2.0 / 3;
 
     /// <returns>What is due now, and when something will be if nothing changes.</returns>
-    public static (IReadOnlyList<CertificateOrder> Due, DateTimeOffset? Next) Due(ClusterState state, DateTimeOffset now)
+    /// <param name="advised">An earlier time of renewal that the authority asks for.</param>
+    public static (IReadOnlyList<CertificateOrder> Due, DateTimeOffset? Next) Due(
+        ClusterState state, DateTimeOffset now, Func<CertificateOrder, DateTimeOffset?>? advised = null)
     {
         List<CertificateOrder> due = [];
         DateTimeOffset? next = null;
-        foreach (var order in ControllerSwitches.IsOn(state, ControllerSwitches.CertManager) ? Wanted(state) : [])
+        foreach (var order in Wanted(state))
         {
-            if (state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName) is not { } secret)
-            {
-                due.Add(order);
-                continue;
-            }
-
-            if (RenewalOf(secret, order) is not { } renewal) continue;
+            if (RenewalOf(state, order) is not { } renewal) continue;
+            if (advised?.Invoke(order) is { } earlier && earlier < renewal) renewal = earlier;
             if (renewal <= now) due.Add(order);
             else if (next is null || renewal < next) next = renewal;
         }
@@ -48,17 +45,26 @@ public static class CertificateOrders
     }
 
     /// <summary>When it is to be asked for again; null for a Secret that is not ours.</summary>
-    static DateTimeOffset? RenewalOf(Secret secret, CertificateOrder order)
+    public static DateTimeOffset? RenewalOf(ClusterState state, CertificateOrder order)
     {
+        if (state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName) is not { } secret) return DateTimeOffset.MinValue;
+        if (!IsManaged(secret)) return null;
         var annotations = secret.Metadata.Annotations;
-        if (!annotations.TryGetValue(ClusterIssuer.Annotation, out var issuer) || !annotations.TryGetValue(Names, out var names)) return null;
-        if (issuer != order.Issuer || names != string.Join(',', order.Hosts) || Time(annotations.GetValueOrDefault(NotBefore)) is not { } begins || Time(annotations.GetValueOrDefault(NotAfter)) is not { } ends) return DateTimeOffset.MinValue;
+        if (!Fits(secret, order) || Time(annotations.GetValueOrDefault(NotBefore)) is not { } begins || Time(annotations.GetValueOrDefault(NotAfter)) is not { } ends) return DateTimeOffset.MinValue;
         return begins + ((ends - begins) * RenewAfter);
     }
 
+    public static bool IsManaged(Secret secret) =>
+        secret.Metadata.Annotations.ContainsKey(ClusterIssuer.Annotation) && secret.Metadata.Annotations.ContainsKey(Names);
+
+    /// <summary>Whether it is from the order's issuer and for its hosts.</summary>
+    public static bool Fits(Secret secret, CertificateOrder order) =>
+        secret.Metadata.Annotations.GetValueOrDefault(ClusterIssuer.Annotation) == order.Issuer
+        && secret.Metadata.Annotations.GetValueOrDefault(Names) == string.Join(',', order.Hosts);
+
     // Of Ingresses that share a Secret all names are in it, and the oldest says where it comes from.
-    static IEnumerable<CertificateOrder> Wanted(ClusterState state) =>
-        from wanted in from ingress in RouteReconciler.OldestFirst(state)
+    public static IEnumerable<CertificateOrder> Wanted(ClusterState state) =>
+        from wanted in from ingress in ControllerSwitches.IsOn(state, ControllerSwitches.CertManager) ? RouteReconciler.OldestFirst(state) : []
                        let issuer = ingress.Metadata.Annotations.GetValueOrDefault(ClusterIssuer.Annotation)
                        where issuer is not null && state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", issuer) is { Spec.Acme: not null }
                        from tls in ingress.Spec.Tls
@@ -69,7 +75,7 @@ public static class CertificateOrders
         where hosts.Count > 0
         select new CertificateOrder(shared.Key.Namespace, shared.Key.SecretName, hosts, shared.First().Issuer);
 
-    static IEnumerable<string> HostsOf(Ingress ingress, IngressTls tls) => tls.Hosts.Count > 0 ? tls.Hosts : ingress.Spec.Rules.Select(rule => rule.Host).OfType<string>();
+    internal static IEnumerable<string> HostsOf(Ingress ingress, IngressTls tls) => tls.Hosts.Count > 0 ? tls.Hosts : ingress.Spec.Rules.Select(rule => rule.Host).OfType<string>();
 
     static DateTimeOffset? Time(string? text) => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
 }

@@ -2,6 +2,7 @@ using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -34,6 +35,7 @@ public static class ChangeEvents
                 or CronJob
                 or HorizontalPodAutoscaler
                 or PersistentVolumeClaim
+                or Ingress
         || change.Key.Kind == EndpointsReconciler.KindName;
 
     /// <param name="state">The state at the change or later.</param>
@@ -45,6 +47,7 @@ public static class ChangeEvents
                 {
                     { After: Pod pod } => PodEvents.Of(change.Before as Pod, pod, change.Author, state),
                     { After: Node node } => NodeEvents.Of(change.Before as Node, node),
+                    { After: Ingress ingress } => IngressEvents.Of(change.Before as Ingress, ingress),
                     _ => [],
                 }
             );

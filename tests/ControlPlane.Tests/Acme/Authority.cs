@@ -14,7 +14,7 @@ namespace Orchestrator.ControlPlane.Tests.Acme;
 
 /// <summary>
 /// A double of an ACME server, by the messages of RFC 8555: it checks signatures, nonces and addresses, looks at port 80 of the names (here another port of this machine) for the answers, and signs
-/// what it is asked to. No real one comes from a registry that tests may use.
+/// what it is asked to. Unlike Pebble, it follows the tests' clock.
 /// </summary>
 sealed class Authority : IAsyncDisposable
 {

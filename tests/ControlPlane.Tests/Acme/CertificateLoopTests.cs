@@ -22,7 +22,7 @@ using Orchestrator.Testing;
 namespace Orchestrator.ControlPlane.Tests.Acme;
 
 /// <summary>Certificates by ACME, from a double of an authority that looks at a server which answers as the routes say.</summary>
-public sealed class CertificateLoopTests : IAsyncLifetime, IDisposable
+public sealed partial class CertificateLoopTests : IAsyncLifetime, IDisposable
 {
     readonly CancellationTokenSource _over = new();
     readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow) { AutoAdvanceAmount = TimeSpan.Zero };
@@ -40,7 +40,7 @@ public sealed class CertificateLoopTests : IAsyncLifetime, IDisposable
         _edge.Run(context =>
         {
             var challenge = RouteReconciler.Compute(_store.Current).Challenges.FirstOrDefault(each => each.Spec.DnsName == context.Request.Host.Host && context.Request.Path == $"/.well-known/acme-challenge/{each.Spec.Token}");
-            context.Response.StatusCode = challenge is null ? 404 : 200;
+            context.Response.StatusCode = challenge is null || challenge.Spec.DnsName == Elsewhere ? 404 : 200;
             return context.Response.WriteAsync(challenge?.Spec.Key ?? "");
         });
         await _edge.StartAsync();
@@ -110,7 +110,7 @@ public sealed class CertificateLoopTests : IAsyncLifetime, IDisposable
         Assert.Empty(_store.Current.All<Challenge>(Challenge.KindName));
         var asked = authority.Orders;
 
-        // Another authority, of the same name and key: asked when the pause is over.
+        // Another authority, of the same name and key: asked at once.
         var issuer = _store.Current.Find<ClusterIssuer>(ClusterIssuer.KindName, "", "le")!;
         await PutAsync(issuer with { Spec = Issuer(blind).Spec });
         await Eventually.HoldsAsync(
