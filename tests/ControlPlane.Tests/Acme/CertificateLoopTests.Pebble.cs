@@ -97,7 +97,7 @@ public sealed partial class CertificateLoopTests
         await PutAsync(Issuer(pebble), Ingress("web", "a.example"));
         Begin();
         Assert.Contains(
-            "external account",
+            "externalAccountBinding",
             (await ReasonAsync("web", "NotIssued")).Message,
             StringComparison.OrdinalIgnoreCase
         );

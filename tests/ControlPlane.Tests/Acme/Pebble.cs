@@ -27,10 +27,16 @@ sealed class Pebble : IAsyncDisposable
     readonly DirectoryInfo _files = System.IO.Directory.CreateTempSubdirectory("pebble-");
     readonly List<RunningProgram> _programs = [];
     readonly X509Certificate2 _certificate = SelfSigned();
-    readonly HttpClient _client = new(
-        new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } }
-    );
+    readonly HttpClient _client;
     WebApplication? _proxy;
+
+    public Pebble() =>
+        _client = new(
+            new SocketsHttpHandler
+            {
+                SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => _certificate.Equals(shown) },
+            }
+        );
 
     public string Directory => $"{_proxy?.Urls.First()}/dir";
 

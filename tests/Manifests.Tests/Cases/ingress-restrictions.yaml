@@ -6,7 +6,7 @@ metadata:
     nginx.ingress.kubernetes.io/auth-type: basic
     nginx.ingress.kubernetes.io/server-snippet: deny all;
     nginx.ingress.kubernetes.io/enable-modsecurity: "false"
-    nginx.ingress.kubernetes.io/proxy-body-size: 8m
+    nginx.ingress.kubernetes.io/proxy-buffer-size: 8k
     example.com/owner: shop
 spec:
   rules:
@@ -22,7 +22,7 @@ metadata:
   annotations:
     nginx.ingress.kubernetes.io/auth-type: basic
 spec:
-  ingressClassName: nginx
+  ingressClassName: traefik
   defaultBackend: {service: {name: web, port: {number: 80}}}
 ---
 apiVersion: v1

@@ -48,7 +48,7 @@ public sealed class RouteBlockTests
         Assert.Equal((ConditionStatus.False, "UnsupportedRestriction"), (served.Status, served.Reason));
         Assert.Equal(
             "requests for a.example/ are blocked with 503, because annotation nginx.ingress.kubernetes.io/auth-type "
-                + "of Ingress shop/app asks for authentication, which this ingress does not enforce",
+                + "of Ingress shop/app needs auth-secret",
             served.Message
         );
     }
