@@ -113,18 +113,20 @@ static unsafe partial class Kernel
         };
     }
 
-    /// <summary>Waits until a descriptor is ready; false after the time, in milliseconds (-1: no limit).</summary>
+    /// <summary>Waits until a descriptor is ready; 0 after the time, in milliseconds (-1: no limit).</summary>
+    /// <remarks>A signal, such as the garbage collector's, is no timeout.</remarks>
     public static int Poll(Span<PollFd> descriptors, int milliseconds)
     {
         fixed (PollFd* first = descriptors)
         {
-            var ready = Try(out var errno, Call.poll, (nint)first, descriptors.Length, milliseconds);
-            return errno switch
+            var deadline = Environment.TickCount64 + milliseconds;
+            while (true)
             {
-                Errno.None => (int)ready,
-                Errno.EINTR => 0,
-                _ => throw new SyscallException("poll", errno, "descriptors"),
-            };
+                var ready = Try(out var errno, Call.poll, (nint)first, descriptors.Length, milliseconds);
+                if (errno == Errno.None) return (int)ready;
+                if (errno != Errno.EINTR) throw new SyscallException("poll", errno, "descriptors");
+                if (milliseconds > 0) milliseconds = (int)Math.Max(0, deadline - Environment.TickCount64);
+            }
         }
     }
 }
