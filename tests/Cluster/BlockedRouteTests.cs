@@ -6,7 +6,7 @@ namespace Orchestrator.Cluster;
 [Collection(OnTheSharedCluster.Name)]
 public sealed class BlockedRouteTests(SharedCluster shared)
 {
-    const string Annotation = "nginx.ingress.kubernetes.io/auth-type";
+    const string Annotation = "haproxy.org/auth-type";
 
     TestCluster Cluster => shared.Cluster;
 
