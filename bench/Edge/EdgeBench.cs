@@ -7,9 +7,12 @@ namespace Orchestrator.Bench;
 /// <summary>Requests through each proxy in turn (A B C A B C), by wrk over HTTP/1.1 and by h2load over HTTP/2.</summary>
 static partial class EdgeBench
 {
-    const int Connections = 64, Seconds = 4, IdleConnections = 10_000, WarmingRounds = 2;
+    const int Connections = 64, Seconds = 3, IdleConnections = 10_000, WarmingRounds = 1;
 
     const double GoalOfNginx = 0.9, GoalOfTraefik = 1.5, GoalOfFastPath = 1.2;
+
+    /// <summary>A count, because h2load restarts its timer at each new connection.</summary>
+    const string Handshakes = "-n2000";
 
     /// <summary>Milliseconds.</summary>
     const double HighBesideSlowOnes = 50;
@@ -33,7 +36,7 @@ static partial class EdgeBench
         results.AddRange(Told("TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "--h1")), isGoal: true));
         results.AddRange(Told("HTTP/2 over TLS, 6 bytes", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "-m10")), isGoal: true));
         results.AddRange(Told("TLS, POST of 4 KiB", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/form", "--h1", $"--data={site.Form}"))));
-        results.AddRange(Told("TLS, a new connection each", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "--h1", "-Hconnection: close"))));
+        results.AddRange(Told("TLS, a new connection each", await CompareAsync(site, rounds, proxy => H2loadAsync(proxy, "/small", "--h1", "-Hconnection: close", Handshakes))));
         await site.RouteManyAsync();
         results.AddRange(Told($"HTTP/1.1, 6 bytes, one of {Site.ManyHosts} routes", await CompareAsync(site, rounds, proxy => WrkAsync($"http://127.0.0.1:{proxy.Port}/small", Site.HostOf(Site.ManyHosts / 2)))));
         var idle = (Ours: await Site.IdleBytesAsync(site.Ours, IdleConnections), Nginx: await Site.IdleBytesAsync(site.Nginx, IdleConnections));
@@ -97,7 +100,8 @@ static partial class EdgeBench
     static async Task<Outcome> H2loadAsync(Site.Proxy proxy, string path, params string[] how)
     {
         var log = Path.GetTempFileName();
-        var said = await Running.OutputAsync("h2load", ["-t1", $"-c{Connections}", $"-D{Seconds}", .. how, $"--connect-to=127.0.0.1:{proxy.TlsPort}", $"--log-file={log}", $"https://bench.example{path}"]);
+        var said = await Running.OutputAsync("h2load", ["-t1", $"-c{Connections}", .. how.Contains(Handshakes) ? how : [$"-D{Seconds}", .. how],
+            $"--connect-to=127.0.0.1:{proxy.TlsPort}", $"--log-file={log}", $"https://bench.example{path}"]);
         if (!Failed().Match(said).Groups[1].Value.Equals("0", StringComparison.Ordinal)) throw new IOException($"not all were answered well: {said}");
         double[] times = [.. File.ReadLines(log).Select(line => Number(line.Split('\t')[2]) / 1000).Order()];
         File.Delete(log);
