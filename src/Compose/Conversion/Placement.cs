@@ -39,7 +39,7 @@ static partial class Placement
             );
         else if (most.Integer > 1 && most.Integer < pod.Service.Replicas)
             most.Warn("only 1 is enforced; the replicas are spread over the nodes, without a maximum");
-        // Swarm spreads a service's replicas, and this scheduler packs them unless it is told.
+        // Swarm spreads a service's replicas, but this scheduler bin-packs by default.
         if (pod.Service.Replicas > 1)
             topologies = topologies.Append(Hostname);
         var spread = topologies

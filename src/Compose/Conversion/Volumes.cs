@@ -35,7 +35,7 @@ static class Volumes
             Tmpfs(pod, tmpfs);
         foreach (var path in pod.Project.ImageOf(pod.Service)?.Volumes.Where(path => !pod.IsMounted(path)) ?? [])
             pod.Source.Warn(
-                $"the image's volume {path} starts anew with each update; mount a named volume there to keep it"
+                $"the image's volume {path} loses its data at each update; mount a named volume there to keep it"
             );
         if (pod.HasClaim && SharesVolumes(pod))
         {

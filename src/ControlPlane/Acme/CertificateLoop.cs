@@ -63,7 +63,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
     static bool Same(CertificateOrder left, CertificateOrder right) => left.Name == right.Name && left.Issuer == right.Issuer && left.Hosts.SequenceEqual(right.Hosts, StringComparer.Ordinal);
 
-    // An authority that responds in JSON of another shape is an InvalidOperationException of whoever reads it.
+    // JsonNode throws InvalidOperationException for a response of the wrong shape.
     static bool IsFailure(Exception failure, CancellationToken token) =>
         failure is AcmeException or HttpRequestException or StoreUnavailableException or CryptographicException or FormatException or InvalidOperationException
         || (failure is OperationCanceledException && !token.IsCancellationRequested);

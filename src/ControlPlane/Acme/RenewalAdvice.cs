@@ -33,7 +33,7 @@ sealed record RenewalAdvice(string Certificate, DateTimeOffset? RenewAt, DateTim
         }
         catch (CryptographicException)
         {
-            return null; // somebody has edited it, and its annotations still say when it is renewed
+            return null; // invalid PEM; renewal falls back to the Secret's annotations
         }
     }
 

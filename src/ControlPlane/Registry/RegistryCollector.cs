@@ -30,7 +30,7 @@ sealed partial class RegistryCollector(
 {
     static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
 
-    /// <remarks>It needs no fence: a transaction conflicts with every other one, whoever leads.</remarks>
+    /// <remarks>It needs no fence: concurrent registry transactions conflict, even across leaders.</remarks>
     public async Task RunAsync(Fence fence, CancellationToken token)
     {
         while (true)

@@ -79,7 +79,7 @@ sealed class UploadSessions : IDisposable
             session.Exit();
     }
 
-    /// <summary>For whoever has entered it.</summary>
+    /// <summary>The caller holds the session's lock.</summary>
     public void End(UploadSession session)
     {
         if (_open.TryRemove(session.Id, out _))

@@ -19,7 +19,7 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
     public RegistryClient Open(ImageName name, RegistryCredential? credential, string actions = "pull") =>
         Open(options.BaseOf(name.Registry), name.Registry, name.Repository, credential, actions, "");
 
-    /// <summary>A client of the repository in a mirror, which is told the registry that it stands in for.</summary>
+    /// <summary>A client for the repository in a mirror. Its requests name the upstream registry.</summary>
     public RegistryClient Open(RegistryMirror mirror, ImageName name, RegistryCredential? credential) =>
         Open(
             new Uri(mirror.Url, "/v2/"),

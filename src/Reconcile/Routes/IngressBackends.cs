@@ -109,7 +109,7 @@ sealed class IngressBackends(
         {
             [var name, var space, "svc", "cluster", "local"] => state.Find<Service>(Service.KindName, space, name),
             [var name, var space, "svc"] => state.Find<Service>(Service.KindName, space, name),
-            // Of another namespace it could be a public name, which whoever makes a namespace "com" could take.
+            // Only the own namespace, or a namespace named "com" could hijack example.com.
             [var name, var space] when space == home => state.Find<Service>(Service.KindName, space, name),
             [var name] when home is not null => state.Find<Service>(Service.KindName, home, name),
             _ => null,

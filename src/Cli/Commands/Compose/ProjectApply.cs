@@ -23,7 +23,7 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
     /// <summary>What the dry run found changed.</summary>
     HashSet<ResourceKey> _changed = [];
 
-    /// <summary>Reports what is somebody else's or missing, in the project's diagnostics.</summary>
+    /// <summary>Reports ownership conflicts and missing objects in the project's diagnostics.</summary>
     /// <param name="createsNamespace">Whether a missing namespace is created.</param>
     public async Task CheckNamesAsync(ConvertedProject converted, bool createsNamespace, CancellationToken token)
     {
