@@ -44,6 +44,8 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
 
     static readonly AddressRange ServiceRange = new(ServiceNetwork.Range.BaseAddress, ServiceNetwork.Range.PrefixLength);
 
+    static readonly AddressRange LinkLocal = new(IPAddress.Parse("fe80::"), 64);
+
     readonly Lock _lock = new();
     readonly Tunnel _tunnel = new(bridgeName + "x");
     int _mtu = UsualMtu, _ipv6Mtu = UsualMtu;
@@ -88,6 +90,9 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                     Ipv6.Forward();
                     Ipv6.Enable(bridgeName);
                     links.AddAddress(bridge, _ipv6, _ipv6.At(1));
+                    // Forwarding needs a link-local source for neighbor solicitations, and the automatic one is
+                    // tentative for up to three seconds after the first pod is attached.
+                    links.AddAddress(bridge, LinkLocal, LinkLocal.At(1));
                 }
 
                 SetRoutes(socket, network, bridge, problems);

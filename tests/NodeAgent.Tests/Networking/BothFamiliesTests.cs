@@ -41,6 +41,8 @@ public sealed class BothFamiliesTests : MachineTests
         List<NodeNetwork> networks = [];
         foreach (var (host, peer) in hosts.Zip(peers))
         {
+            // Automatic addresses stay tentative throughout, so nothing may wait for duplicate address detection.
+            await host.RunAsync("sysctl", "-w", "net.ipv6.conf.default.dad_transmits=100");
             NodeNetwork network = new(host.Namespace, new AddressPool(_directory[peer.Name + "-addresses"]), "orch0");
             networks.Add(network);
             Assert.Empty(await network.ConfigureAsync(new ClusterNetwork(AddressRange.Parse("10.244.0.0/16"), peer.PodRange, peers, Plan), CancellationToken.None));
