@@ -20,6 +20,8 @@ static class InlineCompletions
         SetPreferInlineCompletions(socket, true);
     });
 
+    const int MaxInlineBodyBytes = 8 << 10;
+
     public static void Prefer(Socket socket) => Set(socket, true);
 
     /// <summary>From now on it is done without for a socket.</summary>
@@ -32,10 +34,11 @@ static class InlineCompletions
         return next(connection);
     };
 
-    /// <summary>For requests: one that has never waited goes on elsewhere, since there may be as many more as the client likes; so does one with a body.</summary>
+    /// <summary>For requests: one that has never waited goes on elsewhere, since there may be as many more as the client likes; so does one with a large body.</summary>
     public static RequestDelegate InShortTurns(RequestDelegate next) => context =>
     {
-        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true }) return ElsewhereAsync(context, next);
+        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true }
+            && context.Request.ContentLength is not (> 0 and <= MaxInlineBodyBytes)) return ElsewhereAsync(context, next);
         var done = next(context);
         return done.IsCompleted && IsHere ? AwayAsync(done) : done;
     };

@@ -4,9 +4,10 @@ using System.Runtime.CompilerServices;
 namespace Orchestrator.Ingress.Forwarding.FastPath;
 
 /// <summary>
-/// A request that may be sent twice, on its way to a pod until the answer begins.
+/// A request on its way to a pod, until the response begins.
 /// </summary>
-sealed class Exchange(PodPool pod)
+/// <param name="mayRepeat">False if it has side effects: a pod that closes the connection may have processed it.</param>
+sealed class Exchange(PodPool pod, bool mayRepeat)
 {
     CancellationTokenRegistration _whenGone;
 
@@ -24,7 +25,7 @@ sealed class Exchange(PodPool pod)
         // One that was kept may have been closed just now: then nothing was done, and a new one tells how it really is.
         for (Connection = pod.TakeWaiting(); ; Connection = null)
         {
-            var kept = Connection is not null;
+            var kept = Connection is not null && mayRepeat;
             Connection ??= await pod.ConnectAsync(gone);
             var connection = Watched(gone);
             try

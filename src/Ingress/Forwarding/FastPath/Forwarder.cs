@@ -11,7 +11,7 @@ namespace Orchestrator.Ingress.Forwarding.FastPath;
 
 /// <summary>
 /// Carries plain requests to pods over connections of its own, without the objects that the library makes of a request and its answer and takes apart again; they were most of
-/// what a request cost. Everything else is forwarded by the library: what has a body, upgrades, is changed by its route, or goes to a name.
+/// what a request cost. Everything else is forwarded by the library: what has a large body, upgrades, is changed by its route, or goes to a name.
 /// </summary>
 sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, IngressOptions options, ILogger<Forwarder> log) : IHttpForwarder
 {
@@ -29,7 +29,8 @@ sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, Ingr
         if (options.UsesFastPath && ReferenceEquals(requestConfig, RouteConfigs.Forwarding) && PlainRequest.Is(context) && pods.Of(destinationPrefix) is { } pod)
         {
             var request = ArrayPool<byte>.Shared.Rent(PlainRequest.MaxBytes);
-            if (PlainRequest.TryWrite(context, destinationPrefix, request, out var length)) return ForwardAsync(context, pod, request, length);
+            var head = request.AsSpan(0, PlainRequest.MaxBytes - (int)(context.Request.ContentLength ?? 0));
+            if (PlainRequest.TryWrite(context, destinationPrefix, head, out var length)) return ForwardAsync(context, pod, request, length);
             ArrayPool<byte>.Shared.Return(request);
         }
 
@@ -49,11 +50,14 @@ sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, Ingr
     async ValueTask<ForwarderError> ForwardAsync(HttpContext context, PodPool pod, byte[] request, int length)
     {
         var gone = context.RequestAborted;
-        var exchange = new Exchange(pod);
+        var bodyLength = (int)(context.Request.ContentLength ?? 0);
+        var exchange = new Exchange(pod, mayRepeat: bodyLength == 0);
         AnswerBody? body = null;
         try
         {
-            var connection = await exchange.AnswerAsync(request.AsMemory(0, length), gone);
+            if (bodyLength > 0 && await ReadBodyAsync(context, request.AsMemory(length, bodyLength)) is { } failure)
+                return failure;
+            var connection = await exchange.AnswerAsync(request.AsMemory(0, length + bodyLength), gone);
             AnswerHead head;
             while (!TryReadHead(connection, context, out head))
             {
@@ -73,6 +77,25 @@ sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, Ingr
         finally
         {
             ArrayPool<byte>.Shared.Return(request);
+        }
+    }
+
+    /// <summary>Null on success. A failure is the client's, and does not count against the pod's health.</summary>
+    static async ValueTask<ForwarderError?> ReadBodyAsync(HttpContext context, Memory<byte> to)
+    {
+        try
+        {
+            await SmallBody.CopyAsync(context, to);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            var error = e is IOException ? ForwarderError.RequestBodyClient : ForwarderError.RequestBodyCanceled;
+            context.Features.Set<IForwarderErrorFeature>(new Failure(error, e));
+            context.Response.StatusCode = context.RequestAborted.IsCancellationRequested ? Left
+                : e is IOException ? StatusCodes.Status400BadRequest
+                : StatusCodes.Status408RequestTimeout;
+            return error;
         }
     }
 

@@ -7,8 +7,8 @@ using Orchestrator.Ingress.Routing;
 namespace Orchestrator.Ingress.Forwarding.FastPath;
 
 /// <summary>
-/// The requests that most are: without a body, changing nothing, asking for nothing special of the connection, on a route that changes nothing. They are a head of some lines, which is
-/// written here as YARP's own transforms have it. Anything out of the ordinary is left to the library.
+/// The common requests: a safe method without a body, or a <see cref="SmallBody"/>, with no special connection handling
+/// and on a route without transforms. Their headers are written as YARP would write them. All others go to YARP.
 /// </summary>
 static class PlainRequest
 {
@@ -26,8 +26,10 @@ static class PlainRequest
     public static bool Is(HttpContext context)
     {
         var request = context.Request;
-        return (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) || HttpMethods.IsOptions(request.Method))
-            && context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
+        var isSafe = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
+            || HttpMethods.IsOptions(request.Method);
+        return context.Features.Get<IHttpRequestBodyDetectionFeature>() is { } body
+            && (body.CanHaveBody ? SmallBody.CanForward(context) : isSafe && request.ContentLength is (null or 0))
             && context.GetReverseProxyFeature() is { Cluster.Config.SessionAffinity: null } proxy
             && proxy.Cluster.Config.Metadata?.ContainsKey(RouteConfigs.ConnectTimeoutKey) != true
             && !context.Entry().Route.Compress && RouteTransforms.IsNothing(proxy.Route.Config.Transforms)
@@ -56,6 +58,8 @@ static class PlainRequest
             else foreach (var value in values) head.Field(name, value ?? "");
         }
 
+        if (request.ContentLength is > 0 and var bytes)
+            head.Field(HeaderNames.ContentLength, HeaderUtilities.FormatNonNegativeInt64(bytes));
         if (context.Connection.RemoteIpAddress is { } client)
         {
             head.Bytes("X-Forwarded-For: "u8);
