@@ -30,6 +30,7 @@ public static class ApiServerHosting
             .AddSingleton<IRestHandler, PortForwardHandler>()
             .AddSingleton<IRestHandler, ProxyHandler>()
             .AddSingleton<IRestHandler, MetricsHandler>()
+            .AddSingleton<PrometheusEndpoint>()
             .AddSingleton<IRestHandler, WatchHandler>()
             .AddSingleton<IRestHandler, ReadHandler>()
             .AddSingleton<IRestHandler, WriteHandler>()

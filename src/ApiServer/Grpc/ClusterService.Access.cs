@@ -19,7 +19,7 @@ public sealed partial class ClusterService
         {
             Keep(node.Pods, pod => MayList("pods", pod.Namespace));
             if (!MayList("nodes", ""))
-                (node.CpuMillicores, node.MemoryBytes) = (0, 0);
+                (node.CpuMillicores, node.CpuNanoseconds, node.MemoryBytes) = (0, 0, 0);
         }
 
         Keep(reply.Nodes, node => node.Pods.Count > 0 || MayList("nodes", ""));

@@ -6,13 +6,14 @@ using Orchestrator.ApiMachinery.Discovery;
 using Orchestrator.ApiMachinery.OpenApi;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Metrics;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;
 
-/// <summary>Version, health, discovery and OpenAPI.</summary>
-sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
+/// <summary>Version, health, metrics, discovery and OpenAPI.</summary>
+sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, PrometheusEndpoint metrics)
 {
     const string OpenApiV3 = "/openapi/v3/";
 
@@ -26,6 +27,7 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options)
         return path switch
         {
             "/version" => response.WriteJsonAsync(Version()),
+            PrometheusEndpoint.Path => metrics.ServeAsync(http),
             "/readyz" when store.Leader is null => TextAsync(response, 503, "no leader is known"),
             "/healthz" or "/livez" or "/readyz" => TextAsync(response, 200, "ok"),
             "/openapi/v2" when accept.Contains("protobuf", StringComparison.Ordinal) => BytesAsync(

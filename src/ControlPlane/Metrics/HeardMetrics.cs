@@ -16,6 +16,7 @@ sealed class HeardMetrics(TimeProvider clock)
     public void Heard(string node, NodeMetrics metrics)
     {
         metrics.Node = node;
+        metrics.UnixMilliseconds = clock.GetUtcNow().ToUnixTimeMilliseconds();
         _nodes[node] = (clock.GetTimestamp(), metrics);
     }
 

@@ -41,21 +41,50 @@ static class CgroupConsumption
         }
     }
 
-    static Consumption Unified(string group) => new(
-        Named(Path.Combine(group, "cpu.stat"), "usage_usec") * NanosecondsPerMicrosecond,
-        WorkingSet(Path.Combine(group, "memory.current"), Path.Combine(group, "memory.stat"), "inactive_file"));
+    static Consumption Unified(string group)
+    {
+        var (cpu, memory) = (Keyed($"{group}/cpu.stat"), Keyed($"{group}/memory.stat"));
+        var used = cpu.GetValueOrDefault("usage_usec") * NanosecondsPerMicrosecond;
+        return Of(used, cpu, Number($"{group}/memory.current"), memory, ("inactive_file", "anon", "file"));
+    }
 
-    static Consumption Separate(string mount, string path) => new(
-        Number($"{mount}/cpuacct{path}/cpuacct.usage"),
-        WorkingSet($"{mount}/memory{path}/memory.usage_in_bytes", $"{mount}/memory{path}/memory.stat", "total_inactive_file"));
+    static Consumption Separate(string mount, string path)
+    {
+        var throttling = $"{mount}/cpu{path}/cpu.stat"; // only in kernels with CFS bandwidth control
+        return Of(
+            Number($"{mount}/cpuacct{path}/cpuacct.usage"),
+            File.Exists(throttling) ? Keyed(throttling) : [],
+            Number($"{mount}/memory{path}/memory.usage_in_bytes"),
+            Keyed($"{mount}/memory{path}/memory.stat"),
+            ("total_inactive_file", "total_rss", "total_cache"));
+    }
 
-    static long WorkingSet(string charged, string statistics, string inactive) => Math.Max(0, Number(charged) - Named(statistics, inactive));
+    static Consumption Of(long cpuNanoseconds, Dictionary<string, long> cpu, long charged,
+        Dictionary<string, long> memory, (string Inactive, string Anonymous, string Cache) keys) =>
+        new(cpuNanoseconds, Math.Max(0, charged - memory.GetValueOrDefault(keys.Inactive)))
+        {
+            Counters = new()
+            {
+                CpuNanoseconds = cpuNanoseconds,
+                CpuPeriods = cpu.GetValueOrDefault("nr_periods"),
+                ThrottledPeriods = cpu.GetValueOrDefault("nr_throttled"),
+                ChargedBytes = charged,
+                AnonymousBytes = memory.GetValueOrDefault(keys.Anonymous),
+                CacheBytes = memory.GetValueOrDefault(keys.Cache),
+            },
+        };
 
     static long Number(string file) => long.Parse(File.ReadAllText(file), NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture);
 
-    static long Named(string file, string name)
+    static Dictionary<string, long> Keyed(string file)
     {
-        var line = File.ReadLines(file).Select(line => line.Split(' ')).FirstOrDefault(words => words[0] == name);
-        return line is [_, var number] ? long.Parse(number, CultureInfo.InvariantCulture) : 0;
+        Dictionary<string, long> values = [];
+        foreach (var words in File.ReadLines(file).Select(line => line.Split(' ')))
+        {
+            if (words is [var key, var text] && long.TryParse(text, CultureInfo.InvariantCulture, out var number))
+                values[key] = number;
+        }
+
+        return values;
     }
 }

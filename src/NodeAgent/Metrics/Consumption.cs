@@ -7,6 +7,9 @@ readonly record struct Consumption(long CpuNanoseconds, long MemoryBytes)
 {
     const long NanosecondsPerMillisecond = 1_000_000;
 
+    /// <summary>Null for a machine.</summary>
+    public Contracts.CgroupCounters? Counters { get; init; }
+
     /// <summary>The processor time since an earlier moment as millicores, rounded up; 0 where the count began anew meanwhile.</summary>
     public long MillicoresSince(Consumption earlier, TimeSpan passed) =>
         (long)Math.Ceiling(Math.Max(0, CpuNanoseconds - earlier.CpuNanoseconds) / (passed.TotalSeconds * NanosecondsPerMillisecond));

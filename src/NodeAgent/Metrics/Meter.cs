@@ -20,9 +20,11 @@ sealed class Meter(NodeAgentOptions options, TimeProvider time)
         var passed = last is { } before ? time.GetElapsedTime(before.Taken, now) : TimeSpan.Zero;
         Dictionary<string, Consumption> containers = [];
         List<PodMetrics> measured = [];
+        var interfaces = InterfaceCounters.Read();
         foreach (var runner in pods)
         {
             PodMetrics pod = new() { Namespace = runner.Pod.Namespace, Name = runner.Pod.Name, Uid = runner.Pod.Metadata.Uid! }; // an accepted pod has one
+            pod.Network = interfaces.GetValueOrDefault(Networking.NodeNetwork.InterfaceName(pod.Uid));
             foreach (var container in runner.Pod.Spec.AllContainers())
             {
                 var path = options.CgroupOf(pod.Uid, container.Name);
@@ -30,7 +32,15 @@ sealed class Meter(NodeAgentOptions options, TimeProvider time)
                     continue;
                 containers[path] = consumed;
                 if (_containers.TryGetValue(path, out var earlier) && passed > TimeSpan.Zero)
-                    pod.Containers.Add(new ContainerMetrics { Name = container.Name, CpuMillicores = consumed.MillicoresSince(earlier, passed), MemoryBytes = consumed.MemoryBytes });
+                {
+                    pod.Containers.Add(new ContainerMetrics
+                    {
+                        Name = container.Name,
+                        CpuMillicores = consumed.MillicoresSince(earlier, passed),
+                        MemoryBytes = consumed.MemoryBytes,
+                        Counters = consumed.Counters,
+                    });
+                }
             }
 
             if (pod.Containers.Count > 0)
@@ -45,6 +55,7 @@ sealed class Meter(NodeAgentOptions options, TimeProvider time)
         {
             Node = options.NodeName,
             CpuMillicores = machine.MillicoresSince(last.Value.Machine, passed),
+            CpuNanoseconds = machine.CpuNanoseconds,
             MemoryBytes = machine.MemoryBytes,
             WindowSeconds = passed.TotalSeconds,
         };

@@ -14,8 +14,14 @@ public sealed class ConsumptionTests : IDisposable
     {
         Write("cpuacct/orch/pod/web/cpuacct.usage", "1234567890\n");
         Write("memory/orch/pod/web/memory.usage_in_bytes", "7000000\n");
-        Write("memory/orch/pod/web/memory.stat", "cache 5\ninactive_file 1\ntotal_inactive_file 3000000\n");
-        Assert.Equal(new Consumption(1_234_567_890, 4_000_000), CgroupConsumption.Of(_mount, "/orch/pod/web"));
+        Write("memory/orch/pod/web/memory.stat", "cache 5\ninactive_file 1\ntotal_inactive_file 3000000\ntotal_rss 7\ntotal_cache 8\n");
+        Write("cpu/orch/pod/web/cpu.stat", "nr_periods 10\nnr_throttled 2\nthrottled_time 5\n");
+        Contracts.CgroupCounters counters = new()
+        {
+            CpuNanoseconds = 1_234_567_890, CpuPeriods = 10, ThrottledPeriods = 2,
+            ChargedBytes = 7_000_000, AnonymousBytes = 7, CacheBytes = 8,
+        };
+        Assert.Equal(new Consumption(1_234_567_890, 4_000_000) { Counters = counters }, CgroupConsumption.Of(_mount, "/orch/pod/web"));
     }
 
     [Fact]
@@ -25,7 +31,17 @@ public sealed class ConsumptionTests : IDisposable
         Write("orch/pod/web/cpu.stat", "usage_usec 1500\nuser_usec 1000\nsystem_usec 500\n");
         Write("orch/pod/web/memory.current", "7000000\n");
         Write("orch/pod/web/memory.stat", "anon 5\nfile 6\ninactive_file_other 9\ninactive_file 7000001\n");
-        Assert.Equal(new Consumption(1_500_000, 0), CgroupConsumption.Of(_mount, "/orch/pod/web"));
+        Contracts.CgroupCounters counters =
+            new() { CpuNanoseconds = 1_500_000, ChargedBytes = 7_000_000, AnonymousBytes = 5, CacheBytes = 6 };
+        Assert.Equal(new Consumption(1_500_000, 0) { Counters = counters }, CgroupConsumption.Of(_mount, "/orch/pod/web"));
+    }
+
+    [Fact]
+    public void What_the_node_receives_on_a_veth_is_what_its_pod_sent()
+    {
+        var found = InterfaceCounters.Parse(["Inter-|", " face |", "  ov1:100 2 0 0 0 0 0 0 300 4 0 0 0 0 0 0"]);
+        Assert.Equal(new() { SentBytes = 100, SentPackets = 2, ReceivedBytes = 300, ReceivedPackets = 4 }, found["ov1"]);
+        Assert.Contains("lo", InterfaceCounters.Read().Keys);
     }
 
     [Fact]
