@@ -37,6 +37,7 @@ static class CommandLine
             ScaleCommand.Create(shared),
             WaitCommand.Create(shared),
             TopCommand.Create(shared),
+            StatusCommand.Create(shared),
             WhyCommand.Create(shared),
             PlanCommand.Create(shared),
             LabelCommand.Create(shared, annotate: false),

@@ -1,32 +1,58 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Diagnosis;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands;
 
-/// <summary><c>orch why pod/x</c>: what keeps a pod off each node, and the smallest changes that would place it.</summary>
+/// <summary><c>orch why</c>: what is wrong with an object, down to the cause; for a pod, also its scheduling.</summary>
 static class WhyCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var targets = new Argument<string[]>("pod/name") { Description = "pod/web-1, or pod web-1", Arity = ArgumentArity.OneOrMore };
+        var targets = new Argument<string[]>("kind/name")
+        {
+            Description = "pod/web-1, deployment/web, ingress/shop, node/n1",
+            Arity = ArgumentArity.OneOrMore,
+        };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("why", "Say why a pod is where it is, or waits, and what would place it.") { targets };
+        var command = new Command("why", "Explain what is wrong with an object, down to the cause.") { targets };
         command.SetAction(async (parsed, token) =>
         {
+            var named = Target.ReadNamed(parsed.GetValue(targets)!, "explain"); // one or more
             using var cluster = shared.Connect(parsed);
-            foreach (var target in Target.Read(parsed.GetValue(targets)!)) // one or more
+            var query = new Query(shared.Namespace(parsed), "");
+            var investigation = await Investigation.LoadAsync(cluster, query.Namespace, token);
+            foreach (var target in named)
             {
-                if (target.Kind.StorageName != Pod.KindName || target.Name is null) throw new CliException("only pods are placed; name one, such as pod/web-1");
-                var request = new WhyRequest { Namespace = shared.Namespace(parsed), Pod = target.Name };
-                Show(target.Name, await cluster.AskPlannerAsync(client => client.WhyAsync(request, cancellationToken: token).ResponseAsync));
+                var resource = investigation.View.Find(target.KeyIn(query.Namespace))
+                    ?? (await query.FindAsync(cluster, target, token))[0];
+                if (resource is Pod pod && !await ShowSchedulingAsync(cluster, investigation, pod, token)) continue;
+                Console.Write(await investigation.ExplainAsync(resource, token) is { } finding
+                    ? FindingText.Tree(finding)
+                    : $"{target}: no problem found\n");
             }
 
+            if (investigation.View.Hidden is { Count: > 0 } hidden)
+                await Console.Error.WriteLineAsync($"Not checked, for lack of permission: {string.Join(", ", hidden)}");
             return 0;
         });
         return command;
+    }
+
+    /// <returns>Whether the pod has a node. Otherwise all is said.</returns>
+    static async Task<bool> ShowSchedulingAsync(
+        ClusterConnection cluster, Investigation investigation, Pod pod, CancellationToken token)
+    {
+        var request = new WhyRequest { Namespace = pod.Namespace, Pod = pod.Name };
+        Show(pod.Name, await cluster.AskPlannerAsync(
+            client => client.WhyAsync(request, cancellationToken: token).ResponseAsync));
+        if (pod.Spec.NodeName is not null) return true;
+        foreach (var cause in investigation.Diagnoser.Explain(pod)?.Causes ?? [])
+            Console.Write($"\n{FindingText.Tree(cause)}");
+        return false;
     }
 
     static void Show(string pod, WhyReply reply)

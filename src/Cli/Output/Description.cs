@@ -69,7 +69,7 @@ sealed class Description
         }
 
         description.Behavior(resource);
-        return description._text + await EventList.SectionAsync(cluster, resource, clock.GetUtcNow(), token);
+        return TerminalText.Block(description._text.ToString()) + await EventList.SectionAsync(cluster, resource, clock.GetUtcNow(), token);
 
         async Task<IReadOnlyList<Resource>> Owned(string kind) =>
             [.. (await All(kind, resource.Namespace)).Where(each => each.Metadata.Controller()?.Uid == resource.Metadata.Uid)];
@@ -121,6 +121,7 @@ sealed class Description
             Container(kind, container, status.FirstOrDefault(each => each.Name == container.Name));
         }
 
+        Items("Volumes", pod.Spec.Volumes.Select(ContainerText.Volume));
         Conditions(pod.Status.Conditions);
     }
 
@@ -129,9 +130,17 @@ sealed class Description
         _text.Append($"{kind} {container.Name}:\n");
         Line("  Image", container.Image);
         if (status?.ImageId is { Length: > 0 } digest) Line("  Image ID", digest);
+        if (container.Command.Count > 0) Line("  Command", ContainerText.Words(container.Command));
+        if (container.Args.Count > 0) Line("  Args", ContainerText.Words(container.Args));
+        if (container.WorkingDir is { Length: > 0 } directory) Line("  Working Dir", directory);
         if (container.Ports.Count > 0) Line("  Ports", string.Join(", ", container.Ports.Select(port => $"{port.Port}/{port.Protocol}")));
         Amounts("  Requests", container.Resources.Requests);
         Amounts("  Limits", container.Resources.Limits);
+        if (container.StartupProbe is { } startup) Line("  Startup", ContainerText.Probe(startup));
+        if (container.LivenessProbe is { } liveness) Line("  Liveness", ContainerText.Probe(liveness));
+        if (container.ReadinessProbe is { } readiness) Line("  Readiness", ContainerText.Probe(readiness));
+        Items("  Environment", ContainerText.Environment(container));
+        Items("  Mounts", container.VolumeMounts.Select(ContainerText.Mount));
         if (status is null) return;
         Line("  State", StateOf(status.State));
         if (status.LastState.Terminated is not null) Line("  Last State", StateOf(status.LastState));
@@ -207,5 +216,15 @@ sealed class Description
         if (amounts.Count > 0) Line(label, string.Join(", ", amounts.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key} {each.Value}")));
     }
 
-    void Line(string label, string value) => _text.Append((label + ":").PadRight(LabelWidth)).Append(' ').Append(value).Append('\n');
+    void Items(string label, IEnumerable<string> items)
+    {
+        foreach (var (index, item) in items.Index())
+        {
+            var head = index == 0 ? label + ":" : "";
+            _text.Append(head.PadRight(LabelWidth)).Append(' ').Append(TerminalText.Line(item)).Append('\n');
+        }
+    }
+
+    void Line(string label, string value) =>
+        _text.Append((label + ":").PadRight(LabelWidth)).Append(' ').Append(TerminalText.Line(value)).Append('\n');
 }

@@ -1,0 +1,86 @@
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Why a claim is not bound, or its volume cannot be used.</summary>
+static class ClaimFindings
+{
+    public static Finding? Of(Diagnoser diagnoser, PersistentVolumeClaim claim)
+    {
+        var view = diagnoser.View;
+        var users = view.In<Pod>(Pod.KindName, claim.Namespace)
+            .Where(pod => !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))
+            .ToList();
+        if (claim.IsBeingDeleted())
+            return new(claim.Key, "deletion waits until no pod uses it")
+            {
+                Details = [.. users.Select(pod => $"used by pod/{pod.Name}")],
+                InProgress = diagnoser.IsRecent(claim.Metadata.DeletionTimestamp),
+            };
+        if (claim.Status.Phase == ClaimPhase.Lost)
+            return new(claim.Key, $"its volume {claim.Spec.VolumeName} is lost") { Advice = Restore };
+        if (claim.NodeName() is { } name)
+            return OnNode(diagnoser, claim, name);
+        if (claim.IsBound())
+            return null;
+        if (Obstacle(view, claim) is { } obstacle)
+            return new(claim.Key, $"not bound: {obstacle}");
+        return new(claim.Key, "not bound yet: it gets a volume when a pod that uses it is scheduled")
+        {
+            InProgress = true,
+        };
+    }
+
+    const string Restore = "bring the node back, or restore a backup with `orch volume restore`";
+
+    static Finding? OnNode(Diagnoser diagnoser, PersistentVolumeClaim claim, string name)
+    {
+        Model.Meta.ResourceKey key = new(Node.KindName, "", name);
+        if (diagnoser.View.IsMissing(key))
+            return new(claim.Key, $"its volume is on node {name}, which is not in the cluster") { Advice = Restore };
+        return diagnoser.View.Find(key) switch
+        {
+            Node node when !node.IsReady() => new(claim.Key, $"its volume is on node {name}, which is not ready")
+            {
+                Causes = diagnoser.Causes([node]),
+                Advice = Restore,
+            },
+            Node { Spec.Unschedulable: true } => new(claim.Key, $"its volume is on node {name}, which is cordoned")
+            {
+                Advice = $"orch volume move {claim.Name} -n {claim.Namespace} --to NODE, or orch uncordon {name}",
+                InProgress = true,
+            },
+            _ => null,
+        };
+    }
+
+    static string? Obstacle(ClusterView view, PersistentVolumeClaim claim)
+    {
+        if (claim.Spec.VolumeName is { } name)
+        {
+            Model.Meta.ResourceKey key = new(PersistentVolume.KindName, "", name);
+            return view.IsMissing(key) ? $"the PersistentVolume {name} does not exist"
+                : view.Find(key) is PersistentVolume { Spec.ClaimRef: { } other } && other.Key != claim.Key
+                    ? $"the PersistentVolume {name} belongs to the claim {other.Namespace}/{other.Name}"
+                : $"the PersistentVolume {name} does not offer its size, access modes or class";
+        }
+
+        var storageClass = view.Find(new(StorageClass.KindName, "", claim.Spec.StorageClassName ?? "")) as StorageClass;
+        var isStatic = claim.Spec.Selector is not null || storageClass?.Provisioner == StorageClass.NoProvisioner;
+        var hasCandidate =
+            view.Hidden.Contains(PersistentVolume.KindName)
+            || view.In<PersistentVolume>(PersistentVolume.KindName, "").Any(volume => IsCandidate(volume, claim));
+        return isStatic && !hasCandidate
+            ? "no available PersistentVolume matches its class, selector and size"
+            : view.LastWarning(claim);
+    }
+
+    static bool IsCandidate(PersistentVolume volume, PersistentVolumeClaim claim) =>
+        (volume.Spec.ClaimRef?.Key ?? claim.Key) == claim.Key
+        && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
+        && claim.Spec.Selector?.Matches(volume.Metadata.Labels) != false
+        && volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)
+            >= claim.Spec.Resources.Requests.GetValueOrDefault(ResourceNames.Storage);
+}

@@ -1,0 +1,93 @@
+using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Finds what is wrong with objects, and follows each problem to its cause. Pure.</summary>
+sealed class Diagnoser(ClusterView view, DateTimeOffset now)
+{
+    /// <summary>How long starting, binding or stopping may take before it counts as a problem.</summary>
+    static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
+
+    readonly Dictionary<ResourceKey, Finding?> _found = [];
+
+    public ClusterView View => view;
+
+    public DateTimeOffset Now => now;
+
+    /// <returns>Null for a healthy object.</returns>
+    public Finding? Explain(Resource resource)
+    {
+        if (!_found.TryGetValue(resource.Key, out var finding))
+        {
+            _found[resource.Key] = null; // ends a cycle of causes
+            _found[resource.Key] = finding = Deletion(resource) ?? Examine(resource);
+        }
+
+        return finding;
+    }
+
+    /// <summary>The findings of these objects, where those that say the same are told once.</summary>
+    public IReadOnlyList<Finding> Causes(IEnumerable<Resource?> resources) =>
+        [
+            .. resources
+                .OfType<Resource>()
+                .Select(Explain)
+                .OfType<Finding>()
+                .GroupBy(each => (each.Subject.Kind, each.Summary, each.InProgress))
+                .Select(same => same.First() with { Alike = [.. same.Skip(1).Select(each => each.Subject)] })
+                .OrderBy(each => each.InProgress),
+        ];
+
+    /// <summary>Each problem once, at the top of its chain. Nodes always stand by themselves, and first.</summary>
+    public IReadOnlyList<Finding> Problems()
+    {
+        // A healthy owner has replaced or retried what failed below it.
+        var all = view.All.Where(each => view.RootOf(each) == each).Select(Explain).OfType<Finding>().ToList();
+        var causes = all.SelectMany(each => each.WithCauses().Skip(1))
+            .SelectMany(each => each.Alike.Append(each.Subject))
+            .ToHashSet();
+        return
+        [
+            .. all.Where(each => each.Subject.Kind == Node.KindName || !causes.Contains(each.Subject))
+                .OrderBy(each => each.InProgress)
+                .ThenBy(each => each.Subject.Kind != Node.KindName),
+        ];
+    }
+
+    public bool IsRecent(DateTimeOffset? time, int extraSeconds = 0) =>
+        now - time < Grace + TimeSpan.FromSeconds(extraSeconds);
+
+    Finding? Examine(Resource resource) =>
+        resource switch
+        {
+            Pod pod => PodFindings.Of(this, pod),
+            Deployment deployment => WorkloadFindings.Of(this, deployment),
+            ReplicaSet set => WorkloadFindings.Of(this, set),
+            StatefulSet set => WorkloadFindings.Of(this, set),
+            DaemonSet set => WorkloadFindings.Of(this, set),
+            Job job => WorkloadFindings.Of(this, job),
+            CronJob cron => WorkloadFindings.Of(this, cron),
+            Service service => NetworkFindings.Of(this, service),
+            Ingress ingress => NetworkFindings.Of(this, ingress),
+            HttpRoute route => NetworkFindings.Of(this, route),
+            PersistentVolumeClaim claim => ClaimFindings.Of(this, claim),
+            Node node => NodeFindings.Of(this, node),
+            EndpointSlice or StorageClass => null,
+            _ => StatusFindings.Of(resource),
+        };
+
+    Finding? Deletion(Resource resource) =>
+        resource is not Pod && resource.Metadata is { DeletionTimestamp: { } since, Finalizers: [_, ..] finalizers }
+            ? new(resource.Key, $"deletion waits for the finalizers {string.Join(", ", finalizers)}")
+            {
+                InProgress = IsRecent(since),
+                Advice = "check the controller that owns each finalizer",
+            }
+            : null;
+}

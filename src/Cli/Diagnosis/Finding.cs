@@ -1,0 +1,52 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>What is wrong with one object, and the findings that cause it.</summary>
+sealed record Finding(ResourceKey Subject, string Summary)
+{
+    public IReadOnlyList<string> Details { get; init; } = [];
+
+    public IReadOnlyList<Finding> Causes { get; init; } = [];
+
+    /// <summary>What the user can do about it.</summary>
+    public string? Advice { get; init; }
+
+    /// <summary>Expected to pass by itself, as when a pod is starting.</summary>
+    public bool InProgress { get; init; }
+
+    /// <summary>Other objects with the same finding, such as the remaining replicas.</summary>
+    public IReadOnlyList<ResourceKey> Alike { get; init; } = [];
+
+    /// <summary>The container whose log shows the cause.</summary>
+    public LogSource? Log { get; init; }
+
+    public IReadOnlyList<string> LogLines { get; init; } = [];
+
+    /// <summary>The revision of the change that preceded the problem.</summary>
+    public long? ChangeRevision { get; init; }
+
+    public IEnumerable<Finding> WithCauses() => Causes.SelectMany(cause => cause.WithCauses()).Prepend(this);
+
+    public JsonObject ToJson() =>
+        new()
+        {
+            ["kind"] = Subject.Kind,
+            ["namespace"] = Subject.Namespace,
+            ["name"] = Subject.Name,
+            ["summary"] = Summary,
+            ["details"] = Texts(Details),
+            ["logLines"] = Texts(LogLines),
+            ["advice"] = Advice,
+            ["inProgress"] = InProgress,
+            ["alike"] = Texts(Alike.Select(key => key.Name)),
+            ["changeRevision"] = ChangeRevision,
+            ["causes"] = new JsonArray([.. Causes.Select(cause => cause.ToJson())]),
+        };
+
+    static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
+}
+
+/// <param name="Previous">The run before the current one.</param>
+sealed record LogSource(string Container, bool Previous);

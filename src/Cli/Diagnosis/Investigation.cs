@@ -1,0 +1,165 @@
+using System.Text;
+using Grpc.Core;
+using Orchestrator.Cli.Commands;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Autoscaling;
+using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Reads what a diagnosis needs, with the user's own rights: objects, logs, history and scheduling.</summary>
+sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
+{
+    public static readonly IReadOnlyList<string> Kinds =
+    [
+        Pod.KindName,
+        Deployment.KindName,
+        ReplicaSet.KindName,
+        StatefulSet.KindName,
+        DaemonSet.KindName,
+        Job.KindName,
+        CronJob.KindName,
+        HorizontalPodAutoscaler.KindName,
+        Service.KindName,
+        EndpointSlice.KindName,
+        Ingress.KindName,
+        Gateway.KindName,
+        HttpRoute.KindName,
+        PersistentVolumeClaim.KindName,
+        PersistentVolume.KindName,
+        StorageClass.KindName,
+        Node.KindName,
+        TransientKinds.Event,
+    ];
+
+    const int LogLines = 10;
+
+    /// <summary>A node that does not respond must not hold up the diagnosis.</summary>
+    static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(10);
+
+    public Diagnoser Diagnoser => diagnoser;
+
+    public ClusterView View => diagnoser.View;
+
+    /// <param name="namespace">Empty for all.</param>
+    public static async Task<Investigation> LoadAsync(
+        ClusterConnection cluster,
+        string @namespace,
+        CancellationToken token,
+        Consistency consistency = Consistency.Linearizable
+    )
+    {
+        var lists = await Task.WhenAll(Kinds.Select(ListAsync));
+        ClusterView view = new(lists.SelectMany(list => list ?? []))
+        {
+            Hidden = Kinds.Where((_, index) => lists[index] is null).ToHashSet(),
+        };
+        return new(cluster, new Diagnoser(view, TimeProvider.System.GetUtcNow()));
+
+        async Task<IReadOnlyList<Resource>?> ListAsync(string name)
+        {
+            var kind = KnownKinds.Of(name);
+            Query query = new(kind.Namespaced ? @namespace : "", "")
+            {
+                Consistency = consistency,
+                Fields = name == TransientKinds.Event ? "type=Warning" : "",
+            };
+            try
+            {
+                return await query.FindIfServedAsync(cluster, kind, token);
+            }
+            catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <returns>Null for a healthy object.</returns>
+    public async Task<Finding?> ExplainAsync(Resource resource, CancellationToken token) =>
+        diagnoser.Explain(resource) is { } finding ? await WithEvidenceAsync(finding, true, token) : null;
+
+    /// <param name="wantsChange">False below a finding that names the preceding change.</param>
+    async Task<Finding> WithEvidenceAsync(Finding finding, bool wantsChange, CancellationToken token)
+    {
+        var subject = View.Find(finding.Subject);
+        if (wantsChange && !finding.InProgress && subject is not null && PrecedingChange.AppliesTo(subject))
+        {
+            wantsChange = false;
+            finding = await TryAsync(finding, "history", () =>
+                PrecedingChange.AddAsync(cluster, finding, View.RootOf(subject), token)
+            );
+        }
+
+        if (finding.Log is { } log)
+            finding = await TryAsync(finding, "log", () => WithLogAsync(finding, log, token));
+        if (subject is Pod { Spec.NodeName: null } pod && !pod.IsTerminal())
+            finding = await TryAsync(finding, "scheduler's reasons", () => WithSchedulingAsync(finding, token));
+        return finding with
+        {
+            Causes = await Task.WhenAll(finding.Causes.Select(cause => WithEvidenceAsync(cause, wantsChange, token))),
+        };
+
+        async Task<Finding> TryAsync(Finding plain, string what, Func<Task<Finding>> add)
+        {
+            try
+            {
+                return await add();
+            }
+            catch (Exception failed)
+                when (failed is RpcException or NoServerException && !token.IsCancellationRequested)
+            {
+                var why = (failed as RpcException)?.Status.Detail ?? failed.Message;
+                return plain with { Details = [.. plain.Details, $"cannot read the {what}: {why}"] };
+            }
+        }
+    }
+
+    async Task<Finding> WithLogAsync(Finding finding, LogSource log, CancellationToken token)
+    {
+        LogsRequest request = new()
+        {
+            Namespace = finding.Subject.Namespace,
+            Pod = finding.Subject.Name,
+            Container = log.Container,
+            Previous = log.Previous,
+            TailLines = LogLines,
+        };
+        var deadline = DateTime.UtcNow + LogTimeout;
+        using var call = await cluster.OpenAsync(client =>
+            client.Logs(request, deadline: deadline, cancellationToken: token)
+        );
+        StringBuilder text = new();
+        await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
+            text.Append(reply.Text.ToStringUtf8());
+        return finding with { LogLines = text.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries) };
+    }
+
+    async Task<Finding> WithSchedulingAsync(Finding finding, CancellationToken token)
+    {
+        WhyRequest request = new() { Namespace = finding.Subject.Namespace, Pod = finding.Subject.Name };
+        var reply = await cluster.AskPlannerAsync(client =>
+            client.WhyAsync(request, cancellationToken: token).ResponseAsync
+        );
+        var reasons = reply
+            .Refusals.GroupBy(each => each.Rule)
+            .Select(same =>
+                $"node {same.First().Node}{(same.Count() > 1 ? $" and {same.Count() - 1} more" : "")}: {same.First().Detail}"
+            );
+        return finding with
+        {
+            Details = [.. finding.Details, .. reasons],
+            Advice =
+                reply.Remedies.Count > 0
+                    ? string.Join("; or ", reply.Remedies.Select(each => each.Change))
+                    : finding.Advice,
+        };
+    }
+}

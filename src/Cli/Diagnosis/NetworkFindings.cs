@@ -1,0 +1,151 @@
+using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.Workloads;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Why a Service has no endpoints, and why a route responds with an error.</summary>
+static class NetworkFindings
+{
+    public static Finding? Of(Diagnoser diagnoser, Service service)
+    {
+        var view = diagnoser.View;
+        if (service.Spec.Type == ServiceType.ExternalName || view.Hidden.Contains(EndpointSlice.KindName))
+            return null;
+        var pods = view.In<Pod>(Pod.KindName, service.Namespace).Where(pod => !pod.IsTerminal()).ToList();
+        var selected = pods.FindAll(service.Chooses);
+        var unresolved = service.Spec.Ports.FirstOrDefault(port =>
+            selected.TrueForAll(pod => port.TargetOn(pod) is null)
+        );
+        if (selected.Count > 0 && unresolved is not null)
+            return new(service.Key, $"no selected pod has a container port named {unresolved.TargetPort}")
+            {
+                Advice = "make the Service's targetPort match the name of a container port",
+            };
+        var slices = view.In<EndpointSlice>(EndpointSlice.KindName, service.Namespace)
+            .Where(each => each.Service == service.Name);
+        if (slices.Any(slice => slice.Endpoints.Any(endpoint => endpoint.Conditions.Ready != false)))
+            return WithoutAddress(diagnoser, service);
+        if (service.Spec.Selector.Count == 0)
+            return new(service.Key, "no endpoints: it has no selector, and no EndpointSlice with a ready address");
+        if (view.Hidden.Contains(Pod.KindName))
+            return new(service.Key, "no ready endpoints");
+        var workloads = view.All.Where(each => each.Namespace == service.Namespace && Selects(service, each)).ToList();
+        if (selected.Count == 0 && workloads.Count == 0)
+            return NoMatch(service, pods);
+        var causes = diagnoser.Causes(selected.Select(view.RootOf).Concat(workloads).DistinctBy(each => each.Key));
+        return new(
+            service.Key,
+            causes.Count + selected.Count == 0 ? "no endpoints: its workload is scaled to zero" : "no ready endpoints"
+        )
+        {
+            Causes = causes,
+            InProgress = causes.All(cause => cause.InProgress),
+        };
+    }
+
+    public static Finding? Of(Diagnoser diagnoser, Ingress ingress)
+    {
+        var backends = ingress
+            .Spec.Rules.SelectMany(rule =>
+                (rule.Http?.Paths ?? []).Select(path =>
+                    (Route: $"{rule.Host ?? "*"}{path.Path}", Backend: (IngressBackend?)path.Backend)
+                )
+            )
+            .Append((Route: "the default backend", Backend: ingress.Spec.DefaultBackend))
+            .Where(each => each.Backend?.Service.Name.Length > 0)
+            .Select(each =>
+                (each.Route, new ResourceKey(Service.KindName, ingress.Namespace, each.Backend!.Service.Name))
+            ); // filtered above
+        return Routed(diagnoser, ingress, backends, ingress.Status.Conditions, "responds with 503");
+    }
+
+    public static Finding? Of(Diagnoser diagnoser, HttpRoute route)
+    {
+        var hosts = string.Join(", ", route.Spec.Hostnames.DefaultIfEmpty("*"));
+        var backends = route
+            .Spec.Rules.SelectMany(rule => rule.BackendRefs)
+            .Where(each => each.Weight > 0 && (each.Namespace ?? route.Namespace) == route.Namespace)
+            .Select(each => (hosts, new ResourceKey(Service.KindName, route.Namespace, each.Name)));
+        var conditions = route.Status.Parents.SelectMany(parent => parent.Conditions);
+        return Routed(diagnoser, route, backends, conditions, "responds with errors");
+    }
+
+    static Finding? Routed(
+        Diagnoser diagnoser,
+        Resource resource,
+        IEnumerable<(string Route, ResourceKey Service)> backends,
+        IEnumerable<Condition> conditions,
+        string failure
+    )
+    {
+        var broken = backends
+            .Select(each => (each.Route, Cause: OfBackend(diagnoser, each.Service)))
+            .Where(each => each.Cause is not null)
+            .ToList();
+        var failed = conditions.Where(each => each.Status == ConditionStatus.False).ToList();
+        if (broken.Count + failed.Count == 0)
+            return null;
+        List<Finding> causes =
+        [
+            .. broken.Select(each => each.Cause).OfType<Finding>().DistinctBy(each => each.Subject),
+        ];
+        var routes = string.Join(", ", broken.Select(each => each.Route).Distinct());
+        return new(resource.Key, broken.Count > 0 ? $"{failure} for {routes}" : "not served as specified")
+        {
+            Details = [.. failed.Select(each => $"{each.Type}: {each.Message ?? each.Reason}").Distinct()],
+            Causes = causes,
+            InProgress =
+                failed.TrueForAll(each => each.Reason == "Pending") && causes.TrueForAll(each => each.InProgress),
+        };
+    }
+
+    // A load balancer's address does not concern the ingress, which sends to pods.
+    static Finding? OfBackend(Diagnoser diagnoser, ResourceKey key) =>
+        diagnoser.View.IsMissing(key) ? new(key, "does not exist")
+        : diagnoser.View.Find(key) is { } service && diagnoser.Explain(service) is { Summary: not NoAddress } finding
+            ? finding
+        : null;
+
+    const string NoAddress = "the load balancer has no address";
+
+    static Finding? WithoutAddress(Diagnoser diagnoser, Service service) =>
+        service.Spec.Type == ServiceType.LoadBalancer
+        && !service.Status.Addresses.Any()
+        && service.Spec.LoadBalancerClass() is null
+            ? new(service.Key, NoAddress)
+            {
+                Details = [.. service.Status.Conditions.Select(each => each.Message).OfType<string>()],
+                Advice = "add an IPAddressPool with a free address",
+                InProgress = diagnoser.IsRecent(service.Metadata.CreationTimestamp),
+            }
+            : null;
+
+    static bool Selects(Service service, Resource workload) =>
+        workload switch
+        {
+            Deployment each => each.Spec.Template,
+            StatefulSet each => each.Spec.Template,
+            DaemonSet each => each.Spec.Template,
+            _ => null,
+        }
+            is { } template
+        && service.Chooses(new Pod { Metadata = template.Metadata });
+
+    static Finding NoMatch(Service service, List<Pod> pods)
+    {
+        var selector = service.Spec.Selector;
+        var nearest = pods.Where(pod => selector.Keys.Any(pod.Metadata.Labels.ContainsKey))
+            .MaxBy(pod => selector.Count(pair => pod.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value));
+        return new(service.Key, $"no endpoints: the selector {Text(selector)} matches no pod")
+        {
+            Details = nearest is null ? [] : [$"pod/{nearest.Name} has {Text(nearest.Metadata.Labels)}"],
+            Advice = "make the Service's selector match the labels of the pod template",
+        };
+    }
+
+    static string Text(IReadOnlyDictionary<string, string> labels) =>
+        string.Join(',', labels.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
+}

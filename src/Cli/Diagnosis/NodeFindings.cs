@@ -1,0 +1,46 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Tables;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Why a node is not ready, or takes no pods.</summary>
+static class NodeFindings
+{
+    public static Finding? Of(Diagnoser diagnoser, Node node)
+    {
+        var alarms = node
+            .Status.Conditions.Where(each => each.Type != NodeConditions.Ready && each.Status == ConditionStatus.True)
+            .ToList();
+        string[] details = [.. alarms.Select(each => $"{each.Type}: {each.Message ?? each.Reason}")];
+        if (!node.IsReady())
+        {
+            var ready = node.Status.Conditions.Find(NodeConditions.Ready);
+            var since = ready?.LastTransitionTime is { } time ? $" for {Durations.Text(diagnoser.Now - time)}" : "";
+            return new(
+                node.Key,
+                $"not ready{since}: {ready?.Message ?? ready?.Reason ?? "its agent has never reported"}"
+            )
+            {
+                Details = details,
+                Advice =
+                    ready?.Reason == NodeConditions.AgentSilent
+                        ? "the machine is reachable but orchd is not; see its log there, as with `journalctl -u 'orchd*'`"
+                        : "check the machine's power and network, then run `orchd check` on it",
+            };
+        }
+
+        if (alarms.Count > 0)
+            return new(node.Key, $"reports {string.Join(", ", alarms.Select(each => each.Type))}")
+            {
+                Details = details,
+            };
+        return node.Spec.Unschedulable
+            ? new(node.Key, "cordoned: it takes no new pods")
+            {
+                Advice = $"orch uncordon {node.Name}",
+                InProgress = true,
+            }
+            : null;
+    }
+}

@@ -1,0 +1,163 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Cli.Diagnosis;
+
+/// <summary>Why a pod is not scheduled, does not start, crashes or is not ready.</summary>
+static class PodFindings
+{
+    public static Finding? Of(Diagnoser diagnoser, Pod pod)
+    {
+        if (pod.Status.Phase == PodPhase.Succeeded)
+            return null;
+        if (pod.Status.Phase == PodPhase.Failed)
+            return Failed(pod);
+        if (pod.Spec.NodeName is not { } name)
+            return Unscheduled(diagnoser, pod);
+        if (diagnoser.View.Find(new(Node.KindName, "", name)) is Node node && !node.IsReady())
+            return new(pod.Key, $"its node {name} is not ready") { Causes = diagnoser.Causes([node]) };
+        if (pod.Metadata.DeletionTimestamp is { } deadline)
+            return new(pod.Key, "terminating")
+            {
+                InProgress = diagnoser.IsRecent(deadline),
+                Details = [.. pod.Metadata.Finalizers.Select(each => $"waits for the finalizer {each}")],
+            };
+        var findings = pod
+            .Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
+            .Select(container => OfContainer(diagnoser, pod, container))
+            .OfType<Finding>();
+        return findings.OrderBy(each => each.InProgress).FirstOrDefault()
+            ?? (pod.IsReady() ? null : NotReady(diagnoser, pod));
+    }
+
+    static Finding Unscheduled(Diagnoser diagnoser, Pod pod)
+    {
+        var reason = pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message;
+        var claims = pod.Spec.Claims(pod.Namespace).ToList();
+        var dependencies = Dependencies
+            .Read(pod.Metadata.Annotations, static _ => { }) // the API has rejected invalid ones
+            .Select(each => new ResourceKey(each.Kind, pod.Namespace, each.Name));
+        var isGated = pod.Spec.SchedulingGates.Count > 0;
+        reason ??= isGated ? $"gated by {string.Join(", ", pod.Spec.SchedulingGates.Select(gate => gate.Name))}" : null;
+        return new(pod.Key, reason is null ? "not scheduled yet" : $"not scheduled: {reason}")
+        {
+            InProgress = (reason is null || isGated) && diagnoser.IsRecent(pod.Metadata.CreationTimestamp),
+            Causes =
+            [
+                .. claims.Where(diagnoser.View.IsMissing).Select(key => new Finding(key, "does not exist")),
+                .. diagnoser.Causes(claims.Concat(isGated ? dependencies : []).Select(diagnoser.View.Find)),
+            ],
+        };
+    }
+
+    static Finding Failed(Pod pod)
+    {
+        var container = pod
+            .Status.AllContainers()
+            .FirstOrDefault(each => each.State.Terminated?.ExitCode is not (0 or null));
+        if (pod.Status.Reason is not null || container?.State.Terminated is not { } end)
+            return new(pod.Key, $"failed: {pod.Status.Reason ?? "no reason was reported"}")
+            {
+                Details = Lines(pod.Status.Message),
+            };
+        return Exited(pod, container, end, $"container {container.Name} failed") with
+        {
+            Log = new(container.Name, false),
+        };
+    }
+
+    static Finding? OfContainer(Diagnoser diagnoser, Pod pod, ContainerStatus container)
+    {
+        var (name, waiting) = (container.Name, container.State.Waiting);
+        var last = container.State.Terminated ?? container.LastState.Terminated;
+        var isInit = pod.Spec.InitContainers.Any(each => each.Name == name && !each.IsSidecar());
+        if (isInit && container.State.Terminated is { ExitCode: 0 })
+            return null;
+        switch (waiting?.Reason)
+        {
+            case "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName":
+                return new(pod.Key, $"container {name} cannot pull the image {container.Image}")
+                {
+                    Details = Lines(waiting.Message),
+                    Advice =
+                        "check the image name, its tag and the pod's imagePullSecrets; `orch image ls` lists the cluster's images",
+                };
+            case not (null or "CrashLoopBackOff" or "ContainerCreating" or "PodInitializing"):
+                return new(pod.Key, $"container {name} cannot start: {waiting.Message ?? waiting.Reason}");
+        }
+
+        // Between two crashes a container may be running, and even ready.
+        var restartsOften = container.RestartCount > 1 && diagnoser.IsRecent(last?.FinishedAt);
+        var hasExited =
+            container.State.Terminated is { } end
+            && (end.ExitCode != 0 || pod.Spec.RestartPolicy == RestartPolicy.Always);
+        if (last is null || !(waiting?.Reason == "CrashLoopBackOff" || hasExited || restartsOften))
+            return null;
+        var finding = Exited(pod, container, last, $"container {name} keeps crashing");
+        return finding with
+        {
+            Details = [$"restarts: {container.RestartCount}", .. finding.Details],
+            Log = new(name, Previous: container.State.Running is not null),
+        };
+    }
+
+    static Finding Exited(Pod pod, ContainerStatus container, TerminatedState end, string what)
+    {
+        var limits = pod.Spec.AllContainers().FirstOrDefault(each => each.Name == container.Name)?.Resources.Limits;
+        var limit = limits?.TryGetValue(ResourceNames.Memory, out var bytes) == true ? $" at its limit of {bytes}" : "";
+        var (how, advice) = end switch
+        {
+            { Reason: "OOMKilled" } => ($"out of memory{limit} (OOMKilled)", "raise resources.limits.memory"),
+            { Reason: "StartError" } => ("its process cannot be started", "check the container's command and image"),
+            { ExitCode: 0 } => ("exit code 0", "the process must stay in the foreground; use a Job for work that ends"),
+            _ => ($"exit code {end.ExitCode}", null),
+        };
+        return new(pod.Key, $"{what}: {how}") { Details = Lines(end.Message), Advice = advice };
+    }
+
+    static Finding NotReady(Diagnoser diagnoser, Pod pod)
+    {
+        var since = pod.Status.StartTime ?? pod.Metadata.CreationTimestamp;
+        var statuses = pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses).ToList();
+        if (statuses.Find(each => each is { Ready: false, State.Running: not null }) is { } running)
+            return Running(diagnoser, pod, running);
+        if (pod.Status.Conditions.IsTrue(PodConditions.ContainersReady) && pod.Spec.ReadinessGates.Count > 0)
+        {
+            var gates = pod.Spec.ReadinessGates.Select(gate => gate.ConditionType);
+            var closed = string.Join(", ", gates.Where(type => !pod.Status.Conditions.IsTrue(type)));
+            return new(pod.Key, $"waits for the readiness gates {closed}") { InProgress = diagnoser.IsRecent(since) };
+        }
+
+        var message = statuses
+            .Select(each => each.State.Waiting?.Message)
+            .FirstOrDefault(each => each is { Length: > 0 });
+        return new(pod.Key, message is null ? "starting" : $"starting: {message}")
+        {
+            InProgress = diagnoser.IsRecent(since),
+            Causes = diagnoser.Causes(pod.Spec.Claims(pod.Namespace).Select(diagnoser.View.Find)),
+        };
+    }
+
+    static Finding Running(Diagnoser diagnoser, Pod pod, ContainerStatus status)
+    {
+        var container = pod.Spec.AllContainers().FirstOrDefault(each => each.Name == status.Name);
+        var (kind, probe) =
+            status.Started == false && container?.StartupProbe is { } startup
+                ? ("startup", startup)
+                : ("readiness", container?.ReadinessProbe);
+        var summary = probe is null
+            ? $"container {status.Name} has not finished starting"
+            : $"container {status.Name} fails its {kind} probe: {Output.ContainerText.Action(probe)}";
+        return new(pod.Key, summary)
+        {
+            InProgress =
+                !pod.HasBeenReady()
+                && diagnoser.IsRecent(status.State.Running?.StartedAt, probe?.InitialDelaySeconds ?? 0),
+            Details = Lines(diagnoser.View.LastWarning(pod, "Unhealthy")),
+            Log = new(status.Name, Previous: false),
+        };
+    }
+
+    static string[] Lines(string? text) => text is { Length: > 0 } ? text.TrimEnd('\n').Split('\n') : [];
+}

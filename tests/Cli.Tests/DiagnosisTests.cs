@@ -1,0 +1,54 @@
+using System.Text;
+using Orchestrator.Cli.Diagnosis;
+using Orchestrator.Cli.Output;
+using Orchestrator.Manifests.Text;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Testing;
+
+namespace Orchestrator.Cli.Tests;
+
+/// <summary>Each file in Diagnoses has objects, and after <c>=== problems</c> what is found in them.</summary>
+public sealed class DiagnosisTests
+{
+    const string Separator = "=== problems\n";
+
+    static readonly string Folder = RepoRoot.Below("tests/Cli.Tests/Diagnoses");
+
+    public static TheoryData<string> Files => [.. Directory.GetFiles(Folder).Select(file => Path.GetFileName(file))];
+
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void Problems_are_followed_to_their_causes(string file)
+    {
+        var objects = File.ReadAllText($"{Folder}/{file}").Split(Separator)[0];
+
+        var problems = new Diagnoser(new ClusterView(Read(objects)), Objects.Now).Problems();
+
+        var text = string.Concat(
+            problems.Select(each => (each.InProgress ? "(in progress) " : "") + FindingText.Tree(each))
+        );
+        Assert.Null(Golden.Difference($"{Folder}/{file}", objects + Separator + text));
+    }
+
+    [Fact]
+    public void A_kind_that_the_user_may_not_list_is_not_reported_as_missing()
+    {
+        var claim = Read(
+            """
+            {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: c, namespace: a, annotations: {volume.kubernetes.io/selected-node: n1}}, spec: {volumeName: v}}
+            """
+        );
+
+        Assert.Single(new Diagnoser(new ClusterView(claim), Objects.Now).Problems());
+        Assert.Empty(
+            new Diagnoser(new ClusterView(claim) { Hidden = new HashSet<string> { "Node" } }, Objects.Now).Problems()
+        );
+    }
+
+    static List<Resource> Read(string yaml) =>
+        [
+            .. yaml.Split("---\n")
+                .Select(each => ModelJson.DecodeResource(Encoding.UTF8.GetBytes(YamlBody.Parse(each)!.ToJsonString()))),
+        ];
+}

@@ -1,0 +1,160 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster.Clients;
+
+/// <summary><c>orch why</c>, <c>orch status</c> and Prometheus, on what real controllers and agents report.</summary>
+[Collection(OnTheSharedCluster.Name)]
+public sealed class ObservabilityTests(SharedCluster shared)
+{
+    const string Site = """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: shop}
+        spec:
+          selector: {matchLabels: {app: shop}}
+          strategy: {type: Recreate}
+          template:
+            metadata: {labels: {app: shop}}
+            spec:
+              terminationGracePeriodSeconds: 1
+              containers:
+                - name: web
+                  image: hello:1
+                  command: [/bin/sh, -c, 'echo "database is $DB"; [ $DB = good ] || exit 3; exec sleep 3600']
+                  env: [{name: DB, value: good}]
+                  resources: {requests: {cpu: 10m}}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: shop}
+        spec: {selector: {app: shop}, ports: [{port: 80}]}
+        ---
+        apiVersion: networking.k8s.io/v1
+        kind: Ingress
+        metadata: {name: shop}
+        spec:
+          rules:
+            - host: diagnosed.example
+              http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: shop, port: {number: 80}}}}]}
+        """;
+
+    TestCluster Cluster => shared.Cluster;
+
+    [CondaFact("kubectl")]
+    public async Task Why_follows_a_503_to_the_change_that_caused_it_and_its_advice_repairs_it()
+    {
+        await using var ns = await TestNamespace.CreateAsync(Cluster, "diagnosed");
+        await ns.ApplyAsync(Site);
+        await HealthyAsync();
+
+        await ns.KubectlAsync("set env deployment/shop DB=missing");
+
+        var why = "";
+        await Eventually.HoldsAsync(
+            async () =>
+                (why = (await Cluster.OrchAsync("why", "ingress/shop", "-n", ns.Name)).Output).Contains(
+                    "| database is missing"
+                ) && why.Contains("responds with 503"),
+            "the crash loop's log",
+            () => why
+        );
+        Assert.Matches(
+            """
+            ^ingress/shop: responds with 503 for diagnosed.example/
+            (?:  Served.*\n)?  because service/shop: no ready endpoints
+                because deployment/shop: .*
+                  last change: deployment/shop by admin at .*
+                    .*env\[DB\].value: good -> missing
+                  to undo it: orch rollback .*
+                  because pod/shop-\S+: container web keeps crashing: exit code 3
+            """,
+            why
+        );
+        var status = await Cluster.TryOrchAsync("status", "-n", ns.Name);
+        Assert.Matches(@"Servers: +3 of 3 healthy\nNodes: +3 of 3 ready\n", status.Output);
+        await Cluster.OrchAsync(why.Split("to undo it: orch ")[1].Split('\n')[0].Split(' '));
+        await HealthyAsync();
+
+        Task HealthyAsync() =>
+            Cluster.HoldsAsync(
+                async () =>
+                    await Cluster.TryOrchAsync("status", "-n", ns.Name) is { ExitCode: 0 } found
+                    && found.Output.EndsWith("1 of 1 ready in diagnosed\n\nNo problems.\n", StringComparison.Ordinal),
+                "a healthy namespace"
+            );
+    }
+
+    [CondaFact("prometheus")]
+    public async Task Prometheus_scrapes_the_cluster_with_a_token()
+    {
+        await using var ns = await TestNamespace.CreateAsync(Cluster, "scraped");
+        await ns.ApplyAsync(Site.Split("---")[0]);
+        await ns.KubectlAsync("create serviceaccount prometheus");
+        await ns.KubectlAsync("create clusterrole scraped --verb=get --non-resource-url=/metrics/cluster");
+        await ns.KubectlAsync(
+            "create clusterrolebinding scraped --clusterrole=scraped --serviceaccount=scraped:prometheus"
+        );
+        await ns.RolledOutAsync("shop");
+        var token = await ns.WriteAsync("token", await ns.KubectlAsync("create token prometheus"));
+        var ca = await ns.WriteAsync("ca.crt", await ns.GetAsync("configmap/kube-root-ca.crt", @"{.data.ca\.crt}"));
+        var config = await ns.WriteAsync(
+            "prometheus.yaml",
+            $$"""
+            scrape_configs:
+              - job_name: orch
+                scrape_interval: 5s
+                scheme: https
+                metrics_path: /metrics/cluster
+                authorization: {credentials_file: {{token}} }
+                tls_config: {ca_file: {{ca}} }
+                static_configs: [{targets: ["{{Cluster.Hosts[1].Address}}:6440"]}]
+            """
+        );
+        await using var prometheus = RunningProgram.Start(
+            Cluster.Lan.Outer.Enter(
+                CondaPrograms.PathOf("prometheus"),
+                $"--config.file={config}",
+                $"--storage.tsdb.path={ns.PathOf("data")}",
+                "--web.listen-address=127.0.0.1:9091"
+            )
+        );
+
+        // The joins that published dashboards use.
+        await YieldsAsync(
+            """
+            container_cpu_usage_seconds_total{namespace="scraped",image!=""} > 0
+              and on(pod) container_memory_working_set_bytes{container="web"} > 0
+              and on(pod) container_memory_rss > 0
+              and on(pod) container_network_transmit_bytes_total
+              and on(pod) kube_pod_status_phase{phase="Running"} == 1
+              and on(pod) kube_pod_container_resource_requests{resource="cpu",unit="core"} == 0.01
+              and on(node) kube_node_status_condition{condition="Ready",status="true"} == 1
+              and on(node) node_cpu_usage_seconds_total > 0
+              and on(namespace) kube_deployment_status_replicas_available{deployment="shop"} == 1
+            """
+        );
+        Assert.Contains("Forbidden", (await ns.TryKubectlAsync("get --raw /metrics/cluster --as=someone")).Error);
+        await ns.KubectlAsync("delete clusterrole,clusterrolebinding scraped");
+
+        Task YieldsAsync(string query) =>
+            Eventually.SparinglyAsync(
+                async () =>
+                    await Cluster.Lan.Outer.TryAsync(
+                        "curl",
+                        "-sf",
+                        "-m",
+                        "5",
+                        "--data-urlencode",
+                        $"query={query}",
+                        "http://127.0.0.1:9091/api/v1/query"
+                    )
+                        is { ExitCode: 0 } response
+                        ? (JsonNode.Parse(response.Output)?["data"]?["result"] as JsonArray)?.SingleOrDefault()
+                        : null,
+                query,
+                () => prometheus.Output
+            );
+    }
+}
