@@ -25,6 +25,7 @@ public sealed partial class ClusterService
         {
             foreach (var change in revision.Changes.Where(wanted.Takes).Reverse())
             {
+                if (request.SpecOnly && !IsSpecChange(change)) continue;
                 if (bytes >= MaxAnswerBytes || (request.Limit > 0 && reply.Entries.Count >= request.Limit))
                 {
                     reply.Truncated = true;
@@ -69,6 +70,12 @@ public sealed partial class ClusterService
 
         return reply;
     });
+
+    // Nodes are not rolled back, but users cordon, label and taint them.
+    static bool IsSpecChange(Change change) =>
+        (change.After ?? change.Before) is { } resource
+        && (resource is Model.Nodes.Node || Grpc.Rollback.IsUserWritten(resource))
+        && (change is not { Before: { } before, After: { } after } || !Grpc.Rollback.SaysTheSame(before, after));
 
     static HistoryEntry Entry(Change change, RevisionChanges revision) =>
         Sign(new HistoryEntry { Before = change.Before?.ToUserMessage(), After = change.After?.ToUserMessage() }, revision);

@@ -56,6 +56,20 @@ public static class ManifestWrites
         }
     }
 
+    /// <summary>Replaces each object whole, as <c>orch edit</c> does.</summary>
+    public static void Replace(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects)
+    {
+        HashSet<ResourceKey> named = [];
+        for (var index = 0; index < objects.Count; index++)
+        {
+            if (Put(draft, index, objects[index], isComplete: true) is not { } key)
+                continue;
+            draft.Authorize("get", key); // a plan shows the stored values
+            if (!named.Add(key))
+                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} is in the request twice"));
+        }
+    }
+
     /// <summary>Creates an object or replaces it whole.</summary>
     /// <param name="isComplete">False for a client that may have dropped the fields which it does not know.</param>
     /// <returns>Its key; null if it can't be read.</returns>

@@ -121,7 +121,7 @@ static class Rollback
     static PersistentVolumeClaim Asking(ClusterState now, PersistentVolumeClaim claim) =>
         now.Find<PersistentVolume>(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? "") is { Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain } ? claim.Unbound() : claim.On(null, null);
 
-    static bool SaysTheSame(Resource live, Resource old) =>
+    public static bool SaysTheSame(Resource live, Resource old) =>
         live is Pod { Spec: var present } && old is Pod { Spec: var past }
             ? ModelJson.Same(present with { NodeName = null }, past with { NodeName = null })
             : live.SameSpecAs(old) && ModelJson.Same(Written(live), Written(old));

@@ -39,13 +39,17 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
 
     public override Task<PlanReply> Plan(PlanRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var objects = request.SuppositionCase == PlanRequest.SuppositionOneofCase.Objects ? Objects(request.Objects.Objects) : [];
+        var objects = (request.Objects ?? request.Replacements) is { } sent ? Objects(sent.Objects) : [];
+        Action<Draft> decode = request.Replacements is null
+            ? draft => ManifestWrites.Apply(draft, objects)
+            : draft => ManifestWrites.Replace(draft, objects);
         if (objects.Count == 0) AuthorizeWholeCluster(context);
-        var tried = objects.Count == 0 ? null : await pipeline.WriteAsync(new WriteRequest(context.User(), Origin.Orch, draft => ManifestWrites.Apply(draft, objects)) { DryRun = true }, context.CancellationToken);
+        var tried = objects.Count == 0 ? null : await pipeline.WriteAsync(new WriteRequest(context.User(), Origin.Orch, decode) { DryRun = true }, context.CancellationToken);
         var state = tried?.Before ?? await store.ReadAsync(context.CancellationToken);
         var change = request.SuppositionCase switch
         {
             PlanRequest.SuppositionOneofCase.Objects => tried!.Decision.Operations, // there are objects
+            PlanRequest.SuppositionOneofCase.Replacements => tried!.Decision.Operations, // likewise
             PlanRequest.SuppositionOneofCase.Drain => Suppositions.Drain(state, request.Drain, clock.GetUtcNow()) ?? throw RpcErrors.NotFound(new ResourceKey(Model.Nodes.Node.KindName, "", request.Drain)),
             PlanRequest.SuppositionOneofCase.Lose => Suppositions.Lose(state, Selector(request.Lose), clock.GetUtcNow()) ?? throw RpcErrors.Invalid($"no node has {request.Lose}"),
             PlanRequest.SuppositionOneofCase.Add => Suppositions.Add(request.Add) ?? throw RpcErrors.Invalid($"{request.Add} names no nodes; write how many, their cores and their GiB, such as 2x4c8g"),
