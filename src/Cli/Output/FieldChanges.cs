@@ -16,15 +16,24 @@ static class FieldChanges
         ["metadata.resourceVersion", "metadata.generation", "metadata.uid", "metadata.creationTimestamp", "metadata.annotations[kubectl.kubernetes.io/last-applied-configuration]"];
 
     /// <param name="withStatus">Also what was observed.</param>
-    public static IEnumerable<string> Between(Resource before, Resource after, bool withStatus)
+    public static IEnumerable<string> Between(Resource before, Resource after, bool withStatus) =>
+        Between(Flat(JsonOf(before)), Flat(JsonOf(after)), withStatus, before is Secret).Select(TerminalText.Line);
+
+    /// <summary>For objects whose secret values are masked already.</summary>
+    public static IEnumerable<string> Between(JsonObject before, JsonObject after) =>
+        Between(Flat(before), Flat(after), withStatus: true, isSecret: false);
+
+    static JsonNode? JsonOf(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource));
+
+    static IEnumerable<string> Between(
+        SortedDictionary<string, string> old, SortedDictionary<string, string> now, bool withStatus, bool isSecret)
     {
-        var (old, now) = (Flat(before), Flat(after));
         foreach (var path in old.Keys.Union(now.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
             if (Bookkeeping.Contains(path) || (!withStatus && path.StartsWith("status", StringComparison.Ordinal))) continue;
             var (was, became) = (old.GetValueOrDefault(path), now.GetValueOrDefault(path));
             if (was == became) continue;
-            if (before is Secret && path.StartsWith("data", StringComparison.Ordinal))
+            if (isSecret && path.StartsWith("data", StringComparison.Ordinal))
             {
                 yield return $"{path}: {(was is null ? "added" : became is null ? "removed" : "changed")} (a Secret's values are not shown)";
                 continue;
@@ -39,10 +48,10 @@ static class FieldChanges
         }
     }
 
-    static SortedDictionary<string, string> Flat(Resource resource)
+    static SortedDictionary<string, string> Flat(JsonNode? json)
     {
         var flat = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        Add(JsonNode.Parse(ModelJson.Encode(resource)), "");
+        Add(json, "");
         return flat;
 
         void Add(JsonNode? node, string path)

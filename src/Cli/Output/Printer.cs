@@ -98,11 +98,9 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
         string Cell(Column column, Resource resource) => withKind && column.Name == "NAME" ? $"{kind.Singular}/{resource.Name}" : column.Cell(resource, now);
     }
 
-    static IEnumerable<Column> ColumnsOf(ResourceDefinition kind) => kind.Custom is { } version
-        ? PrinterColumn.Of(version).Select(column => new Column(column.Name.ToUpperInvariant(), (resource, now) => Printable($"{column.Cell(SourceForm.JsonOf(resource), now)}"), Wide: column.Priority > 0))
+    public static IEnumerable<Column> ColumnsOf(ResourceDefinition kind) => kind.Custom is { } version
+        ? PrinterColumn.Of(version).Select(column => new Column(column.Name.ToUpperInvariant(), (resource, now) => $"{column.Cell(SourceForm.JsonOf(resource), now)}", Wide: column.Priority > 0))
         : Model.Tables.Table.Of(kind.StorageName);
-
-    static string Printable(string text) => string.Concat(text.Select(each => char.IsControl(each) ? ' ' : each));
 
     static string Labels(Resource resource) =>
         resource.Metadata.Labels.Count == 0 ? "<none>" : string.Join(',', resource.Metadata.Labels.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}={each.Value}"));
