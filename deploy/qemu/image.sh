@@ -17,6 +17,7 @@ suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
 kernel=$(basename "$out"/vmlinuz-*)
 echo "making a root file system of Debian $suite with the kernel ${kernel#vmlinuz-}"
 packages=systemd,systemd-sysv,dbus,udev,kmod,initramfs-tools,zstd,iproute2,nftables,openssh-server,curl,procps,libssl3,zlib1g,libgcc-s1,libstdc++6,ca-certificates,tzdata
+packages+=,nfs-common,nfs-kernel-server,open-iscsi,tgt,e2fsprogs,netbase # for storage.sh
 debootstrap --variant=minbase --include="$packages" "$suite" "$work/root" "$mirror" >"$out/debootstrap.log"
 
 # The modules of the very kernel that boots it.
@@ -66,6 +67,8 @@ ExecStart=/usr/local/sbin/vm-network
 WantedBy=multi-user.target network-online.target
 UNIT
 chroot "$work/root" systemctl -q enable vm-network.service ssh.service
+chroot "$work/root" systemctl -q disable nfs-server.service tgt.service open-iscsi.service
+rm -f "$work/root/etc/iscsi/initiatorname.iscsi" # each machine needs its own
 chroot "$work/root" systemctl -q mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer fstrim.timer man-db.timer
 rm -rf "$work"/root/var/cache/apt/archives/*.deb "$work"/root/var/lib/apt/lists/*
 

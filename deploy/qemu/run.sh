@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Three virtual machines with kernels and systemd of their own become a cluster from the Debian packages: apply, an answer through the ingress, limits by cgroup v2, one loses
 # its power and comes back, one reboots, one is upgraded and its pods go on, the CA is replaced, one is emptied by its own stop.
+# NFS and iSCSI volumes are tried on the way; with the argument "storage" only they are, on two machines.
 # About half an hour on two cores. Says each thing when it is seen; the first that is not ends it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -10,6 +11,9 @@ need qemu-system-x86 iproute2 openssh-client busybox-static dpkg-dev
 deploy/qemu/image.sh
 eng/hello-image.sh artifacts/vm/hello.tar
 source deploy/qemu/vms.sh
+source deploy/qemu/storage.sh
+machines=(1 2 3)
+[ "${1:-}" != storage ] || machines=(1 2)
 trap everything_down EXIT
 SECONDS=0
 said=$started/said
@@ -30,24 +34,28 @@ only_on_two() { [ "$(orch get pods -l app=hello --no-headers -o wide | grep '1/1
 page() { on "$1" "curl -sf --max-time 3 -H 'Host: hello.example' http://10.79.0.$2/" | grep -q 'Hello from pod'; }
 pids() { on "$1" "pgrep -f '[h]ttpd -f -p 8080' | sort | tr '\n' ' '"; }
 
-echo "three machines: kernel $(basename "$vm"/vmlinuz-* | sed s/vmlinuz-//), Debian $(. /etc/os-release && echo "$VERSION_ID"), without KVM, on $(nproc) cores"
+echo "${#machines[@]} machines: kernel $(basename "$vm"/vmlinuz-* | sed s/vmlinuz-//), Debian $(. /etc/os-release && echo "$VERSION_ID"), without KVM, on $(nproc) cores"
 network_up
-for n in 1 2 3; do boot $n; done
-for n in 1 2 3; do hold 240 "vm$n has booted" on $n true; done
+for n in "${machines[@]}"; do boot $n; done
+for n in "${machines[@]}"; do hold 240 "vm$n has booted" on $n true; done
 on 1 'stat -f -c "cgroups: %T" /sys/fs/cgroup'
 
 # A processor that is emulated is so slow that a living node would now and then count as lost.
 provision 1 --server --with-agent --with-ingress --set node-lease=20
 hold 120 "the first server has made its cluster" orch token ls
-for n in 2 3; do
+for n in "${machines[@]:1}"; do
   provision $n --agent --join 10.79.0.1 --token "$(orch token create --role agent --once -q)"
 done
-hold 180 "three nodes are ready" nodes_ready 3
+hold 180 "all nodes are ready" nodes_ready "${#machines[@]}"
 orch get nodes -o wide
 
 on 1 'cat >/root/hello.tar' <artifacts/vm/hello.tar
 on 1 'cat >/root/hello.yaml' <manifests/hello.yaml
 orch image import /root/hello.tar
+nfs_steps
+iscsi_steps
+[ "${1:-}" != storage ] || exit 0
+
 orch apply -f /root/hello.yaml
 hold 240 "three pods are ready" ready 3
 hold 60 "the page comes through vm1" page 1 1

@@ -19,6 +19,7 @@ static class DynamicAdmissionHosting
             .AddSingleton<DynamicAdmissionChain>()
             .AddSingleton<IAdmissionPlugin, PodSecurityAdmission>()
             .AddSingleton<IAdmissionPlugin, PodRuntimePlugin>()
+            .AddSingleton<IAdmissionPlugin, ExternalStoragePlugin>()
             .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()
             .AddSingleton<IAdmissionPlugin, ApiServicePlugin>()
             .AddSingleton<ExtensionServers>()

@@ -88,6 +88,9 @@ public sealed record NodeAgentOptions
     /// <summary>Where CNI plugins are looked for, in turn. The defaults are those of the project and of Debian.</summary>
     public IReadOnlyList<string> CniPlugins { get; init; } = ["/opt/cni/bin", "/usr/lib/cni"];
 
+    /// <summary>Where CSI drivers register and mount; null for /var/lib/kubelet, once a pod mounts that.</summary>
+    public string? KubeletDirectory { get; init; }
+
     /// <summary>The network namespace that plays the node's own; null for the process's.</summary>
     public string? NetworkNamespace { get; init; }
 

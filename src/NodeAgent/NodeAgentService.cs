@@ -18,6 +18,7 @@ using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.NodeAgent.Volumes.External;
 
 namespace Orchestrator.NodeAgent;
 
@@ -58,7 +59,11 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         NodeLease lease = new(time);
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
-        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory);
+        var storage = NodeStorageParts.Create(options, contents, lease, time, log);
+        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory)
+        {
+            External = storage.Volumes.Records,
+        };
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
         PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
@@ -69,6 +74,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ports,
             CniOf(options, home, places),
             fences,
+            storage.Volumes,
             runtimes, services, time);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);
@@ -89,8 +95,11 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
-        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences, time, log).RunAsync(cancel);
+        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences,
+            storage.Upkeep.Report, time, log).RunAsync(cancel);
         await Task.WhenAll(session, fencing, builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
+            storage.Plugins.RunAsync(pods.ContentChanged, cancel),
+            storage.Upkeep.RunAsync(pods, actions.IsStanding, cancel),
             network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));
     }
 

@@ -4,6 +4,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Csi;
 using Orchestrator.Reconcile.Deployments;
 
 namespace Orchestrator.Reconcile;
@@ -19,6 +20,7 @@ sealed class ContentRevision
     readonly ClusterState _state;
     readonly Resource _owner;
     readonly PodTemplate _ownTemplate;
+    readonly List<Resource> _revisions;
     readonly Resource? _newest;
     readonly Resource? _kept;
 
@@ -26,7 +28,7 @@ sealed class ContentRevision
     public ContentRevision(ClusterState state, Resource owner, PodTemplate template, IEnumerable<Resource> revisions)
     {
         (_state, _owner, _ownTemplate) = (state, owner, template);
-        var newestFirst = revisions.OrderByDescending(NumberOf).ToList();
+        var newestFirst = _revisions = revisions.OrderByDescending(NumberOf).ToList();
         _newest = newestFirst.FirstOrDefault();
 
         // Without a required key new pods could not start, and those that run have what they need.
@@ -41,7 +43,7 @@ sealed class ContentRevision
 
         _kept = newestFirst.Find(each => (ignoresConfig || DigestOf(each) is not null) && HasOwnTemplate(each));
         Template = _kept is null ? Versioned() : With(template, VersionsIn(_kept));
-        Hash = TemplateHash.Of(Template);
+        Hash = HashFor(Template);
     }
 
     /// <summary>The template of the wanted revision, which may not exist yet.</summary>
@@ -141,7 +143,18 @@ sealed class ContentRevision
     bool HasOwnTemplate(Resource revision)
     {
         var own = With(_ownTemplate, VersionsIn(revision));
-        return revision is ReplicaSet set ? TemplateHash.Of(own) == TemplateHash.On(set) : TemplateHash.Of(own) == TemplateHash.Of(TemplateOf(revision));
+        return StorageSettings.Of(own.Spec) == StorageSettings.Of(TemplateOf(revision).Spec)
+            && (revision is ReplicaSet set ? HashFor(own) == TemplateHash.On(set)
+                : TemplateHash.Of(own) == TemplateHash.Of(TemplateOf(revision)));
+    }
+
+    /// <summary>The released hash, unless a revision with other external volumes has that.</summary>
+    string HashFor(PodTemplate template)
+    {
+        var (plain, storage) = (TemplateHash.Of(template), StorageSettings.Of(template.Spec));
+        var extended = ShortHash.Of(Encoding.UTF8.GetBytes(plain + storage));
+        return _revisions.Exists(each => HashOf(each) == extended
+            || (HashOf(each) == plain && StorageSettings.Of(TemplateOf(each).Spec) != storage)) ? extended : plain;
     }
 
     string? Versions(PodTemplate template)

@@ -29,6 +29,7 @@ public static class RejectedPlans
             Controller.DaemonSets => DaemonSet.KindName,
             Controller.Jobs => Job.KindName,
             Controller.CronJobs => CronJob.KindName,
+            Controller.EphemeralClaims => Pod.KindName,
             _ => null,
         };
         return kind is null ? null : state.Find(new ResourceKey(kind, work.Namespace, work.Name));

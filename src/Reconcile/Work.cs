@@ -10,6 +10,7 @@ using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Csi;
 using Orchestrator.Reconcile.DaemonSets;
 using Orchestrator.Reconcile.Dependencies;
 using Orchestrator.Reconcile.Deployments;
@@ -60,6 +61,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         .. Adoption.Namespaces(state).Select(name => new Work(Controller.Adoption, name, "")),
         .. Each(state, ResourceQuota.KindName, Controller.Quotas),
         .. Each(state, PodDisruptionBudget.KindName, Controller.Budgets),
+        .. StorageWork.All(state),
         Cidrs,
         Evictions,
         Taints,
@@ -82,6 +84,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         if (resource is IpAddressPool || (resource is Service exposed
             && (ExternalIpReconciler.Concerns(exposed) || exposed.Spec.Type == ServiceType.LoadBalancer)))
             yield return ExternalIps;
+        foreach (var work in StorageWork.Concerned(change, state)) yield return work;
         if (Adoption.Concerns(change)) yield return new Work(Controller.Adoption, resource.Namespace, "");
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
@@ -131,7 +134,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 if (Eviction.IsAsked(pod)) yield return Evictions;
                 if (pod.Spec.NodeName is { } on && state.Find<Node>(Node.KindName, "", on) is { } home && TaintReconciler.Expels(home)) yield return Taints;
                 if (pod.Spec.NodeName is not null)
-                    foreach (var claim in pod.Spec.Claims(pod.Namespace)) yield return new Work(Controller.Claims, claim.Namespace, claim.Name);
+                    foreach (var claim in pod.Claims()) yield return new Work(Controller.Claims, claim.Namespace, claim.Name);
                 foreach (var over in Over(state, pod)) yield return over; // whether pods crash is no part of their set's status
                 if (IsElsewhere(change.Before as Pod, change.After as Pod))
                     foreach (var policy in Policies(state, each => NetworkPolicyReconciler.Concerns(state, each, pod) || (change.Before is Pod was && NetworkPolicyReconciler.Concerns(state, each, was)))) yield return policy;
@@ -285,7 +288,11 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
         Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
-        Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name) is { } claim ? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
+        Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name) is { } claim
+            ? ExternalClaims.Reconcile(state, claim, now) ?? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
+        Controller.Attachments => Attachments.Reconcile(state, Name, now, nodeLease, ids),
+        Controller.EphemeralClaims => state.Find<Pod>(Pod.KindName, Namespace, Name) is { } pod
+            ? EphemeralClaims.Reconcile(state, pod, ids) : Plan.Nothing,
         Controller.Dependencies => DependencyReconciler.Reconcile(state, Namespace, now),
         Controller.Ingresses => IngressReconciler.Reconcile(state, now),
         Controller.Gateways => GatewayReconciler.Reconcile(state, now),
@@ -328,6 +335,8 @@ public enum Controller
     Evictions,
     Taints,
     Claims,
+    Attachments,
+    EphemeralClaims,
     Dependencies,
     Ingresses,
     Gateways,

@@ -35,11 +35,8 @@ public sealed class DifferencesPageTests
             "deprecatedTopology configSource externalID selfLink ObjectReference.fieldPath "
                 + "ObjectReference.resourceVersion VolumeResourceRequirements.limits"
         ),
-        (
-            "needs CSI, network or block storage",
-            "csi nfs fc iscsi ephemeral volumeDevices fsType dataSource dataSourceRef volumeAttributesClassName "
-                + "mountOptions allowVolumeExpansion parameters seLinuxChangePolicy"
-        ),
+        ("Fibre Channel needs a CSI driver here", "fc"),
+        ("volumes are not relabelled for SELinux", "seLinuxChangePolicy"),
         ("only for the ingress controllers of cloud providers", "IngressBackend.resource"),
     ];
 

@@ -54,11 +54,11 @@ public sealed class VolumeChoiceTests
     };
 
     [Fact]
-    public void A_volume_that_is_no_directory_of_one_node_is_never_offered()
+    public void A_volume_that_no_node_can_mount_is_never_offered()
     {
         var local = Volume("local", new());
         var anywhere = Volume("anywhere", new()) with { Spec = local.Spec with { NodeAffinity = null } };
-        var remote = Volume("pvc-remote", new()) with { Spec = local.Spec with { Local = null, OtherFields = new() { ["nfs"] = System.Text.Json.JsonElement.Parse("{}") } } };
+        var remote = Volume("pvc-remote", new()) with { Spec = local.Spec with { Local = null, OtherFields = new() { ["cephfs"] = System.Text.Json.JsonElement.Parse("{}") } } };
         Assert.Equal(["local"], Offered(Claim, local, anywhere, remote));
     }
 }

@@ -10,8 +10,6 @@ static class NoEffectWarnings
         {
             "FlowSchema" or "PriorityLevelConfiguration" =>
                 "not enforced: requests are not prioritized or limited by it",
-            "CSIDriver" or "CSINode" or "CSIStorageCapacity" or "VolumeAttachment" or "VolumeAttributesClass" =>
-                "has no effect: CSI drivers are not supported",
             "DeviceClass" or "ResourceClaim" or "ResourceClaimTemplate" or "ResourceSlice" =>
                 "has no effect: dynamic resource allocation is not supported",
             "IPAddress" or "ServiceCIDR" => "has no effect: Service addresses are not allocated from it",

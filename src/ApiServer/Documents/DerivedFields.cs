@@ -20,6 +20,8 @@ static class DerivedFields
             At(json, "status").Remove("ready");
         if (resource is Job { Status.Terminating: not null } observed)
             AddToJob(observed.Spec, At(json, "status"));
+        if (resource is PersistentVolumeClaim)
+            AddDataSource(At(json, "spec"));
         switch (resource)
         {
             case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
@@ -67,6 +69,15 @@ static class DerivedFields
                     At(json, "status").TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
                 break;
         }
+    }
+
+    // Provisioners read the one, and volume populators the other.
+    static void AddDataSource(JsonObject spec)
+    {
+        if (spec["dataSource"] is { } source)
+            spec.TryAdd("dataSourceRef", source.DeepClone());
+        else if (spec["dataSourceRef"] is JsonObject reference && reference["namespace"] is null)
+            spec["dataSource"] = reference.DeepClone();
     }
 
     static void AddToJob(JobSpec spec, JsonObject status)

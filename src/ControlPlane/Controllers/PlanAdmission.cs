@@ -123,6 +123,7 @@ sealed class PlanAdmission(ClusterStore store, LeaderWriter writer, TimeProvider
         {
             Deployment => "replicaset-controller",
             ReplicationController => "replication-controller",
+            Model.Pods.Pod => "ephemeral-volume-controller",
             DaemonSet => "daemon-set-controller",
             _ => $"{workload.Kind.ToLowerInvariant()}-controller",
         };

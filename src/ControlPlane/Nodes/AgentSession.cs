@@ -66,6 +66,7 @@ sealed partial class AgentSession(
         )
         {
             KnowsRuntimeClasses = incoming.Current.Hello.KnowsRuntimeClasses,
+            KnowsExternalVolumes = incoming.Current.Hello.KnowsExternalVolumes,
         };
         var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try
@@ -170,6 +171,7 @@ sealed partial class AgentSession(
         await foreach (var (message, at) in _heard.Reader.ReadAllAsync(token))
         {
             if (message.Beat is { } beat) await TakeAsync(session, beat, at, token);
+            if (message.Beat?.Storage is { } storage) await TakeAsync(session, storage, token);
             if (message.Report is not { } report) continue;
             await Task.WhenAll(report.Pods.Chunk(PodsTogether).Select(together => TakeAsync(session, together, token)));
             await _outgoing.Writer.WriteAsync(new ServerMessage { Reported = new Reported { Sequence = report.Sequence } }, token);
@@ -241,7 +243,7 @@ sealed partial class AgentSession(
         {
             case Applied:
                 return true;
-            case NotFound or Conflict:
+            case NotFound or Conflict or AlreadyExists:
                 return false;
             case Fenced:
                 Superseded(session.Node, session.Epoch);

@@ -25,13 +25,17 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     /// <summary>False holds back new pods with a RuntimeClass until the agent is upgraded.</summary>
     public bool KnowsRuntimeClasses { get; init; }
 
+    /// <summary>Any other agent mounts no external volume, and may be unable to read what they need.</summary>
+    public bool KnowsExternalVolumes { get; init; }
+
     /// <summary>Now and after every change.</summary>
     public async Task FollowAsync(CancellationToken token)
     {
         while (true)
         {
             var (revision, references) = await TellAsync(token);
-            await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)), tokens.UntilRenewal, clock, token);
+            await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)
+                || StorageFeed.IsNews(node, references, change)), tokens.UntilRenewal, clock, token);
             await Task.Delay(Gathering, clock, token);
         }
     }
@@ -51,9 +55,11 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
             if (KnowsRuntimeClasses)
                 references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
+            List<Pod> mounting = KnowsExternalVolumes ? placed : [];
+            if (KnowsExternalVolumes) references.UnionWith(StorageFeed.References(state, node, mounting));
 
             // First, so that no pod begins without what it refers to.
-            var contents = ContentsOf(state, references);
+            var contents = ContentsOf(references.Select(state.Find).Concat(tokens.Storage.Tokens(state, mounting)));
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
             if (_pods.Next(state.Revision, tokens.AddTo(state, placed)) is { } pods)
@@ -87,10 +93,10 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
         pods.Select(pod => pod.Namespace).Distinct().SelectMany(name => state.In<NetworkPolicy>(NetworkPolicy.KindName, name)).Select(policy => policy.Metadata.Revision()).DefaultIfEmpty().Max();
 
     /// <summary>An agent gets no content but that of its own pods.</summary>
-    static Contents ContentsOf(ClusterState state, HashSet<ResourceKey> references)
+    static Contents ContentsOf(IEnumerable<Resource?> found)
     {
         var contents = new Contents();
-        contents.Contents_.AddRange(references.Select(state.Find).OfType<Resource>().OrderBy(each => each.Key.ToString(), StringComparer.Ordinal).Select(each => each.ToMessage()));
+        contents.Contents_.AddRange(found.OfType<Resource>().OrderBy(each => each.Key.ToString(), StringComparer.Ordinal).Select(each => each.ToMessage()));
         return contents;
     }
 }

@@ -19,11 +19,14 @@ sealed class PodTokens(ServiceAccountTokens issuer, TimeProvider clock)
 
     Dictionary<string, Issued> _issued = [];
 
+    /// <summary>Has the tokens that CSI drivers ask for.</summary>
+    public StorageFeed Storage { get; } = new(issuer, clock);
+
     /// <summary>Until the next token is due.</summary>
     public TimeSpan UntilRenewal =>
         TimeSpan.FromTicks(
             Math.Clamp(
-                _issued.Values.Select(each => each.Due - clock.GetUtcNow()).DefaultIfEmpty(MaxAge).Min().Ticks,
+                _issued.Values.Select(each => each.Due - clock.GetUtcNow()).Append(Storage.UntilRenewal).Min().Ticks,
                 Retry.Ticks,
                 MaxAge.Ticks
             )

@@ -66,6 +66,11 @@ sealed partial class SharedOptions
 
     readonly Option<string[]> _cniPlugins = new("--cni-bin-dir") { Description = "where CNI plugins are; may be given several times", DefaultValueFactory = _ => ["/opt/cni/bin", "/usr/lib/cni"] };
 
+    readonly Option<string?> _kubelet = new("--kubelet-dir")
+    {
+        Description = "where CSI drivers register and mount volumes, if their manifests do not say /var/lib/kubelet",
+    };
+
     readonly Option<bool> _drain = new(DrainOption) { Description = "have the node's pods replaced elsewhere before this process stops; without it they run on" };
 
     readonly Option<int> _drainTimeout = new(DrainTimeoutOption) { Description = "stop all the same after so many seconds", DefaultValueFactory = _ => 300 };
@@ -103,6 +108,7 @@ sealed partial class SharedOptions
 
         foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
+        command.Options.Add(_kubelet);
         _builds.AddTo(command);
     }
 
@@ -130,6 +136,7 @@ sealed partial class SharedOptions
             BuildCacheBytes = _builds.CacheBytes(parsed),
             BuildMemoryBytes = _builds.MemoryBytes(parsed),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
+            KubeletDirectory = parsed.GetValue(_kubelet) is { } kubelet ? Path.GetFullPath(kubelet) : null,
             CniConfigurations = parsed.GetValue(_cniConfigurations) is { } configurations ? Path.GetFullPath(configurations) : null,
             CniPlugins = [.. (parsed.GetValue(_cniPlugins) ?? []).Select(Path.GetFullPath)],
             DrainPatience = parsed.GetValue(_drain) ? Seconds(parsed.GetValue(_drainTimeout)) : null,

@@ -179,6 +179,7 @@ static partial class OrchdHost
         BuildCacheBytes = settings.BuildCacheBytes,
         BuildMemoryBytes = settings.BuildMemoryBytes,
         EvictionHard = settings.EvictionHard,
+        KubeletDirectory = settings.KubeletDirectory,
         CniConfigurations = settings.CniConfigurations,
         CniPlugins = settings.CniPlugins,
         CgroupRoot = settings.CgroupRoot,

@@ -90,6 +90,9 @@ sealed record ServerSettings
     /// <summary>Where the network configuration for CNI plugins is; null for the node's own pod network.</summary>
     public string? CniConfigurations { get; init; }
 
+    /// <summary>For CSI drivers; null for /var/lib/kubelet.</summary>
+    public string? KubeletDirectory { get; init; }
+
     /// <summary>Where CNI plugins are looked for.</summary>
     public IReadOnlyList<string> CniPlugins { get; init; } = [];
 

@@ -91,6 +91,7 @@ static class PodValidation
             findings.Require(mount.SubPath is null || mount.SubPathExpr is null, $"{path}.volumeMounts[{i}]", "has a subPath and a subPathExpr; keep one");
         }
 
+        ExternalVolumeValidation.Devices(findings, path, container, volumes);
         findings.Unique(container.VolumeMounts, mount => mount.MountPath, i => $"{path}.volumeMounts[{i}].mountPath");
         PodActionValidation.Lifecycle(findings, $"{path}.lifecycle", container.Lifecycle);
         if (container.TerminationMessagePath is { } message) InContainer(findings, $"{path}.terminationMessagePath", message);

@@ -12,7 +12,9 @@ static class VolumeValidation
     {
         Names.Label(findings, $"{path}.name", volume.Name);
         var sources = new object?[] { volume.EmptyDir, volume.HostPath, volume.ConfigMap, volume.Secret, volume.DownwardApi, volume.Projected, volume.PersistentVolumeClaim }.Count(each => each is not null);
+        sources += ExternalVolumeValidation.CountSources(volume);
         findings.Require(sources <= 1, path, "has more than one source; keep one");
+        ExternalVolumeValidation.Inline(findings, path, volume);
         if (volume.HostPath is { } relative && PodValidation.IsRelative(relative.Path)) findings.Supported(false, $"{path}.hostPath.path", "is not an absolute path, so no node starts the pod");
         else if (volume.HostPath is { } host) findings.Require(PodValidation.IsAbsolute(host.Path), $"{path}.hostPath.path", "must be an absolute path without ..");
         if (volume.EmptyDir is { } empty) findings.Supported(empty.Medium is null or "" or "Memory", $"{path}.emptyDir.medium", "is neither empty nor Memory, so no node starts the pod");
@@ -46,7 +48,7 @@ static class VolumeValidation
     {
         findings.Require(spec.AccessModes.Count > 0, $"{path}.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Resources.Requests.TryGetValue(ResourceNames.Storage, out var amount) && amount.Value > 0, $"{path}.resources.requests.storage", "says how much, such as 1Gi");
-        if (spec.IsBlock()) findings.Warnings.Add(($"{path}.volumeMode", "Block is not supported: its pods wait"));
+        ExternalVolumeValidation.Claim(findings, path, spec);
         if (spec.VolumeName is { } name) Names.Subdomain(findings, $"{path}.volumeName", name);
     }
 
@@ -55,7 +57,10 @@ static class VolumeValidation
         var spec = volume.Spec;
         findings.Require(spec.AccessModes.Count > 0, "spec.accessModes", "needs one, such as ReadWriteOnce");
         findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
-        findings.Require(spec.Local is null || spec.HostPath is null, "spec", "has more than one source; keep one");
+        var sources = ExternalVolumeValidation.CountSources(spec)
+            + new object?[] { spec.Local, spec.HostPath }.Count(each => each is not null);
+        findings.Require(sources <= 1, "spec", "has more than one source; keep one");
+        ExternalVolumeValidation.Persistent(findings, spec);
         if (spec.HostPath is { } host)
             findings.Require(PodValidation.IsAbsolute(host.Path), "spec.hostPath.path",
                 "must be an absolute path without ..");
@@ -70,9 +75,9 @@ static class VolumeValidation
 
         findings.Require(volume.IsStatic() || volume.HasOtherSource() || PersistentVolume.IsProvisioned(volume.Name),
             "spec", "needs a source, such as hostPath: {path: /mnt/disk1}");
-        if (!volume.IsUsable() && (spec.Local is null || spec.NodeAffinity?.Required is not null))
-            findings.Warnings.Add(("spec", "no claim is bound to this volume: only filesystems with hostPath, or with "
-                + $"local and {OneNode}, are supported"));
+        if (!volume.IsUsable() && !volume.IsExternal() && (spec.Local is null || spec.NodeAffinity?.Required is not null))
+            findings.Warnings.Add(("spec", "no claim is bound to this volume: only csi, nfs, iscsi, filesystems with hostPath, "
+                + $"and local with {OneNode}, are supported"));
         if (!volume.IsStatic() && spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Recycle)
             findings.Warnings.Add(("spec.persistentVolumeReclaimPolicy", "Recycle is deprecated, and taken as Retain"));
         if (volume.IsStatic() && spec.PersistentVolumeReclaimPolicy != ReclaimPolicy.Retain)
@@ -82,11 +87,8 @@ static class VolumeValidation
 
     public static void Class(Findings findings, StorageClass storageClass)
     {
-        findings.Require(storageClass.Provisioner.Length > 0, "provisioner", "is required; all volumes are directories of a node here, so any word will do, such as orchestrator/local");
+        findings.Require(storageClass.Provisioner.Length > 0, "provisioner", "is required: the name of a CSI driver, or orchestrator/local for directories of a node");
         findings.Require(storageClass.ReclaimPolicy != ReclaimPolicy.Recycle, "reclaimPolicy", "must be Retain or Delete");
-        if (storageClass.VolumeBindingMode == VolumeBindingMode.Immediate)
-            findings.Warnings.Add(("volumeBindingMode",
-                "Immediate holds for hostPath volumes only; other claims are bound when their first pod is scheduled"));
     }
 
     static void Projection(Findings findings, string path, VolumeProjection source)

@@ -33,8 +33,11 @@ public static class ServerFeatures
     /// <summary>Serves the cluster's registry, and keeps copies of its blobs.</summary>
     public const string ImageRegistry = "image-registry";
 
+    /// <summary>Binds and attaches CSI, NFS and block volumes, and never takes one for a directory.</summary>
+    public const string ExternalVolumes = "external-volumes";
+
     public static IReadOnlyList<string> Own { get; } =
-    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry];
+    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];

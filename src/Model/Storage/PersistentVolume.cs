@@ -35,9 +35,15 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     /// <summary>Whether its path is the operator's, so that the cluster never removes it.</summary>
     public bool IsStatic() => Spec.Local is not null || Spec.HostPath is not null;
 
-    /// <summary>Whether it is a path of a node. Other volumes are stored too, and are never bound.</summary>
+    /// <summary>Whether it is a path of a node. Of the others, only external ones are ever bound.</summary>
     public bool IsUsable() => !Spec.IsBlock() && (Spec.HostPath is not null
         || (NodeName() is not null && (Spec.Local is not null || (IsProvisioned(Name) && !HasOtherSource()))));
+
+    /// <summary>Whether it has an <see cref="ExternalSource"/>. The cluster never touches such a one's files.</summary>
+    public bool IsExternal() => ExternalSource.Of(Spec) is not null;
+
+    /// <summary>Whether several nodes may have it at once.</summary>
+    public bool IsShared() => Spec.AccessModes.Any(mode => mode is AccessMode.ReadWriteMany or AccessMode.ReadOnlyMany);
 
     /// <summary>Such as nfs or csi: of the fields that the spec does not declare, only sources are objects.</summary>
     public bool HasOtherSource() => Spec.OtherFields?.Any(field => field.Value.ValueKind == System.Text.Json.JsonValueKind.Object && field.Key[0] != '$') == true;
@@ -48,7 +54,8 @@ public sealed record PersistentVolume() : Resource<PersistentVolumeSpec, Persist
     public bool IsBoundTo(PersistentVolumeClaim claim) => Spec.ClaimRef is { Uid: { } uid } reference && uid == claim.Metadata.Uid && reference.Key == claim.Key;
 }
 
-[ExtensionFields(VolumeModes.Field)]
+[ExtensionFields(VolumeModes.Field, ExternalSource.CsiField, ExternalSource.NfsField, ExternalSource.IscsiField,
+    ExternalStorage.MountOptionsField, ExternalStorage.AttributesClassField)]
 public sealed record PersistentVolumeSpec : Extensible
 {
     public IReadOnlyDictionary<string, Quantity> Capacity { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
@@ -74,7 +81,7 @@ public sealed record PersistentVolumeSpec : Extensible
     public HostPathVolume? HostPath { get; init; }
 }
 
-/// <summary>The volumeMode of a volume or claim. Only Filesystem, the default, is supported.</summary>
+/// <summary>The volumeMode of a volume or claim. Only external volumes can be Block.</summary>
 public static class VolumeModes
 {
     public const string Field = "volumeMode";
@@ -83,8 +90,11 @@ public static class VolumeModes
 }
 
 /// <summary>A directory that the node has already, such as a disk's mount point. The cluster neither makes nor removes it.</summary>
+[ExtensionFields(FsTypeField)]
 public sealed record LocalVolume : Extensible
 {
+    public const string FsTypeField = "fsType";
+
     public required string Path { get; init; }
 }
 

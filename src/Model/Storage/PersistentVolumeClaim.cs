@@ -20,21 +20,27 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
 
     /// <summary>Whether a pod on a node uses it. Source: Kubernetes, "Storage Object in Use Protection".</summary>
     public bool IsInUse(State.ClusterState state) =>
-        state.In<Pod>(Pod.KindName, Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(Key));
+        state.In<Pod>(Pod.KindName, Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(this));
 
     /// <summary>The node that its volume is on; null as long as it is not bound.</summary>
     public string? NodeName() => Spec.VolumeName is null ? null : Metadata.Annotations.GetValueOrDefault(NodeAnnotation);
 
-    /// <summary>Whether the cluster gave it its volume. With a hostPath volume it may have no node.</summary>
+    /// <summary>Whether the cluster gave it its volume. A hostPath or external one may have no node.</summary>
     public bool IsBound() =>
         NodeName() is not null || (Spec.VolumeName is not null && Status.Phase != ClaimPhase.Pending);
 
-    /// <summary>Whether pods on several nodes may use it. Only a hostPath volume can offer that.</summary>
+    /// <summary>Whether pods on several nodes may use it. A directory of one node can't offer that.</summary>
     public bool IsShared() => Spec.AccessModes.Any(mode => mode is AccessMode.ReadWriteMany or AccessMode.ReadOnlyMany);
 
     /// <summary>This claim on the volume that <paramref name="live"/> has, and on its node; on none if that has none.</summary>
     public PersistentVolumeClaim WithVolumeOf(PersistentVolumeClaim live) =>
-        live.IsBound() ? On(live.Spec.VolumeName, live.NodeName()) : Unbound();
+        live.IsBound() ? On(live.Spec.VolumeName, live.NodeName())
+        : SelectedNode() is { } node && node == live.SelectedNode() ? this
+        : Unbound();
+
+    /// <summary>The node that an external provisioner is asked to create its volume for.</summary>
+    public string? SelectedNode() =>
+        Spec.VolumeName is null ? Metadata.Annotations.GetValueOrDefault(NodeAnnotation) : null;
 
     /// <summary>This claim as anybody may ask for it: it may name a volume, but only the cluster says that it has it.</summary>
     public PersistentVolumeClaim Unbound() => On(Spec.VolumeName, null);
@@ -50,7 +56,8 @@ public sealed record PersistentVolumeClaim() : Resource<PersistentVolumeClaimSpe
     }
 }
 
-[ExtensionFields(VolumeModes.Field)]
+[ExtensionFields(VolumeModes.Field, ExternalStorage.DataSourceField, ExternalStorage.DataSourceRefField,
+    ExternalStorage.AttributesClassField)]
 public sealed record PersistentVolumeClaimSpec : Extensible
 {
     public IReadOnlyList<AccessMode> AccessModes { get; init => field = value ?? []; } = [];

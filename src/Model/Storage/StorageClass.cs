@@ -6,9 +6,9 @@ using Orchestrator.Model.Schema;
 namespace Orchestrator.Model.Storage;
 
 /// <summary>
-/// What becomes of the volumes of claims that name it. They are provisioned as directories of the first pod's node. Source: Kubernetes storage.k8s.io/v1 StorageClass.
+/// What becomes of the volumes of claims that name it. They are directories of the first pod's node, unless the class is external. Source: Kubernetes storage.k8s.io/v1 StorageClass.
 /// </summary>
-[ExtensionFields(TopologiesField)]
+[ExtensionFields(TopologiesField, ExpansionField, ParametersField, ExternalStorage.MountOptionsField)]
 public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
 {
     public const string KindName = "StorageClass";
@@ -16,7 +16,9 @@ public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
     /// <summary>The provisioner of a class whose claims wait for volumes that are there.</summary>
     public const string NoProvisioner = "kubernetes.io/no-provisioner";
 
-    const string TopologiesField = "allowedTopologies";
+    public const string ParametersField = "parameters";
+
+    const string TopologiesField = "allowedTopologies", ExpansionField = "allowVolumeExpansion";
 
     /// <summary>Who makes the volumes, by its own word: the node for all but <see cref="NoProvisioner"/>.</summary>
     [JsonPropertyOrder(1)]
@@ -27,7 +29,7 @@ public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
     [Default("\"Delete\"")]
     public ReclaimPolicy ReclaimPolicy { get; init; } = ReclaimPolicy.Delete;
 
-    /// <summary>Always WaitForFirstConsumer here: only then is it known on which node a directory is needed.</summary>
+    /// <summary>A directory always waits for its first pod: only then is its node known.</summary>
     [JsonPropertyOrder(3)]
     [Default("\"WaitForFirstConsumer\"")]
     public VolumeBindingMode VolumeBindingMode { get; init; } = VolumeBindingMode.WaitForFirstConsumer;
@@ -35,6 +37,10 @@ public sealed record StorageClass() : Resource("storage.k8s.io/v1", KindName)
     public bool IsDefault() =>
         Metadata.Annotations.GetValueOrDefault("storageclass.kubernetes.io/is-default-class") == "true"
         || Metadata.Annotations.GetValueOrDefault("storageclass.beta.kubernetes.io/is-default-class") == "true";
+
+    public bool AllowsExpansion() => FieldView.Of(this, ExpansionField).Flag == true;
+
+    public IReadOnlyDictionary<string, string> Parameters() => FieldView.Of(this, ParametersField).Map;
 
     /// <summary>Whether it allows volumes on some nodes only.</summary>
     public bool HasTopologies() => this.ExtensionItems(TopologiesField).Any();

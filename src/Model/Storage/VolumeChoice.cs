@@ -10,8 +10,8 @@ public static class VolumeChoice
     /// <summary>For a claim that names none: those that are reserved for it, or else the free ones of its class; the smallest first.</summary>
     public static IReadOnlyList<PersistentVolume> Offered(ClusterState state, PersistentVolumeClaim claim)
     {
-        if (claim.Spec.IsBlock()) return [];
-        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && volume.IsUsable() && Fits(volume, claim))
+        if (ProvisionedFor(state, claim) is { } provisioned) return [provisioned];
+        var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && IsSupported(volume) && Fits(volume, claim))
             .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
         if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
         return fitting.FindAll(volume => volume.Spec.ClaimRef is null && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
@@ -22,7 +22,8 @@ public static class VolumeChoice
     /// <summary>Whether a directory is made for a claim that is offered none.</summary>
     public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
         claim.Spec.Selector is null && !claim.Spec.IsBlock()
-        && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner;
+        && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner
+        && ExternalStorage.ExternalClassOf(state, claim) is null;
 
     /// <summary>A new claim without a class gets the newest one that is marked as the default.</summary>
     public static PersistentVolumeClaim WithDefaultClass(ClusterState state, PersistentVolumeClaim claim) =>
@@ -43,9 +44,11 @@ public static class VolumeChoice
     public static string? Refusal(ClusterState state, PersistentVolumeClaim claim, string name)
     {
         if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"there is no volume {name}";
-        if (!volume.IsUsable()) return $"volume {name} is neither a hostPath volume nor a local volume of one node";
+        if (!IsSupported(volume))
+            return $"volume {name} is no hostPath, csi, nfs or iscsi volume, nor a local volume of one node";
         if (volume.IsBoundTo(claim)) return null;
-        if (claim.Spec.IsBlock()) return "volumeMode Block is not supported";
+        if (claim.Spec.IsBlock() != volume.Spec.IsBlock()) return $"volume {name} has another volumeMode";
+        if (!HasAttributesOf(volume, claim)) return $"volume {name} has another volumeAttributesClassName";
         return volume.Spec.ClaimRef switch
         {
             { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
@@ -64,7 +67,22 @@ public static class VolumeChoice
     public static bool IsReclaimed(PersistentVolume volume) => !volume.IsStatic()
         && volume.Spec is { ClaimRef.Uid: not null, PersistentVolumeReclaimPolicy: ReclaimPolicy.Delete };
 
+    static bool IsSupported(PersistentVolume volume) => volume.IsUsable() || volume.IsExternal();
+
+    // An external provisioner writes the claim's uid into the volume that it creates.
+    static PersistentVolume? ProvisionedFor(ClusterState state, PersistentVolumeClaim claim) =>
+        state.All<PersistentVolume>(PersistentVolume.KindName)
+            .FirstOrDefault(volume => volume.IsBoundTo(claim) && !volume.IsBeingDeleted() && IsSupported(volume));
+
+    static bool HasAttributesOf(PersistentVolume volume, PersistentVolumeClaim claim) => !volume.IsExternal()
+        || volume.Spec.ExtensionText(ExternalStorage.AttributesClassField)
+            == claim.Spec.ExtensionText(ExternalStorage.AttributesClassField);
+
+    static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) =>
+        claim.Spec.IsBlock() == volume.Spec.IsBlock() && HasAttributesOf(volume, claim) && IsEnough(volume, claim);
+
     // A directory that the cluster has made is as large as its disk, whatever its first claim asked for.
-    static bool Fits(PersistentVolume volume, PersistentVolumeClaim claim) => !volume.IsStatic()
+    static bool IsEnough(PersistentVolume volume, PersistentVolumeClaim claim) =>
+        !(volume.IsStatic() || volume.IsExternal())
         || (volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage) >= claim.Spec.Resources.Requests.GetValueOrDefault(ResourceNames.Storage) && claim.Spec.AccessModes.All(volume.Spec.AccessModes.Contains));
 }

@@ -17,6 +17,8 @@ sealed record ContainerPlace
     public required string CgroupsPath { get; init; }
     public required IReadOnlyList<ContainerMount> Mounts { get; init; }
 
+    public IReadOnlyList<ContainerDevice> Devices { get; init; } = [];
+
     /// <summary>Those of the pod's namespace.</summary>
     public IReadOnlyList<Model.Services.Service> Services { get; init; } = [];
 
@@ -75,6 +77,8 @@ static class OciConfig
     {
         var (environment, scope) = ContainerProcess.Environment(place);
         var privileged = place.Container.SecurityContext?.Privileged == true;
+        var linux = Linux(place, privileged);
+        ContainerDevice.AddTo(linux, place.Devices, user);
         JsonObject config = new()
         {
             ["ociVersion"] = Version,
@@ -108,7 +112,7 @@ static class OciConfig
                 ["orchestrator/pod"] = $"{place.Pod.Namespace}/{place.Pod.Name}",
                 ["orchestrator/container"] = place.Container.Name,
             },
-            ["linux"] = Linux(place, privileged),
+            ["linux"] = linux,
         };
         if (place.AppArmorProfile is { } profile)
             config["process"]?["apparmorProfile"] = profile;

@@ -14,15 +14,29 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
 {
     volatile IReadOnlyDictionary<ResourceKey, Resource> _contents = journal.LoadContents(onLoadProblem).ToDictionary(each => each.Key);
 
+    volatile bool _isCurrent;
+
+    /// <summary>Whether a server has sent them since the agent started.</summary>
+    public bool IsCurrent => _isCurrent;
+
     /// <summary>Takes what is told now, for all that was told before.</summary>
     /// <exception cref="IOException">It could not be kept; it holds for this agent all the same.</exception>
     public void Set(IReadOnlyList<Resource> contents)
     {
         _contents = contents.ToDictionary(each => each.Key);
+        _isCurrent = true;
         journal.SaveContents(contents);
     }
 
     public Resource? Find(ResourceKey key) => _contents.GetValueOrDefault(key);
+
+    public IEnumerable<Resource> All(string kind) => _contents.Values.Where(each => each.Key.Kind == kind);
+
+    /// <summary>The texts of a Secret that a volume names; none if it names none.</summary>
+    /// <exception cref="MissingContentException">It is not there.</exception>
+    public Dictionary<string, string> SecretOf(ResourceKey? named) => named is not { } key ? []
+        : (Find(key) as Secret ?? throw new MissingContentException($"secret {key.Namespace}/{key.Name} not found"))
+            .Content().ToDictionary(each => each.Key, each => System.Text.Encoding.UTF8.GetString(each.Value));
 
     /// <summary>The content of a ConfigMap or Secret by key, as a pod is to see it.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>

@@ -18,7 +18,8 @@ namespace Orchestrator.NodeAgent.Session;
 /// </summary>
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
-    Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences, TimeProvider time, ILogger log)
+    Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences,
+    Func<StorageReport?> storage, TimeProvider time, ILogger log)
 {
     const int BeatsPerMetrics = 5;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
@@ -72,6 +73,7 @@ sealed partial class ControlPlaneSession(
         var promise = fences.BeginSession();
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true };
+        hello.KnowsExternalVolumes = true;
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not welcome this node");
@@ -126,6 +128,7 @@ sealed partial class ControlPlaneSession(
                 Beat told = new() { Sequence = sequence, UnixMilliseconds = time.GetUtcNow().ToUnixTimeMilliseconds() };
                 told.Pressures.AddRange(pressure.Told);
                 told.DiskSummary = pressure.DiskSummary;
+                told.Storage = storage();
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);
                 if (sequence % BeatsPerMetrics == 1 && meter.Take(pods.All()) is { } metrics)
                     await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);

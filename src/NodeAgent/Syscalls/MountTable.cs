@@ -13,6 +13,10 @@ static class MountTable
     /// <summary>Whether something is mounted at a path, asked of the kernel alone: the table grows with every pod, and each pod asks several times.</summary>
     public static bool IsMountPoint(string path) => FileKinds.IsMountRoot(path);
 
+    /// <summary>The same, without a look at what is mounted there.</summary>
+    public static bool IsListed(string path) => Path.GetDirectoryName(path) is { } parent && Directory.Exists(parent)
+        && Points().Contains(Path.Combine(RealPath(parent), Path.GetFileName(path)));
+
     /// <summary>The mount points at or below a directory, deepest first: the order in which they come off.</summary>
     public static IReadOnlyList<string> Below(string directory)
     {

@@ -22,24 +22,27 @@ sealed class VolumeStore(string directory, string claims)
     readonly string _directory = PrivateDirectory.Make(directory);
     readonly string _claims = PrivateDirectory.Make(claims);
 
+    /// <summary>The volumes that are mounted before the pod is set up, outside of this directory.</summary>
+    public External.MountRecords? External { get; init; }
+
     /// <exception cref="IOException">A path of the node is not what the volume says it must be.</exception>
     /// <exception cref="MissingContentException">A ConfigMap or Secret, or a key of one, is not there.</exception>
     public void Make(PodContent content, string podUid)
     {
         var pod = content.Pod;
-        foreach (var volume in pod.Spec.Volumes)
+        foreach (var volume in pod.Spec.Volumes.Where(volume => External?.Find(podUid, volume.Name) is null))
         {
             var path = PathOf(podUid, volume.Name);
             if (volume.EmptyDir is { } empty)
                 MakeEmpty(path, empty, GroupOf(pod));
             else if (volume.HostPath is { } host)
                 HostPaths.Check(host, volume.Name);
-            else if (volume.PersistentVolumeClaim is { } claim)
+            else if (pod.ClaimOf(volume) is { } claim)
                 MakeClaimed(content, claim);
             else if (PodContent.IsIn(volume))
                 Show(content, volume, path);
             else
-                throw new NotSupportedException($"volume {volume.Name}: source {volume.OtherFields?.Keys.FirstOrDefault(name => !name.StartsWith('$')) ?? "(none)"} is not supported; use emptyDir, hostPath, configMap, secret, downwardAPI, projected or persistentVolumeClaim");
+                throw new NotSupportedException($"volume {volume.Name}: source {volume.OtherFields?.Keys.FirstOrDefault(name => !name.StartsWith('$')) ?? "(none)"} is not supported; use emptyDir, hostPath, configMap, secret, downwardAPI, projected, persistentVolumeClaim, ephemeral, csi, nfs or iscsi");
         }
     }
 
@@ -62,12 +65,17 @@ sealed class VolumeStore(string directory, string claims)
         {
             var volume = pod.Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name)
                 ?? throw new InvalidOperationException($"container {container.Name} mounts volume {mount.Name}, which the pod does not have");
-            var source = volume.PersistentVolumeClaim is { } claim ? Claimed(pod, content.Contents, claim).Path : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
+            var external = External?.Find(podUid, volume.Name);
+            if (external is { IsBlock: true })
+                throw new ContainerConfigException($"volume {volume.Name} is a block device; name it in volumeDevices");
+            var source = external is not null ? external.Target
+                : pod.ClaimOf(volume) is { } claim ? Claimed(pod, content.Contents, claim).Path : volume.HostPath?.Path ?? PathOf(podUid, volume.Name);
             var isContent = PodContent.IsIn(volume);
             if (mount.SubPath is { Length: > 0 } part)
             {
                 var place = Path.Combine(_directory, podUid, Parts, string.Create(CultureInfo.InvariantCulture, $"{container.Name}-{i}"));
-                source = SubPaths.Bind(source, part, place, WhenMissing(pod, volume));
+                source = SubPaths.Bind(source, part, place,
+                    external?.IsReadOnly == true ? MissingSubPath.Fail : WhenMissing(pod, volume));
             }
 
             var propagation = mount.MountPropagation ?? MountPropagation.None;
@@ -85,6 +93,7 @@ sealed class VolumeStore(string directory, string claims)
                     source,
                     Path.GetFullPath(mount.MountPath, "/"),
                     mount.ReadOnly || isContent || volume.PersistentVolumeClaim?.ReadOnly == true
+                        || external?.IsReadOnly == true
                 )
             {
                 Propagation = propagation,
@@ -106,10 +115,11 @@ sealed class VolumeStore(string directory, string claims)
             ? MissingSubPath.ShowEmpty
         : MissingSubPath.Fail;
 
-    /// <summary>The volumes of a pod's claims, but for hostPath ones, which are neither guarded nor measured.</summary>
+    /// <summary>The volumes of a pod's claims, but for hostPath and external ones, which are neither guarded nor measured.</summary>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
     public IReadOnlyList<ClaimedVolume> ClaimsOf(Pod pod, ContentStore contents) =>
-        [.. pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim).OfType<ClaimVolume>().Select(claim => Claimed(pod, contents, claim))
+        [.. pod.Spec.Volumes.Where(volume => External?.Find(pod.Metadata.Uid, volume.Name) is null)
+            .Select(pod.ClaimOf).OfType<ClaimVolume>().Select(claim => Claimed(pod, contents, claim))
             .Where(claimed => claimed.Volume?.Spec.HostPath is null)];
 
     /// <summary>Where a pod's own volumes are on the disk. Parts of claims and of the node are bound beside them, and are not the pod's.</summary>

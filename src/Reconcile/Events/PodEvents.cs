@@ -75,6 +75,7 @@ static class PodEvents
             SetUpFailure(pod) is { } failure
             && failure != SetUpFailure(before)
             && !failure.EndsWith("is not bound yet", StringComparison.Ordinal)
+            && !failure.EndsWith("is not attached yet", StringComparison.Ordinal)
         )
         {
             var isVolume = VolumeWords.Any(word => failure.Contains(word, StringComparison.Ordinal));

@@ -148,6 +148,7 @@ static class WorkloadEvents
     {
         if (
             before is { Spec.VolumeName: null }
+            && claim.NodeName() is not null
             && claim.Spec.VolumeName == PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid
         )
             yield return Occurrence.Normal(
@@ -156,6 +157,11 @@ static class WorkloadEvents
                 "ProvisioningSucceeded",
                 $"Provisioned volume {claim.Spec.VolumeName} on node {claim.NodeName()}"
             );
+        const string asked = Csi.ExternalClaims.ProvisionerAnnotation;
+        if (before?.Metadata.Annotations.ContainsKey(asked) == false
+            && claim.Metadata.Annotations.TryGetValue(asked, out var provisioner))
+            yield return Occurrence.Normal(claim, "persistentvolume-controller", "ExternalProvisioning",
+                $"Waiting for the external provisioner {provisioner} to create a volume");
     }
 
     static IEnumerable<Occurrence> OfEndpoints(Unstructured endpoints, string author)

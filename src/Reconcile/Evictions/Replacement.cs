@@ -11,7 +11,8 @@ static class Replacement
 {
     /// <summary>False where the two can't be side by side: a Deployment that recreates its pods forbids it, and a volume that is on the pod's node has no other place for them.</summary>
     public static bool ComesFirst(ClusterState state, ReplicaOwner set, Pod pod) => !IsRecreated(state, set.Resource)
-        && !pod.Spec.Claims(pod.Namespace).Any(key => state.Find(key) is PersistentVolumeClaim claim && claim.NodeName() is not null);
+        && !pod.Claims().Any(key => state.Find(key) is PersistentVolumeClaim claim
+            && (claim.NodeName() is not null || (claim.IsBound() && !claim.IsShared())));
 
     /// <summary>Whether the scheduler has looked for a place for a new pod of the set, and sees none coming.</summary>
     public static bool FindsNoNode(ClusterState state, Resource set) => state.ControlledBy<Pod>(Pod.KindName, set)

@@ -28,8 +28,11 @@ public static class Fencing
 {
     public static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
 
-    /// <summary>Every persistent volume is local to one node.</summary>
-    public static bool IsPinned(Pod pod) => pod.Spec.Claims(pod.Namespace).Any();
+    /// <summary>A claim ties it to its node, unless the agent there has said otherwise. So does an iSCSI LUN.</summary>
+    public static bool IsPinned(Pod pod) =>
+        pod.Spec.Volumes.Any(volume =>
+            (volume.PersistentVolumeClaim is not null && !pod.Status.MovableVolumes)
+            || Model.Storage.ExternalSource.Of(volume, "") is Model.Storage.IscsiSource);
 
     /// <summary>Whether the pod would go to another node when its own is lost.</summary>
     public static bool CanMove(Pod pod) =>

@@ -78,8 +78,8 @@ public static class ClaimReconciler
     static string? NodeOf(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
         volume.NodeName() ?? (claim.IsShared() ? null : claim.NodeName() ?? FirstUser(state, claim)?.Spec.NodeName);
 
-    static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
-        .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))
+    internal static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
+        .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim))
         .OrderBy(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).FirstOrDefault();
 
     static Plan Observed(PersistentVolumeClaim claim, PersistentVolumeClaimStatus status, string because) =>
@@ -96,7 +96,8 @@ public static class ClaimReconciler
             Capacity = claim.Spec.Resources.Requests,
             AccessModes = claim.Spec.AccessModes,
             StorageClassName = claim.Spec.StorageClassName,
-            PersistentVolumeReclaimPolicy = VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy ?? ReclaimPolicy.Retain,
+            PersistentVolumeReclaimPolicy = VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy
+                ?? (claim.Metadata.Controller()?.Kind == Pod.KindName ? ReclaimPolicy.Delete : ReclaimPolicy.Retain),
             ClaimRef = ReferenceTo(claim),
             NodeAffinity = new VolumeNodeAffinity
             {

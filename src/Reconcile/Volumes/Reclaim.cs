@@ -30,7 +30,7 @@ public static class Reclaim
     /// <param name="claim">The claim that is gone.</param>
     /// <param name="next">When the claim was made that has its name now; null when there is none.</param>
     public static bool Uses(Pod pod, ResourceKey claim, DateTimeOffset? next) =>
-        pod.Namespace == claim.Namespace && pod.Spec.Claims(pod.Namespace).Contains(claim) && (next is null || pod.Metadata.CreationTimestamp <= next);
+        pod.Namespace == claim.Namespace && pod.Claims().Contains(claim) && (next is null || pod.Metadata.CreationTimestamp <= next);
 
     static bool IsUsed(ClusterState state, PersistentVolume volume)
     {

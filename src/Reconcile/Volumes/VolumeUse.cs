@@ -64,6 +64,6 @@ public static class VolumeUse
     static bool HasMounted(Pod pod, PersistentVolumeClaim claim) =>
         pod.Status.PodIp is not null
         && pod.Spec.NodeName == claim.NodeName()
-        && pod.Spec.Claims(pod.Namespace).Contains(claim.Key)
+        && pod.Claims().Contains(claim.Key)
         && (!pod.IsTerminal() || pod.Metadata.CreationTimestamp >= claim.Metadata.CreationTimestamp);
 }

@@ -18,6 +18,7 @@ sealed class VolumePlaces(ClusterState state)
     readonly Dictionary<ResourceKey, List<(string Pod, string Node)>> _users = []; // the first one first
     readonly Dictionary<ResourceKey, string> _promised = []; // the free volumes that claims are about to get
     readonly Dictionary<ResourceKey, IReadOnlyList<PersistentVolume>> _offered = [];
+    readonly ExternalPlaces _external = new(state);
 
     /// <summary>Null when every node will do.</summary>
     public VolumeReach? ReachOf(Pod pod) => pod.Spec.Volumes.Count == 0 ? null : Reach(pod);
@@ -28,6 +29,7 @@ sealed class VolumePlaces(ClusterState state)
         {
             if (!_users.TryGetValue(key, out var users)) _users[key] = users = [];
             users.Add((pod.Name, node));
+            _external.Take(key, node);
             if (users.Count == 1) Promise(key, node);
         }
     }
@@ -35,7 +37,10 @@ sealed class VolumePlaces(ClusterState state)
     public void Release(Pod pod, string node)
     {
         foreach (var key in ClaimsOf(pod))
+        {
+            _external.Release(key, node);
             if (_users.TryGetValue(key, out var users) && users.Remove((pod.Name, node)) && users.Count == 0) _promised.Remove(key);
+        }
     }
 
     VolumeReach? Reach(Pod pod)
@@ -43,32 +48,63 @@ sealed class VolumePlaces(ClusterState state)
         HashSet<string> places = [];
         List<PersistentVolumeClaim> choosing = [];
         List<Func<Node, bool>> allowed = [];
+        var explained = _external.Rules(pod).ToList();
         foreach (var key in ClaimsOf(pod))
         {
             if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"there is no claim {key.Name}");
+            if (!pod.Uses(claim)) return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
             var users = _users.GetValueOrDefault(key) ?? [];
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
             var named = NamedBy(claim);
+            if (named?.IsExternal() == true)
+            {
+                // Beside a pod that has it attached, unless that one is leaving.
+                if (!claim.IsShared() && users.Find(user => Stays(key, user.Pod)).Node is { } beside) places.Add(beside);
+                allowed.Add(named.IsOn);
+                continue;
+            }
+
+            var provider = claim.Spec.VolumeName is null ? ExternalStorage.ExternalClassOf(state, claim) : null;
+            if (claim.Spec.VolumeName is null && BindsFirst(claim, provider))
+                return new([], $"claim {key.Name} waits for its volume from {provider?.Provisioner ?? "those that are free"}");
             var isShared = claim.IsShared() && named is { Spec.HostPath: not null };
             var first = isShared ? null : users.FirstOrDefault().Node;
-            if ((claim.NodeName() ?? named?.NodeName() ?? first) is { } place) places.Add(place);
+            if ((claim.NodeName() ?? named?.NodeName() ?? first ?? Selected(claim)) is { } place) places.Add(place);
             else if (named is not null) allowed.Add(named.IsOn);
             else if (Free(claim).Any()) choosing.Add(claim);
+            else if (provider is not null) explained.Add((_external.CanProvision(claim, provider),
+                $"class {provider.Name} has no room for claim {key.Name} on a node that its topology allows"));
             else if (!VolumeChoice.CanBeProvisioned(state, claim)) return new([], $"claim {key.Name} waits for a free PersistentVolume that fits it");
             else if (VolumeChoice.ClassOf(state, claim) is { } its && its.HasTopologies()) allowed.Add(its.Allows);
         }
 
-        if (places.Count == 0 && choosing.Count == 0 && allowed.Count == 0) return null;
-        if (places.Count == 1 && choosing.Count == 0 && allowed.Count == 0) return new([.. places]);
-        List<string> nodes = places.Count > 1 ? [] :
+        var isSimple = choosing.Count == 0 && allowed.Count == 0 && explained.Count == 0;
+        if (places.Count == 0 && isSimple) return null;
+        if (places.Count == 1 && isSimple) return new([.. places]);
+        List<Node> nodes = places.Count > 1 ? [] :
         [
             .. from node in state.All<Node>(Node.KindName)
                where places.Count == 0 || places.Contains(node.Name)
                where allowed.TrueForAll(allows => allows(node)) && HasOneForEach(node, choosing)
-               select node.Name,
+               select node,
         ];
-        return new(nodes, nodes.Count == 0 ? "no one node has volumes for all its claims" : null);
+        if (nodes.Count == 0) return new([], "no one node has volumes for all its claims");
+        foreach (var (allows, otherwise) in explained)
+            if ((nodes = [.. nodes.Where(allows)]).Count == 0) return new([], otherwise);
+        return new([.. nodes.Select(node => node.Name)]);
     }
+
+    bool Stays(ResourceKey claim, string pod) =>
+        state.Find<Pod>(Pod.KindName, claim.Namespace, pod)?.IsBeingDeleted() != true;
+
+    /// <summary>Whether it gets an external volume without a pod, which then goes by that volume's affinity.</summary>
+    bool BindsFirst(PersistentVolumeClaim claim, StorageClass? provider) =>
+        VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer
+        && (Free(claim).FirstOrDefault()?.IsExternal() ?? provider is not null);
+
+    /// <summary>Its volume may be created there just now.</summary>
+    string? Selected(PersistentVolumeClaim claim) =>
+        claim.SelectedNode() is { } name && state.Find<Node>(Node.KindName, "", name)?.Serves() == true ? name : null;
 
     /// <param name="other">Another pod that uses the claim, if there is one.</param>
     string? Obstacle(PersistentVolumeClaim claim, string? other)
@@ -108,5 +144,5 @@ sealed class VolumePlaces(ClusterState state)
     }
 
     /// <summary>Most pods have no volumes, and nothing should be made for them.</summary>
-    static IEnumerable<ResourceKey> ClaimsOf(Pod pod) => pod.Spec.Volumes.Count == 0 ? [] : pod.Spec.Claims(pod.Namespace);
+    static IEnumerable<ResourceKey> ClaimsOf(Pod pod) => pod.Spec.Volumes.Count == 0 ? [] : pod.Claims();
 }

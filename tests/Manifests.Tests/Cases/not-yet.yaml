@@ -18,4 +18,4 @@ spec:
     - name: web
       image: web:1
       resizePolicy: [{resourceName: cpu, restartPolicy: NotRequired}]
-      volumeDevices: [{name: disk, devicePath: /dev/xvda}]
+      securityContext: {windowsOptions: {runAsUserName: web}}

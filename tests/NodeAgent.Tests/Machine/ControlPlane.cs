@@ -33,7 +33,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     Channel<ServerMessage>? _session;
     long _epoch;
     long _callNumber;
-    int _withdrawalsAsked;
+    int _withdrawalsAsked, _beats;
 
     ControlPlane(WebApplication app, Peers peers) => (_app, _peers) = (app, peers);
 
@@ -43,6 +43,16 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
 
     /// <summary>What the node last said that it is short of.</summary>
     public IReadOnlyList<string> Pressures { get; private set; } = [];
+
+    /// <summary>What the node last said of its drivers and volumes.</summary>
+    public StorageReport? Storage { get; private set; }
+
+    /// <summary>Completes when a heartbeat has come that was sent after now.</summary>
+    public Task NextBeatAsync()
+    {
+        var later = Volatile.Read(ref _beats) + 2;
+        return Eventually.HoldsAsync(() => Volatile.Read(ref _beats) >= later, "a heartbeat");
+    }
 
     /// <summary>False renews no leases.</summary>
     public bool AnswersBeats { get; set; } = true;
@@ -192,7 +202,11 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         if (message.Hello is { } hello)
             LastHello = hello;
         if (message.Beat is { } told)
-            Pressures = [.. told.Pressures];
+        {
+            (Pressures, Storage) = ([.. told.Pressures], told.Storage);
+            Interlocked.Increment(ref _beats);
+        }
+
         if (message.Beat is { } beat && AnswersBeats)
             outgoing.Writer.TryWrite(new ServerMessage { Beat = beat });
         if (message.Report is not { } report)

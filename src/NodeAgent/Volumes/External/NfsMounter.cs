@@ -1,0 +1,45 @@
+using Orchestrator.Model.Storage;
+
+namespace Orchestrator.NodeAgent.Volumes.External;
+
+/// <summary>Mounts an NFS export for each pod, with the host's mount.nfs(8).</summary>
+sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
+{
+    static readonly string[] Helpers = ["/sbin/mount.nfs", "/usr/sbin/mount.nfs"];
+
+    public MountRecord Plan(PodVolume volume, MountRecord record) =>
+        volume.IsBlock
+            ? throw new IOException("an nfs volume is no block device")
+            : record with
+            {
+                Target = MountPoints.TargetOf(options, volume),
+            };
+
+    public async Task<MountRecord> MountAsync(PodVolume volume, MountRecord record, CancellationToken cancel)
+    {
+        if (!Helpers.Any(File.Exists))
+            throw new IOException("the node has no mount.nfs; install the package nfs-common or nfs-utils");
+        var source = (NfsSource)volume.Source;
+        var server =
+            source.Server.Contains(':', StringComparison.Ordinal) && source.Server[0] != '['
+                ? $"[{source.Server}]"
+                : source.Server;
+
+        // The pod's own retries show the error. With "bg" it would start on the bare mount point.
+        var flags = volume.MountOptions.Prepend("retry=0").Append("fg").Concat(volume.IsReadOnly ? ["ro"] : []);
+        await MountPoints.MountAsync(options, "nfs", $"{server}:{source.Path}", record, flags, cancel);
+        return MountPoints.IsMounted(record.Target) ? record : throw new IOException("mount has mounted nothing");
+    }
+
+    // Lazily, and without a look at the path, so that a pod can be deleted while its server is down.
+    public async Task UnmountAsync(MountRecord record, bool isLast, CancellationToken cancel)
+    {
+        if (MountPoints.IsMounted(record.Target))
+            await MountPoints.RunAsync(
+                options,
+                ["umount", "--lazy", "--no-canonicalize", "--internal-only", record.Target],
+                cancel
+            );
+        MountPoints.Remove(record.Target, parents: 1);
+    }
+}

@@ -1,0 +1,194 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Csi;
+using Orchestrator.NodeAgent.Pods;
+
+namespace Orchestrator.NodeAgent.Volumes.External;
+
+/// <summary>
+/// Looks after mounted volumes: grows them, republishes them, and unmounts those whose pod a power cut has undone. Makes
+/// the storage report of each heartbeat.
+/// </summary>
+sealed partial class VolumeUpkeep(
+    string node,
+    ExternalVolumes volumes,
+    PluginRegistry plugins,
+    CsiMounter csi,
+    ContentStore contents,
+    TimeProvider time,
+    ILogger log
+)
+{
+    static readonly TimeSpan Period = TimeSpan.FromSeconds(1),
+        Retry = TimeSpan.FromSeconds(15),
+        RepublishEvery = TimeSpan.FromMinutes(1);
+
+    readonly ConcurrentDictionary<string, ExpandedClaim> _expanded = [];
+
+    /// <summary>For each record. A driver that hangs holds up no other volume.</summary>
+    readonly Dictionary<string, Upkeep> _work = [];
+
+    /// <summary>Null until the node's drivers are known.</summary>
+    public StorageReport? Report() =>
+        plugins.Plugins is { } registered
+            ? new StorageReport
+            {
+                Drivers =
+                {
+                    registered.Select(plugin => new RegisteredDriver
+                    {
+                        Name = plugin.Name,
+                        NodeId = plugin.Info.NodeId,
+                        MaxVolumes = plugin.Info.MaxVolumesPerNode,
+                        Topology = { plugin.Info.AccessibleTopology?.Segments ?? [] },
+                    }),
+                },
+                Released = { volumes.Released(node) },
+                Expanded = { _expanded.Values },
+            }
+            : null;
+
+    /// <param name="isStanding">Whether a pod's namespaces exist, so that containers may run.</param>
+    public async Task RunAsync(AgentPods pods, Func<string, bool> isStanding, CancellationToken cancel)
+    {
+        foreach (var problem in volumes.Records.Unreadable)
+            LogUnreadable(log, problem);
+        using PeriodicTimer timer = new(Period, time);
+        try
+        {
+            while (await timer.WaitForNextTickAsync(cancel))
+            {
+                var all = volumes.Records.All.ToDictionary(record => record.Id);
+                foreach (
+                    var id in _work
+                        .Where(each => each.Value.Running.IsCompleted)
+                        .Select(each => each.Key)
+                        .Except(all.Keys)
+                        .ToList()
+                )
+                {
+                    _work.Remove(id);
+                    _expanded.TryRemove(id, out _);
+                }
+
+                foreach (var record in all.Values)
+                {
+                    if (!_work.TryGetValue(record.Id, out var work))
+                        _work[record.Id] = work = new Upkeep { Published = time.GetTimestamp() };
+                    if (work.Running.IsCompleted)
+                        work.Running = TryAsync(
+                            record,
+                            work,
+                            () => PodOf(record),
+                            () => isStanding(record.PodUid),
+                            cancel
+                        );
+                }
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(_work.Values.Select(each => each.Running))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Pod? PodOf(MountRecord record) => pods.All().FirstOrDefault(runner => runner.Uid == record.PodUid)?.Pod;
+    }
+
+    async Task TryAsync(
+        MountRecord record,
+        Upkeep work,
+        Func<Pod?> pod,
+        Func<bool> isStanding,
+        CancellationToken cancel
+    )
+    {
+        try
+        {
+            if (pod() is not { } user)
+                await volumes.UnmountAsync(record, () => pod() is null && !isStanding(), cancel);
+            else if (
+                record is { Kind: MountKind.Csi, IsReady: true }
+                && PodVolume.Of(user, contents).FirstOrDefault(each => each.Names[0] == record.Names[0]) is { } volume
+            )
+            {
+                await RepublishAsync(volume, record, work, cancel);
+                await ExpandAsync(volume, record, cancel);
+            }
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            LogFailed(log, record.Names[0], record.PodUid, e.Message);
+            await Task.Delay(Retry, time, cancel);
+        }
+    }
+
+    async Task RepublishAsync(PodVolume volume, MountRecord record, Upkeep work, CancellationToken cancel)
+    {
+        var driver = new CsiDriver(contents.Find(CsiDriver.KeyOf(record.Driver)));
+        if (!driver.RequiresRepublish || time.GetElapsedTime(work.Published) < RepublishEvery)
+            return;
+        await volumes.WhileMountedAsync(record, () => csi.RepublishAsync(volume, record, cancel), cancel);
+        work.Published = time.GetTimestamp();
+    }
+
+    async Task ExpandAsync(PodVolume volume, MountRecord record, CancellationToken cancel)
+    {
+        if (
+            volume is not { Claim: { } claim, Volume: { } bound, IsReadOnly: false }
+            || !ExternalStorage.AwaitsNodeExpansion(claim, bound)
+        )
+        {
+            _expanded.TryRemove(record.Id, out _);
+            return;
+        }
+
+        ExpandedClaim outcome = new()
+        {
+            Namespace = claim.Namespace,
+            Name = claim.Name,
+            Uid = claim.Metadata.Uid,
+            Bytes = ExternalStorage.SizeOf(bound.Spec.Capacity).Units,
+        };
+        if (_expanded.Values.Contains(outcome))
+            return;
+        try
+        {
+            if (
+                await volumes.WhileMountedAsync(
+                    record,
+                    () => csi.ExpandAsync(volume, record, outcome.Bytes, cancel),
+                    cancel
+                )
+            )
+                _expanded[record.Id] = outcome;
+        }
+        catch (IOException e)
+        {
+            outcome.Error = e.Message;
+            _expanded[record.Id] = outcome;
+            throw;
+        }
+    }
+
+    [LoggerMessage(7310, LogLevel.Warning, "volume {Volume} of pod {Uid}: {Problem}; it is retried")]
+    private static partial void LogFailed(ILogger log, string volume, string uid, string problem);
+
+    [LoggerMessage(
+        7311,
+        LogLevel.Error,
+        "no volume is detached from this node until this mount record is repaired or removed and orchd restarts: {Problem}"
+    )]
+    private static partial void LogUnreadable(ILogger log, string problem);
+
+    sealed class Upkeep
+    {
+        public Task Running { get; set; } = Task.CompletedTask;
+
+        public long Published { get; set; }
+    }
+}

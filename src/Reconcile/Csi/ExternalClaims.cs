@@ -1,0 +1,146 @@
+using System.Globalization;
+using System.Text.Json;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes;
+
+namespace Orchestrator.Reconcile.Csi;
+
+/// <summary>
+/// Binds claims to external volumes, and hands those of an external class to its provisioner, by the annotations that
+/// upstream's external-provisioner waits for.
+/// </summary>
+public static class ExternalClaims
+{
+    public const string ProvisionerAnnotation = "volume.kubernetes.io/storage-provisioner";
+
+    const string BetaProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner";
+    const string BoundAnnotation = "pv.kubernetes.io/bind-completed";
+    const string SelectedAtAnnotation = "volume.orchestrator/selected-at";
+
+    /// <summary>A provisioner removes the selected node when it has no room there. It is asked again after this.</summary>
+    static readonly TimeSpan Retry = TimeSpan.FromSeconds(30);
+
+    /// <returns>Null for a claim that <see cref="ClaimReconciler"/> looks after.</returns>
+    public static Plan? Reconcile(ClusterState state, PersistentVolumeClaim claim, DateTimeOffset now)
+    {
+        if (claim.IsBeingDeleted())
+            return null;
+        if (claim.Spec.VolumeName is { } name)
+        {
+            return
+                state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is { } named
+                && named.IsExternal()
+                && VolumeChoice.Refusal(state, claim, name) is null
+                ? Bind(state, claim, named)
+                : null;
+        }
+
+        var offered = VolumeChoice.Offered(state, claim);
+        var provider = ExternalStorage.ExternalClassOf(state, claim);
+        if (provider is null && !offered.Any(volume => volume.IsExternal()))
+            return null;
+        var waits = VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode == VolumeBindingMode.WaitForFirstConsumer;
+        var node = ClaimReconciler.FirstUser(state, claim)?.Spec.NodeName is { } on
+            ? state.Find<Node>(Node.KindName, "", on)
+            : null;
+        if (waits && node is null)
+            return offered is [{ Spec.ClaimRef.Uid: not null } own] && own.IsExternal()
+                ? Bind(state, claim, own)
+                : Plan.Nothing;
+
+        var chosen = offered.FirstOrDefault(volume => node is null || volume.IsOn(node) || volume.IsBoundTo(claim));
+        if (chosen is not null)
+            return chosen.IsExternal() ? Bind(state, claim, chosen) : null;
+        return provider is null ? null : Provision(state, claim, provider, waits ? node?.Name : null, now);
+    }
+
+    static Plan Bind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
+    {
+        if (!IsEnabled(state) || (volume.IsBoundTo(claim) && claim is { Status.Phase: ClaimPhase.Bound }))
+            return Plan.Nothing;
+        var reference = new ClaimReference
+        {
+            Namespace = claim.Namespace,
+            Name = claim.Name,
+            Uid = claim.Metadata.Uid,
+        };
+        var status = claim.Status with { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity };
+        if (volume.Spec.OtherFields?.TryGetValue(ExternalStorage.AttributesClassField, out var attributes) == true)
+            status = status with { OtherFields = WithAttributesClass(status, attributes) };
+
+        // Without a node: an agent of an earlier release would take a volume named pvc-UID for a directory to create.
+        var bound = claim.On(volume.Name, null).Annotated((BoundAnnotation, "yes"), (SelectedAtAnnotation, null));
+        return new Plan(
+            [
+                volume.IsBoundTo(claim)
+                    ? new Expect(volume.Key, volume.Metadata.Revision())
+                    : new Update(volume with { Spec = volume.Spec with { ClaimRef = reference } }),
+                new Update(bound),
+                new UpdateStatus(claim with { Metadata = claim.Metadata.Unversioned(), Status = status }),
+            ],
+            $"gets {volume.Name}"
+        );
+    }
+
+    /// <param name="node">Null if the class binds at once.</param>
+    static Plan Provision(
+        ClusterState state,
+        PersistentVolumeClaim claim,
+        StorageClass provider,
+        string? node,
+        DateTimeOffset now
+    )
+    {
+        var notes = claim.Metadata.Annotations;
+        var isAsked = notes.GetValueOrDefault(ProvisionerAnnotation) == provider.Provisioner;
+        if (!IsEnabled(state) || (isAsked && claim.SelectedNode() == node))
+            return Plan.Nothing;
+        if (
+            claim.SelectedNode() is null
+            && DateTimeOffset.TryParse(
+                notes.GetValueOrDefault(SelectedAtAnnotation),
+                CultureInfo.InvariantCulture,
+                out var last
+            )
+            && last <= now
+            && now < last + Retry
+        )
+            return new Plan([], NextCheck: last + Retry);
+        var asked = claim.Annotated(
+            (ProvisionerAnnotation, provider.Provisioner),
+            (BetaProvisionerAnnotation, provider.Provisioner),
+            (PersistentVolumeClaim.NodeAnnotation, node),
+            (SelectedAtAnnotation, node is null ? null : now.ToString("u", CultureInfo.InvariantCulture))
+        );
+        return new Plan([new Update(asked)], $"asks {provider.Provisioner} for a volume");
+    }
+
+    /// <summary>A leader of an earlier release would call such a claim lost, and never detach its volume.</summary>
+    internal static bool IsEnabled(ClusterState state) => ServerFeatures.AllHave(state, ServerFeatures.ExternalVolumes);
+
+    /// <param name="changes">A null value removes the annotation.</param>
+    internal static Resource Annotated(this Resource resource, params (string Name, string? Value)[] changes)
+    {
+        var annotations = resource.Metadata.Annotations.ToDictionary();
+        foreach (var (name, value) in changes)
+        {
+            if (value is null)
+                annotations.Remove(name);
+            else
+                annotations[name] = value;
+        }
+
+        return resource with
+        {
+            Metadata = resource.Metadata with { Annotations = annotations },
+        };
+    }
+
+    static Dictionary<string, JsonElement> WithAttributesClass(Extensible status, JsonElement name) =>
+        new(status.OtherFields ?? []) { ["currentVolumeAttributesClassName"] = name };
+}
