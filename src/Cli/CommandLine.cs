@@ -18,7 +18,7 @@ static class CommandLine
 
     static RootCommand Create(SharedOptions shared)
     {
-        var root = new RootCommand("Talks to the cluster: applies manifests, shows and deletes objects, reads logs.")
+        var root = new RootCommand("Manage the cluster: apply manifests, inspect and delete objects, read logs.")
         {
             ApplyCommand.Create(shared),
             GetCommand.Create(shared),
@@ -66,6 +66,7 @@ static class CommandLine
             CompletionCommand.Create(),
         };
         shared.AddTo(root);
+        root.Options.OfType<HelpOption>().Single().Action = new HelpExamples();
         return root;
     }
 
@@ -77,8 +78,8 @@ static class CommandLine
         var parsed = Create(shared).Parse(ComposeLogs.Plain(DryRun.Plain(words)));
         Connection.KindDiscovery.Use(() => shared.Connect(parsed));
         if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
-        if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpAction().Invoke(parsed);
-        await Console.Error.WriteLineAsync($"error: {Explanation(parsed)}\nRun '{NameOf(parsed.CommandResult.Command)} --help' for what there is.");
+        if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpExamples().Invoke(parsed);
+        await Console.Error.WriteLineAsync($"error: {Explanation(parsed)}\nRun '{NameOf(parsed.CommandResult.Command)} --help' for usage.");
         return TellsDifferences(parsed) ? DiffStatus.Failed : 1;
     }
 
@@ -114,7 +115,7 @@ static class CommandLine
 
     static bool IsGroup(Command command) => command.Subcommands.Count > 0;
 
-    static string NameOf(Command command) => string.Join(' ', Line(command).Reverse().Select(each => each is RootCommand ? "orch" : each.Name));
+    public static string NameOf(Command command) => string.Join(' ', Line(command).Reverse().Select(each => each is RootCommand ? "orch" : each.Name));
 
     /// <summary>The command, its parent, and so on up to orch itself.</summary>
     static IEnumerable<Command> Line(Command command)

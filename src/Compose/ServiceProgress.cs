@@ -113,7 +113,7 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
         )
         {
             return pending.Reason != "SchedulingGated" ? Failing($"fits no node: {why}", 30)
-                : why?.Contains("is not there", StringComparison.Ordinal) == true ? Failing(why, 10)
+                : why?.Contains("does not exist", StringComparison.Ordinal) == true ? Failing(why, 10)
                 : new(why ?? "waits");
         }
 

@@ -85,12 +85,12 @@ sealed partial class LeaderLoops(
         }
     }
 
-    [LoggerMessage(EventIds.LeadershipGained, LogLevel.Information, "This server leads from revision {Epoch} on")]
+    [LoggerMessage(EventIds.LeadershipGained, LogLevel.Information, "This server is the leader from revision {Epoch}")]
     partial void Gained(long epoch);
 
-    [LoggerMessage(EventIds.LeadershipLost, LogLevel.Information, "This server no longer leads (since revision {Epoch})")]
+    [LoggerMessage(EventIds.LeadershipLost, LogLevel.Information, "This server lost the leadership it held since revision {Epoch}")]
     partial void Lost(long epoch);
 
-    [LoggerMessage(EventIds.LeaderLoopFailed, LogLevel.Error, "{Loop} failed, and begins anew")]
+    [LoggerMessage(EventIds.LeaderLoopFailed, LogLevel.Error, "{Loop} failed; restarting it")]
     partial void LoopFailed(Exception failure, string? loop);
 }

@@ -51,7 +51,7 @@ public sealed partial class ManifestReader
 
         // Among others, an empty file is normal: a chart's template that is turned off.
         foreach (var file in all.Count == 0 && reader._problems.Count == 0 ? files : [])
-            reader._problems.Add(new Problem(new Place(file.Name, 0, 0), "", "holds no object; a manifest starts with apiVersion and kind"));
+            reader._problems.Add(new Problem(new Place(file.Name, 0, 0), "", "contains no objects; a manifest starts with apiVersion and kind"));
 
         if (kinds is not null) reader.AddCustomKinds(all, () => kinds.Value);
         foreach (var document in all) reader.Document(document, "");
@@ -74,7 +74,7 @@ public sealed partial class ManifestReader
         }
 
         // A file may hold what is left out; a request is answered object by object, and would say nothing of it.
-        if (reader._objects.Count == 0 && reader._problems.Count == 0) reader._problems.Add(new Problem(new Place(name, 0, 0), "", "holds no object that has an effect here"));
+        if (reader._objects.Count == 0 && reader._problems.Count == 0) reader._problems.Add(new Problem(new Place(name, 0, 0), "", "contains no object that has an effect here"));
         return reader.Result();
     }
 
@@ -168,19 +168,19 @@ public sealed partial class ManifestReader
         var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();
         if (kind is null && KindNames.IsLeftOut(name.Text))
         {
-            _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), $"{name.Text} has no effect here; it is left out"));
+            _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), $"{name.Text} has no effect here; it is skipped"));
             return null;
         }
 
         if (kind is null || !KindNames.IsUserWritten(kind))
         {
-            _problems.Add(new Problem(name.Place, Field.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text, _registry) : $"{name.Text} is written by the cluster itself"));
+            _problems.Add(new Problem(name.Place, Field.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text, _registry) : $"{name.Text} is managed by the cluster"));
             return null;
         }
 
         if (kind.ApiVersion != version.Text && Kinds.Find(kind.ApiVersion, kind.Kind) is null && KindNames.WasLeftOut(name.Text))
         {
-            _warnings.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}; it is left out"));
+            _warnings.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}; it is skipped"));
             return null;
         }
 
@@ -196,7 +196,7 @@ public sealed partial class ManifestReader
             if (found is ScalarNode { Text.Length: > 0 } scalar) return scalar;
             _problems.Add(found is null or ScalarNode
                 ? new Problem(mapping.Place, Field.Below(path, field), "is required")
-                : new Problem(found.Place, Field.Below(path, field), $"expected a text, found {found.Described}"));
+                : new Problem(found.Place, Field.Below(path, field), $"expected a string, found {found.Described}"));
             return null;
         }
     }

@@ -142,12 +142,12 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
     [LoggerMessage(2408, LogLevel.Warning, "--run-dir {Directory} is not on a tmpfs, so the environment variables of running containers, Secrets included, are written to a disk")]
     private static partial void LogRunDirectoryOnDisk(ILogger log, string directory);
 
-    [LoggerMessage(152, LogLevel.Warning, "what other programs may have taken away of the pods' network can't be put back, and is tried again: {Problem}")]
+    [LoggerMessage(152, LogLevel.Warning, "failed to resync the pod network's rules; will retry: {Problem}")]
     private static partial void LogMending(ILogger log, string problem);
 
     [LoggerMessage(151, LogLevel.Warning, "{Problem}")]
     private static partial void LogUnfiltered(ILogger log, string problem);
 
-    [LoggerMessage(150, LogLevel.Error, "the pod network of before can't be restored: {Problem}")]
+    [LoggerMessage(150, LogLevel.Error, "failed to restore the pod network: {Problem}")]
     private static partial void LogRestore(ILogger log, string problem);
 }

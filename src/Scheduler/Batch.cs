@@ -29,7 +29,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
             var pod = pods[i];
             if (Fleet.ProfileNameOf(pod) is { Length: > 0 } profile && !Profiles.Names.Contains(profile))
             {
-                _decisions[i] = new Unplaced(pod, []) { Because = $"no profile is called {profile}; set schedulerName to {string.Join(" or ", Profiles.Names)}, or leave it out" };
+                _decisions[i] = new Unplaced(pod, []) { Because = $"unknown scheduler profile {profile}; set schedulerName to {string.Join(" or ", Profiles.Names)}, or omit it" };
                 continue;
             }
 
@@ -103,7 +103,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
         var running = _fleet.InOrder.SelectMany(_fleet.PodsOn).Count(each => each.Pod.Namespace == @namespace && each.Pod.Metadata.Labels.GetValueOrDefault(PodGroup.Label) == group && !members.Exists(i => _occupants[i] == each));
         if (least is null || running + members.Count < least)
         {
-            var because = least is null ? $"there is no pod group {group} in {@namespace}" : $"pod group {group} needs {least} pods and has {running + members.Count}";
+            var because = least is null ? $"pod group {group} not found in {@namespace}" : $"pod group {group} needs {least} pods and has {running + members.Count}";
             foreach (var i in members) _decisions[i] ??= new Unplaced(pods[i], []) { Because = because };
             return;
         }
@@ -121,7 +121,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
         foreach (var i in members)
         {
             TakeBack(i);
-            _decisions[i] = new Unplaced(pods[i], []) { Because = $"pod group {group} needs {least} pods and room is for {running + placed}: {why}" };
+            _decisions[i] = new Unplaced(pods[i], []) { Because = $"pod group {group} needs {least} pods and only {running + placed} fit: {why}" };
         }
     }
 
@@ -131,7 +131,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
         if (MakesWay(i) is { } nominated)
         {
             Put(i, nominated);
-            _decisions[i] = new Unplaced(pod, []) { Because = $"waits for pods that are being stopped on {_fleet.Nodes[nominated].Name}" };
+            _decisions[i] = new Unplaced(pod, []) { Because = $"waits for preempted pods to terminate on {_fleet.Nodes[nominated].Name}" };
             return;
         }
 
@@ -155,7 +155,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
         var own = Array.IndexOf(_occupants, victim);
         if (own < 0) return;
         _occupants[own] = null;
-        _decisions[own] = new Unplaced(pods[own], []) { Because = "made way for a pod of higher priority" };
+        _decisions[own] = new Unplaced(pods[own], []) { Because = "preempted by a pod of higher priority" };
         cluster.Quotas.Release(pods[own]);
         cluster.Shares.Release(pods[own], _shapes[own]);
     }

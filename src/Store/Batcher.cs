@@ -72,7 +72,7 @@ sealed class Batcher : IAsyncDisposable
         }
         catch (OperationCanceledException cause) when (token.IsCancellationRequested)
         {
-            throw new OutcomeUnknownException("no majority answered in time.", cause);
+            throw new OutcomeUnknownException("no quorum responded in time.", cause);
         }
     }
 

@@ -36,7 +36,7 @@ public sealed partial class ClusterStore
     /// <exception cref="NotLeaderException">This server does not lead.</exception>
     internal Task<long> ReadIndexHereAsync(CancellationToken token) => _barrierHere.NextAsync().WaitAsync(token);
 
-    string WhoLeads() => _log.Leader is { } leader ? $"it takes {leader} for the leader of term {_log.Term}" : $"it hears of none in term {_log.Term}";
+    string WhoLeads() => _log.Leader is { } leader ? $"it considers {leader} the leader of term {_log.Term}" : $"it knows no leader in term {_log.Term}";
 
     async Task<long> ReadIndexAtOnceAsync()
     {

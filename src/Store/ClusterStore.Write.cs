@@ -74,7 +74,7 @@ public sealed partial class ClusterStore
         }
         catch (Exception late) when (unknown is not null && late is not OutcomeUnknownException)
         {
-            throw new OutcomeUnknownException("no later try could settle it.", unknown);
+            throw new OutcomeUnknownException("retries could not determine it.", unknown);
         }
         catch (DiskFullException)
         {
@@ -127,7 +127,7 @@ public sealed partial class ClusterStore
         }
         catch (RpcException lost)
         {
-            throw new OutcomeUnknownException($"the leader {leader} answered {lost.StatusCode}.", lost);
+            throw new OutcomeUnknownException($"the leader {leader} returned {lost.StatusCode}.", lost);
         }
 
         await CatchUpAsync(reply.Index, token);

@@ -32,7 +32,7 @@ sealed class DiskSpace(string directory, string server, long minFreeBytes, TimeP
     {
         var free = Free(bytes);
         if (free < minFreeBytes + bytes)
-            throw new DiskFullException($"The disk of server {server} has no room for a backup of {bytes >> 20} MiB beside its log ({directory} has {free >> 20} MiB left, and {minFreeBytes >> 20} are kept back). Ask another server for it.");
+            throw new DiskFullException($"The disk of server {server} has no space for a backup of {bytes >> 20} MiB ({directory} has {free >> 20} MiB free, and {minFreeBytes >> 20} are reserved). Use another server.");
     }
 
     long Free(long bytes)

@@ -38,7 +38,7 @@ public static class OfflineStore
         ArgumentNullException.ThrowIfNull(options);
         var content = Inspect(backup, options.Keys is { } own ? decryption with { KeyFiles = [.. decryption.KeyFiles, own] } : decryption);
         if (Directory.Exists(options.DataDirectory) && Directory.EnumerateFileSystemEntries(options.DataDirectory).Any())
-            throw new IOException($"there are data in {options.DataDirectory} already; move them away, or choose another --data-dir");
+            throw new IOException($"{options.DataDirectory} already contains data; move it away, or choose another --data-dir");
         if (prepare is not null) content = content with { State = await prepare(content.State) };
 
         using var held = DataDirectoryLock.Take(options.DataDirectory);

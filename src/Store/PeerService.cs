@@ -64,7 +64,7 @@ public class PeerService(ClusterStore store) : Peer.PeerBase
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(context);
         if (!IPEndPoint.TryParse(request.Add.Length > 0 ? request.Add : request.Remove, out var member))
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "the member is no address:port"));
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "the member is not an address:port"));
         try
         {
             await store.ChangeMembersHereAsync(member, add: request.Add.Length > 0, context.CancellationToken);

@@ -87,7 +87,7 @@ static partial class StateSnapshot
         frames.Next();
         var secrets = format == EncryptedFormat ? new SecretReader(frames, decryption ?? new([])) : null;
         Func<Resource?, Resource?> resolve = secrets is null ? static resource => resource : secrets.Resolve;
-        if (frames.Present != Frame.Head) throw new InvalidDataException("the snapshot does not begin with its head");
+        if (frames.Present != Frame.Head) throw new InvalidDataException("the snapshot does not begin with its header");
         var head = frames.Read<SnapshotHead>();
         var state = ClusterState.Of(Objects(frames).Select(resolve).OfType<Resource>()) with { Revision = head.Base };
         var kept = new KeptHistory(state, head.BaseTime, Revisions(frames, resolve, ref state)) { ObsoleteIndex = secrets?.ObsoleteIndex ?? 0 };

@@ -10,7 +10,7 @@ public abstract class StoreUnavailableException(string message, Exception? cause
 /// <summary>This member does not lead. Nothing was written.</summary>
 public sealed class NotLeaderException(IPEndPoint? leader, Exception? cause = null)
     : StoreUnavailableException(
-        leader is null ? "This server does not lead, and knows no leader." : $"This server does not lead; {leader} does.",
+        leader is null ? "This server is not the leader, and knows no leader." : $"This server is not the leader; {leader} is.",
         cause)
 {
     /// <summary>Who leads instead, if known.</summary>
@@ -21,7 +21,7 @@ public sealed class NotLeaderException(IPEndPoint? leader, Exception? cause = nu
 /// <param name="known">How far this server got, for whoever has to find out why; null when nothing is known.</param>
 public sealed class NoLeaderException(TimeSpan waited, Exception? cause = null, string? known = null)
     : StoreUnavailableException(
-        $"The cluster has no leader that can be reached from this server (tried for {waited.TotalSeconds:0.0} s{(known is null ? "" : $"; {known}")}).", cause);
+        $"The cluster has no leader that can be reached from this server (tried for {waited.TotalSeconds:0.0} s{(known is null ? "" : $"; {known}")}); it may have lost quorum. Check `orch cluster status`.", cause);
 
 /// <summary>
 /// The answer to a write did not arrive: it may have been applied, or may yet be. Repeat it with the same request id.
@@ -30,11 +30,11 @@ public class OutcomeUnknownException(string why, Exception? cause = null)
     : StoreUnavailableException($"The write timed out or its leader was lost, and its outcome is unknown: {why}", cause);
 
 /// <summary>So many commands came after a write that its answer is forgotten: repeating it might do it twice.</summary>
-sealed class ForgottenException() : OutcomeUnknownException("too much was written since to tell whether it was applied.");
+sealed class ForgottenException() : OutcomeUnknownException("too many writes followed to determine whether it was applied.");
 
 /// <summary>More writes wait than the store could take in time. Nothing was written.</summary>
 public sealed class StoreBusyException(Exception? cause = null)
-    : StoreUnavailableException("The store could not take the write in time; nothing was written.", cause);
+    : StoreUnavailableException("The store did not accept the write in time; nothing was written.", cause);
 
 /// <summary>The leader's disk is nearly full: nothing was written, and reads go on. It takes writes again when there is room.</summary>
 public sealed class DiskFullException(string message) : StoreUnavailableException(message);
@@ -43,7 +43,7 @@ public sealed class DiskFullException(string message) : StoreUnavailableExceptio
 /// <param name="server">Who, and its release.</param>
 /// <param name="words">What it does not know.</param>
 public sealed class NotUnderstoodException(string server, IReadOnlyList<string> words)
-    : StoreUnavailableException($"Server {server} is of a release that does not know {string.Join(", ", words)}; nothing was written. Upgrade it first.");
+    : StoreUnavailableException($"Server {server} runs a release that does not support {string.Join(", ", words)}; nothing was written. Upgrade it first.");
 
 /// <summary>This member's log broke (a full or failing disk) and serves nothing until it is opened anew.</summary>
 public sealed class LogFailedException(Exception cause)
@@ -57,7 +57,7 @@ public sealed class CompactedException : Exception
     /// <summary>The changes after a revision are no longer kept.</summary>
     /// <param name="oldest">The oldest revision that a watch can still deliver.</param>
     public CompactedException(long after, long oldest)
-        : this(oldest, $"The changes after revision {after} are no longer kept here; the oldest kept is revision {oldest}.")
+        : this(oldest, $"The changes after revision {after} have been compacted; the oldest retained is revision {oldest}.")
     {
     }
 
@@ -68,10 +68,10 @@ public sealed class CompactedException : Exception
     public long Oldest { get; }
 
     internal static CompactedException Read(long revision, long oldest) =>
-        new(oldest, $"Revision {revision} is no longer kept; the oldest that can be read is {oldest}.");
+        new(oldest, $"Revision {revision} has been compacted; the oldest that can be read is {oldest}.");
 
     internal static CompactedException Read(DateTimeOffset time, long oldest, DateTimeOffset? oldestTime) =>
-        new(oldest, $"The state of {Text(time)} is no longer kept; the oldest that can be read is revision {oldest}{(oldestTime is { } known ? $", before {Text(known)}" : "")}.");
+        new(oldest, $"The state of {Text(time)} has been compacted; the oldest that can be read is revision {oldest}{(oldestTime is { } known ? $", before {Text(known)}" : "")}.");
 
     static string Text(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", System.Globalization.CultureInfo.InvariantCulture);
 }
@@ -99,7 +99,7 @@ public sealed class DataDirectoryInUseException(string directory, string holder,
 public sealed class NotAMemberException(string directory, IPEndPoint self, IEnumerable<EndPoint> members)
     : InvalidOperationException(
         $"The data directory {directory} belongs to the cluster of {string.Join(", ", members.Select(each => each.ToString()).Order())}, "
-        + $"and {self} is none of them: start with one of these addresses, or join the cluster with another directory.")
+        + $"and {self} is not a member: start with one of these addresses, or join the cluster with another directory.")
 {
     /// <summary>The address that it is opened for.</summary>
     public IPAddress Self { get; } = self.Address;
@@ -114,14 +114,14 @@ public abstract class CorruptDataException(string file, string message) : IOExce
 
 /// <summary>A snapshot is damaged.</summary>
 public sealed class CorruptSnapshotException(string file, string why)
-    : CorruptDataException(file, $"The snapshot {file} is damaged: {why}. A server that has others is rebuilt from them; the data of one alone come back from a backup.");
+    : CorruptDataException(file, $"The snapshot {file} is damaged: {why}. With other servers, this one is rebuilt from them; a single server must be restored from a backup.");
 
 /// <summary>An entry of the log is damaged.</summary>
 public sealed class CorruptLogException(string file, string why)
-    : CorruptDataException(file, $"The log is damaged: {why}. A server that has others is rebuilt from them; the data of one alone come back from a backup.");
+    : CorruptDataException(file, $"The log is damaged: {why}. With other servers, this one is rebuilt from them; a single server must be restored from a backup.");
 
 /// <summary>A server's vote or its list of members is damaged. No other server knows what it has promised, so it can't be rebuilt in its place.</summary>
 /// <param name="length">Of the file, in bytes.</param>
 public sealed class CorruptMemberException(string file, int length) : IOException(
     $"{file} is damaged between offsets 0 and {length}: this server no longer knows its vote or the other members. "
-    + "Take it out with `orch cluster remove`, then `orchd reset --keep-volumes` it and join with a new token; the data of one alone come back from a backup.");
+    + "Remove it with `orch cluster remove`, run `orchd reset --keep-volumes`, and join with a new token; a single server must be restored from a backup.");

@@ -12,7 +12,7 @@ static class StoreMetrics
     static readonly Counter<long> Entries = Meter.CreateCounter<long>("store.entries", "{entry}", "Entries applied");
     static readonly Histogram<double> ApplyTime = Meter.CreateHistogram<double>("store.apply.duration", "ms", "Time to apply one entry");
     static readonly Histogram<int> Batch = Meter.CreateHistogram<int>("store.batch.size", "{command}", "Commands in one proposed entry");
-    static readonly UpDownCounter<int> Leads = Meter.CreateUpDownCounter<int>("store.leads", null, "1 while this server leads");
+    static readonly UpDownCounter<int> Leads = Meter.CreateUpDownCounter<int>("store.leads", null, "1 while this server is the leader");
     static readonly UpDownCounter<int> WatchersNow = Meter.CreateUpDownCounter<int>("store.watchers", null, "Open watches");
 
     public static void Applied(TimeSpan took)

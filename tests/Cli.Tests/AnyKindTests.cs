@@ -181,7 +181,7 @@ public sealed class AnyKindTests
         );
         Assert.Equal("horizontalpodautoscaler/web unchanged\n", await cluster.ApplyAsync(Manifest));
         Assert.Contains(
-            "spec.maxReplica: there is no such field",
+            "spec.maxReplica: unknown field",
             await cluster.ErrorAsync(
                 $"apply -f {await cluster.FileAsync(Manifest.Replace("maxReplicas", "maxReplica"))}"
             )

@@ -59,7 +59,7 @@ public sealed class CustomResourceTests
     [Theory]
     [InlineData("size: 10", ":5:3: spec.size: Invalid value: 10: is too large")]
     [InlineData("size: ten", ":5:3: spec.size: Invalid value: \"string\"")]
-    [InlineData("sise: 1", ":5:3: spec.sise: there is no such field")]
+    [InlineData("sise: 1", ":5:3: spec.sise: unknown field")]
     [InlineData("size: 1\n  size: 20", ":6:3: spec.size: Invalid value: 20: is too large")] // the last one wins
     public async Task A_problem_is_reported_at_its_line_and_nothing_is_applied(string spec, string expected)
     {

@@ -189,7 +189,7 @@ public sealed class EditTests
         Assert.Equal("node/n1 untainted\n", await cluster.OrchAsync("taint node/n1 a-"));
         Assert.Empty(Spec().Taints);
         Assert.Contains("has no taint a", await cluster.ErrorAsync("taint node n1 a-"));
-        Assert.Contains("is no taint", await cluster.ErrorAsync("taint node n1 a=b:Sometimes"));
+        Assert.Contains("invalid taint", await cluster.ErrorAsync("taint node n1 a=b:Sometimes"));
         await cluster.OrchAsync("cordon n1");
         Assert.True(Spec().Unschedulable);
         await cluster.OrchAsync("uncordon n1");
@@ -207,7 +207,7 @@ public sealed class EditTests
             await cluster.CreateAsKubectlAsync(
                 $"{{apiVersion: v1, kind: Pod, metadata: {{name: on-{node}}}, spec: {{nodeName: {node}, containers: [{{name: c, image: i}}]}}}}"
             );
-        Assert.Contains("still there: default/on-n1.", await cluster.ErrorAsync("drain n1 --force --timeout 1ms"));
+        Assert.Contains("remaining: default/on-n1.", await cluster.ErrorAsync("drain n1 --force --timeout 1ms"));
         Assert.Equal((true, false), (IsAsked("on-n1"), IsAsked("on-n2")));
         Assert.Equal("node/n1 uncordoned\npod/on-n1 stays\n", await cluster.OrchAsync("uncordon n1"));
         Assert.False(IsAsked("on-n1"));

@@ -67,7 +67,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
             var action = name == "same" ? AppliedObject.Types.Action.Unchanged : name == "changed" ? AppliedObject.Types.Action.Configured : AppliedObject.Types.Action.Created;
             var applied = new AppliedObject { Action = action, Resource = new ResourceMessage { Kind = (string)json["kind"]!, Name = name } }; // as above
             if (json["metadata"]!["finalizers"] is not null) applied.Warnings.Add("metadata.finalizers: is a Kubernetes field that has no effect here yet"); // as above
-            if ((string?)json["spec"]?["ingressClassName"] is { } other) applied.Warnings.Add($"spec.ingressClassName: the ingresses here do not serve class {other}");
+            if ((string?)json["spec"]?["ingressClassName"] is { } other) applied.Warnings.Add($"spec.ingressClassName: the ingress does not serve class {other}");
             reply.Objects.Add(applied);
             if (name != "rolling") continue;
             reply.Rollouts.Add(new StartedRollout { Kind = "StatefulSet", Namespace = "default", Name = "db", ChangedConfig = { "secret/rolling" } });
@@ -85,7 +85,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
         var wanted = request.Compare.Single();
         var stored = Matching(wanted.Kind, wanted.Namespace, "").Find(each => each.Name == wanted.Name);
         if (stored is not null && wanted.Revision == 0)
-            throw new RpcException(new Status(StatusCode.Aborted, $"{new ResourceKey(wanted.Kind, wanted.Namespace, wanted.Name)} was not changed: there is one already, of revision 7"));
+            throw new RpcException(new Status(StatusCode.Aborted, $"{new ResourceKey(wanted.Kind, wanted.Namespace, wanted.Name)} was not changed: it already exists, at revision 7"));
         var put = ModelJson.DecodeResource(request.Operations.Single().Put.Span);
         lock (_lock)
         {
@@ -97,7 +97,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
                     Metadata = set.Metadata with { ResourceVersion = "8", Labels = new Dictionary<string, string> { ["by"] = "somebody" } },
                     Spec = set.Spec with { Replicas = 1 },
                 });
-                throw new RpcException(new Status(StatusCode.Aborted, $"{set.Key}: it is of revision 8, not 7"));
+                throw new RpcException(new Status(StatusCode.Aborted, $"{set.Key}: it is at revision 8, not 7"));
             }
 
             _objects.Add(stored is null ? put : put.WithStatusOf(stored));

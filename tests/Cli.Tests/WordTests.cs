@@ -26,14 +26,14 @@ public sealed class WordTests
         Assert.Equal(targets, string.Join(' ', Target.Read(words.Split(' ')).Select(target => target.Kind.StorageName + (target.Name is null ? "" : $"/{target.Name}"))));
 
     [Theory]
-    [InlineData("pdos", "there is no kind of object pdos; did you mean pods?")]
-    [InlineData("deployement/web", "there is no kind of object deployement; did you mean deployment?")]
-    [InlineData("records", "there is no kind of object records")]
-    [InlineData("pods,svc web", "names go with one kind only; write kind/name for each")]
-    [InlineData("pod/", "pod/ names no object; write kind/name")]
-    [InlineData("pod/a/b", "pod/a/b names no object; write kind/name")]
-    [InlineData("pod/a svc", "svc names no object; write kind/name")]
-    [InlineData(",", "\",\" names no kind of object; write pods or deploy,svc")]
+    [InlineData("pdos", "unknown resource type pdos; did you mean pods?")]
+    [InlineData("deployement/web", "unknown resource type deployement; did you mean deployment?")]
+    [InlineData("records", "unknown resource type records")]
+    [InlineData("pods,svc web", "names require a single kind; use kind/name for each")]
+    [InlineData("pod/", "invalid object pod/; use kind/name")]
+    [InlineData("pod/a/b", "invalid object pod/a/b; use kind/name")]
+    [InlineData("pod/a svc", "invalid object svc; use kind/name")]
+    [InlineData(",", "\",\" is not a resource type; use pods or deploy,svc")]
     public void What_names_no_object_is_answered_with_the_likely_word(string words, string message) =>
         Assert.Equal(message, Assert.Throws<CliException>(() => Target.Read(words.Split(' '))).Message);
 

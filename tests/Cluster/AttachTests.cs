@@ -41,7 +41,7 @@ public sealed class AttachTests(SharedCluster shared)
     public async Task What_has_no_input_says_so()
     {
         await RunningAsync("deaf", "exec sleep 1000", "stdin: false");
-        Assert.Equal("error: container main of pod deaf reads nothing: its manifest does not say stdin: true\n", (await Cluster.TryOrchAsync("attach", "-i", "deaf")).Error);
+        Assert.Equal("error: container main of pod deaf has no standard input: its manifest does not set stdin: true\n", (await Cluster.TryOrchAsync("attach", "-i", "deaf")).Error);
     }
 
     async Task RunningAsync(string name, string script, string streams)

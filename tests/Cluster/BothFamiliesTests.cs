@@ -115,7 +115,7 @@ public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IC
         await cluster.ApplyAsync(Given.Site("web", replicas: 1));
         var before = (await PodView.ReadyAsync(cluster, "web", 1))[0];
         var address = await ClusterIpsAsync();
-        Assert.Contains("spec.ipFamilyPolicy: is RequireDualStack, but this cluster has no IPv6 addresses", (await cluster.TryApplyAsync(both)).Error, StringComparison.Ordinal);
+        Assert.Contains("spec.ipFamilyPolicy: is RequireDualStack, but this cluster has no IPv6", (await cluster.TryApplyAsync(both)).Error, StringComparison.Ordinal);
 
         await host.StopAsync();
         cluster.Start(host, "--ipv6-prefix", "fd6a:52c1:90e7::/48");

@@ -84,7 +84,7 @@ public sealed class CertificateTests
         await cluster.HoldsAsync(() => Task.FromResult(Answers() >= 20), "some load");
 
         var rotated = await cluster.OrchAsync("ca", "rotate");
-        Assert.Contains("the one before is trusted no more", rotated.Output, StringComparison.Ordinal);
+        Assert.Contains("the previous one is no longer trusted", rotated.Output, StringComparison.Ordinal);
         await cluster.HoldsAsync(() => Task.FromResult(cluster.Hosts.All(host => Count(File.ReadAllText(Path.Combine(host.DataDirectory, "pki", "ca.pem")), "BEGIN CERTIFICATE") == 1)), "one root everywhere");
         var before = Answers();
         await cluster.HoldsAsync(() => Task.FromResult(Answers() >= before + 20), "the load goes on");
@@ -103,7 +103,7 @@ public sealed class CertificateTests
         cluster.Start(cluster.Hosts[1]);
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "status")).Output.Contains("2 of 2 servers", StringComparison.Ordinal) && await cluster.ReadyNodesAsync() == 2, "the second server is back");
         Assert.DoesNotContain(oldToken.Split('.')[2], (await cluster.OrchAsync("token", "ls")).Output, StringComparison.Ordinal);
-        Assert.Contains("no rotation is under way", (await cluster.OrchAsync("ca", "status")).Output, StringComparison.Ordinal);
+        Assert.Contains("no rotation is in progress", (await cluster.OrchAsync("ca", "status")).Output, StringComparison.Ordinal);
 
         int Answers() => Count(load.Output, "\n");
 

@@ -42,7 +42,7 @@ public sealed class CheckTests(SharedCluster shared)
         WrongClock.CleanUpAfter(check.Id);
 
         Assert.Equal(1, exitCode);
-        Assert.Contains($"FAIL  ports     {host.Address}:6441, for Raft, is in use already", check.Output);
+        Assert.Contains($"FAIL  ports     {host.Address}:6441, for Raft, is already in use", check.Output);
         Assert.Matches(@"FAIL  clock     this clock is 3\d\d\d s ahead of", check.Output);
     }
 }

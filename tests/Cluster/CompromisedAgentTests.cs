@@ -22,7 +22,7 @@ public sealed class CompromisedAgentTests(JoiningServer cluster) : IClassFixture
         await session.RequestStream.WriteAsync(Hello("somebody-else"));
         var refused = await Assert.ThrowsAsync<RpcException>(() => session.ResponseStream.MoveNext(default));
         Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
-        Assert.Contains("an agent speaks for its own node only", refused.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains("an agent may act only for its own node", refused.Status.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -129,7 +129,7 @@ public sealed class EdgeTests
             () =>
                 host.LogText()[logged..] is var log
                 && log.Contains("has opened session", StringComparison.Ordinal)
-                && log.Contains("asks for the routes", StringComparison.Ordinal),
+                && log.Contains("subscribed to routes", StringComparison.Ordinal),
             "orchd to be back",
             host.LogTail
         );

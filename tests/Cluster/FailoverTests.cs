@@ -66,7 +66,7 @@ public sealed class FailoverTests(DefaultCluster reusable)
         var other = cluster.Hosts.First(each => each != host);
         var drained = (await cluster.OrchAsync("drain", host.Name, other.Name, "--timeout", "60s")).Lines;
         Assert.Equal([$"node/{host.Name} cordoned", $"node/{other.Name} cordoned"], drained.Take(2));
-        Assert.Contains(drained, line => line.StartsWith($"pod/{pods[0].Name} is given up", StringComparison.Ordinal));
+        Assert.Contains(drained, line => line.StartsWith($"pod/{pods[0].Name} is abandoned", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -63,7 +63,7 @@ sealed class Intruder(NetworkNamespace from, string who, X509Certificate2? certi
             using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, time.Token);
             var status = answer.Headers.TryGetValues("grpc-status", out var values) ? values.First() : "0";
             var message = answer.Headers.TryGetValues("grpc-message", out var said) ? Uri.UnescapeDataString(said.First()) : "";
-            return status is Unauthenticated || (status is PermissionDenied && (message.Contains("may not call this", StringComparison.Ordinal) || message.Contains("was removed", StringComparison.Ordinal))) ? message : null;
+            return status is Unauthenticated || (status is PermissionDenied && (message.Contains("is not authorized to call this", StringComparison.Ordinal) || message.Contains("was removed", StringComparison.Ordinal))) ? message : null;
         }
         catch (HttpRequestException cut)
         {

@@ -15,7 +15,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         await RefusedAsync(await StartAsync("--join", cluster.Address), "--join needs a token; on a server, `orch token create --role agent` prints the command with one");
         var token = await cluster.TokenAsync("agent");
-        await RefusedAsync(await JoinAsync(token[..^1]), "the token is no token: copy it whole");
+        await RefusedAsync(await JoinAsync(token[..^1]), "malformed join token: copy all of it");
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         var token = await cluster.TokenAsync("agent", "--ttl", "1s");
         await Eventually.HoldsAsync(async () => !(await cluster.OrchAsync("token", "ls")).Output.Contains(token.Split('.')[2], StringComparison.Ordinal), "the token's end");
-        await RefusedAsync(await JoinAsync(token), "the token expired at", "`orch token create --role agent` makes a new one");
+        await RefusedAsync(await JoinAsync(token), "the token expired at", "create one with `orch token create --role agent`");
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         var token = await cluster.TokenAsync("ingress", "--once");
         await cluster.IngressAsync("once", token);
-        await RefusedAsync(await StartAsync("--join", cluster.Address, "--token", token), "the token is not good here: it was used, revoked, or belongs to another cluster");
+        await RefusedAsync(await StartAsync("--join", cluster.Address, "--token", token), "invalid join token: it was used, was revoked, or belongs to another cluster");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         var token = await cluster.TokenAsync("agent");
         (await cluster.OrchAsync("token", "revoke", token.Split('.')[2])).Succeeded();
-        await RefusedAsync(await JoinAsync(token), "the token is not good here");
+        await RefusedAsync(await JoinAsync(token), "invalid join token");
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         var token = (await cluster.TokenAsync("agent")).Split('.');
         token[1] = new string('0', token[1].Length);
-        await RefusedAsync(await JoinAsync(string.Join('.', token)), "is not of the cluster that the token is for", "nothing was sent to it");
+        await RefusedAsync(await JoinAsync(string.Join('.', token)), "does not belong to the token's cluster", "the token was not sent");
     }
 
     [Fact]
@@ -60,8 +60,8 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     public async Task A_name_that_a_living_node_or_a_server_has_is_not_given_again()
     {
         var token = await cluster.TokenAsync("agent");
-        await RefusedAsync(await JoinAsync(token, "--name", cluster.Member.Name), $"a node {cluster.Member.Name} is alive at {cluster.Member.Address}", "choose another --name");
-        await RefusedAsync(await JoinAsync(token, "--name", cluster.Server.Name), $"there is a server {cluster.Server.Name}", "choose another --name");
+        await RefusedAsync(await JoinAsync(token, "--name", cluster.Member.Name), $"a node {cluster.Member.Name} is running at {cluster.Member.Address}", "choose another --name");
+        await RefusedAsync(await JoinAsync(token, "--name", cluster.Server.Name), $"a server {cluster.Server.Name} already exists", "choose another --name");
         Assert.Contains(await cluster.NodesAsync(), line => line.StartsWith($"{cluster.Member.Name} ", StringComparison.Ordinal) && line.Contains(" Ready ", StringComparison.Ordinal));
     }
 
@@ -69,7 +69,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     public async Task An_address_that_the_servers_do_not_reach_is_no_address_of_a_node()
     {
         await cluster.Newcomer.Namespace.RunAsync("ip", "address", "add", "10.99.0.9/32", "dev", "lo");
-        await RefusedAsync(await JoinAsync(await cluster.TokenAsync("agent"), "--advertise", "10.99.0.9"), "does not reach 10.99.0.9", "give --advertise an address that the others reach");
+        await RefusedAsync(await JoinAsync(await cluster.TokenAsync("agent"), "--advertise", "10.99.0.9"), "cannot connect to 10.99.0.9", "set --advertise to an address that the others can reach");
     }
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     {
         var file = Path.Combine(cluster.Lan.Directory, "config.yaml");
         await File.WriteAllTextAsync(file, "name: n9\nadvertize: 10.88.0.2\nevictionhard: none\n");
-        await RefusedAsync(await StartAsync("--config", file), $"{file}:2: there is no setting advertize; did you mean advertise?", $"{file}:3: there is no setting evictionhard");
+        await RefusedAsync(await StartAsync("--config", file), $"{file}:2: unknown setting advertize; did you mean advertise?", $"{file}:3: unknown setting evictionhard");
         Assert.Equal(1, (await cluster.Newcomer.Namespace.TryAsync(Programs.Orchd, "config", "check", file)).ExitCode);
     }
 
@@ -110,7 +110,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
         var file = Path.Combine(cluster.Lan.Directory, "roles.yaml");
         await File.WriteAllTextAsync(file, "agent: true\ningress: true\n");
         var start = await StartAsync("--config", file);
-        await RefusedAsync(start, $"{file}:2: ingress has no effect on `orchd agent`", "this machine has joined no cluster yet");
+        await RefusedAsync(start, $"{file}:2: ingress has no effect on `orchd agent`", "this machine has not joined a cluster");
         Assert.DoesNotContain($"{file}:1:", start.Error, StringComparison.Ordinal);
     }
 
@@ -125,7 +125,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
 
         var alive = await cluster.OrchAsync("node", "rm", cluster.Newcomer.Name);
         Assert.Equal(1, alive.ExitCode);
-        Assert.Contains($"node {cluster.Newcomer.Name} is alive: `orch drain {cluster.Newcomer.Name}` empties it", alive.Error, StringComparison.Ordinal);
+        Assert.Contains($"node {cluster.Newcomer.Name} is running: run `orch drain {cluster.Newcomer.Name}`", alive.Error, StringComparison.Ordinal);
         Assert.Equal(0, await cluster.Newcomer.StopAsync());
         Assert.Equal([$"node/{cluster.Newcomer.Name} removed"], (await cluster.OrchAsync("node", "rm", "--force", cluster.Newcomer.Name)).Succeeded().Lines);
         (await cluster.Newcomer.ResetAsync()).Succeeded();
@@ -155,7 +155,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
         await Eventually.HoldsAsync(async () => (await cluster.NodesAsync()).Any(line => line.StartsWith($"{newcomer.Name} ", StringComparison.Ordinal) && line.Contains(" NotReady ", StringComparison.Ordinal)), "the loss", cluster.Lan.LogTails);
 
         await cluster.JoinAsync(newcomer, await cluster.TokenAsync("agent"));
-        Assert.Contains($"the name {newcomer.Name} was that of a machine that joined at", newcomer.LogText(), StringComparison.Ordinal);
+        Assert.Contains($"the name {newcomer.Name} belonged to a machine that joined at", newcomer.LogText(), StringComparison.Ordinal);
         // Whoever finds the old disk finds nothing that opens a door.
         var found = Intruder.WithFile(cluster.Lan.Outer, "the old disk", lost);
         Assert.Contains("was removed", await found.RefusalAsync(new IPEndPoint(IPAddress.Parse(cluster.Server.Address), 6440), "orchestrator.v1.Nodes/Withdrawn", refusalIsDue: true), StringComparison.Ordinal);

@@ -29,7 +29,7 @@ public sealed class MemberTests
         await dead.KillAsync();
         (await OrchAsync(lan, "cluster", "remove", dead.Name)).Succeeded();
         var status = (await OrchAsync(lan, "cluster", "status")).Succeeded();
-        Assert.Contains("3 of 3 servers that vote answer; 2 are needed, 1 more may be lost", status.Output, StringComparison.Ordinal);
+        Assert.Contains("3 of 3 voting servers respond; quorum needs 2, 1 more may fail", status.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(dead.Address, status.Output, StringComparison.Ordinal);
 
         // The removed one does not come back by itself: it hears that it is no member, and stops.
@@ -38,16 +38,16 @@ public sealed class MemberTests
 
         var backup = Path.Combine(lan.Directory, "backup");
         Assert.Matches(@"revision \d+, \d+ objects, sha256 [0-9a-f]{64}", (await OrchAsync(lan, "cluster", "backup", backup)).Succeeded().Output);
-        Assert.Contains("is there already", (await OrchAsync(lan, "cluster", "backup", backup)).Error, StringComparison.Ordinal);
+        Assert.Contains("already exists", (await OrchAsync(lan, "cluster", "backup", backup)).Error, StringComparison.Ordinal);
         foreach (var host in lan.Hosts.Skip(1)) await host.KillAsync();
 
-        // A survivor goes on alone, after it was told twice.
+        // A survivor continues alone, after it was told twice.
         var survivor = lan.Hosts[1];
         string[] recover = ["server", "recover", "--name", survivor.Name, "--advertise", survivor.Address];
         var looked = await survivor.OrchdAsync(recover);
         Assert.Equal(1, looked.ExitCode);
-        Assert.Contains("With --yes this server goes on alone", looked.Output, StringComparison.Ordinal);
-        Assert.Contains("does not answer", looked.Output, StringComparison.Ordinal);
+        Assert.Contains("With --yes this server continues alone", looked.Output, StringComparison.Ordinal);
+        Assert.Contains("does not respond", looked.Output, StringComparison.Ordinal);
         (await survivor.OrchdAsync([.. recover, "--yes"])).Succeeded();
         Start(survivor, joined);
         await HoldsAsync(lan, async () => (await OrchAsync(lan, "get", "service", "kept", "-o", "name")).ExitCode == 0, "the survivor serves what it had");
@@ -56,7 +56,7 @@ public sealed class MemberTests
         // And a new cluster comes from the backup.
         var target = lan.Hosts[2];
         string[] restore = ["server", "restore", backup, "--name", target.Name, "--advertise", target.Address];
-        Assert.Contains("there are data", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);
+        Assert.Contains("already contains data", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);
         Directory.Delete(target.DataDirectory, recursive: true);
         File.Move(backup + ".key", backup + ".away");
         Assert.Contains($"is missing from {backup}.key", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);

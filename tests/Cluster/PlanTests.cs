@@ -20,7 +20,7 @@ public sealed class PlanTests(SharedCluster shared)
         Assert.Equal(foretold, pods.Select(pod => pod.Node).Order(StringComparer.Ordinal));
         var again = await Cluster.TryOrchAsync("apply", "--plan", id);
         Assert.Equal(1, again.ExitCode);
-        Assert.Contains("the cluster has moved since", again.Error, StringComparison.Ordinal);
+        Assert.Contains("the cluster has changed since", again.Error, StringComparison.Ordinal);
 
         async Task<bool> PlannedAndAppliedAsync()
         {
@@ -39,7 +39,7 @@ public sealed class PlanTests(SharedCluster shared)
     {
         await Cluster.ApplyAsync(Given.Pod("greedy", "sleep 60", cpu: "4000"));
         var why = await Cluster.OrchAsync("why", "pod/greedy");
-        Assert.Contains(why.Lines, line => line.Contains("NodeResourcesFit", StringComparison.Ordinal) && line.Contains("asks for 4k", StringComparison.Ordinal));
+        Assert.Contains(why.Lines, line => line.Contains("NodeResourcesFit", StringComparison.Ordinal) && line.Contains("requests 4k", StringComparison.Ordinal));
         var remedy = why.Lines.First(line => line.Contains("lower the cpu request to ", StringComparison.Ordinal));
         var cpu = remedy.Trim().Split(' ')[5];
         await Cluster.OrchAsync("delete", "pod/greedy");

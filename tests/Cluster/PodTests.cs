@@ -71,7 +71,7 @@ public sealed class PodTests(SharedCluster shared)
               nodeSelector: {disk: fast}
               containers: [{name: main, image: "hello:1", command: [sleep, "1000"]}]
             """);
-        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("why", "pod/dependent")).Output.Contains("it waits: pod/depended is not there", StringComparison.Ordinal), "it says for what it waits");
+        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("why", "pod/dependent")).Output.Contains("it waits: pod/depended does not exist", StringComparison.Ordinal), "it says for what it waits");
         Assert.Contains(" SchedulingGated ", (await Cluster.OrchAsync("get", "pod", "dependent")).Lines[1], StringComparison.Ordinal);
 
         await Cluster.ApplyAsync(Given.Pod("depended", "exec sleep 1000"));

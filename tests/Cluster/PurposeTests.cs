@@ -44,7 +44,7 @@ public sealed class PurposeTests
         {
             var refused = await Shell.TryAsync(["env", $"ORCH_CONFIG={ContextOf(machine, joined.Config)}", .. server.Namespace.Enter(Programs.Orch, "get", "secrets")]);
             Assert.NotEqual(0, refused.ExitCode);
-            Assert.Contains("may not call this", refused.Error, StringComparison.Ordinal);
+            Assert.Contains("is not authorized to call this", refused.Error, StringComparison.Ordinal);
         }
 
         async Task<string> TokenAsync(string role) => (await OrchAsync("token", "create", "--role", role, "-q")).Succeeded().Output.Trim();

@@ -20,7 +20,7 @@ public sealed class ResetTests
         Assert.Equal(written, Assert.Single(Directory.EnumerateFiles(host.DataDirectory, "*", SearchOption.AllDirectories)));
         Assert.True(File.Exists(elsewhere), "what a link leads to is not orchd's");
 
-        Assert.StartsWith("volumes of claims that are deleted, too: 1;", (await host.ResetAsync()).Succeeded().Output);
+        Assert.StartsWith("persistent volumes that are deleted too: 1;", (await host.ResetAsync()).Succeeded().Output);
         Assert.False(Directory.Exists(host.DataDirectory));
     }
 

@@ -78,7 +78,7 @@ public sealed class RolloutTests(SharedCluster shared)
         Assert.Equal(["deployment/tried promoted to all requests"], (await Cluster.OrchAsync("rollout", "promote", "deployment/tried")).Lines);
         await Cluster.OrchAsync("rollout", "status", "deployment/tried", "--timeout", "60s");
         Assert.Empty((await PodView.ReadyAsync(Cluster, "tried", 2)).Select(pod => pod.Name).Intersect(old.Select(pod => pod.Name)));
-        Assert.Contains("no canary under way", (await Cluster.TryOrchAsync("rollout", "promote", "deployment/tried")).Error, StringComparison.Ordinal);
+        Assert.Contains("no canary in progress", (await Cluster.TryOrchAsync("rollout", "promote", "deployment/tried")).Error, StringComparison.Ordinal);
         await Cluster.OrchAsync("delete", "deployment/tried", "service/tried", "ingress/tried");
     }
 
@@ -155,7 +155,7 @@ public sealed class RolloutTests(SharedCluster shared)
         var after = await PodView.ReadyAsync(Cluster, "moody", 2);
         Assert.Single(after.Select(pod => pod.Uid).Intersect(before.Select(pod => pod.Uid))); // the other is made after the change
         foreach (var pod in after) Assert.Equal("good good", (await Cluster.OrchAsync("exec", pod.Name, "--", "sh", "-c", "echo $MOOD $(cat /moods/MOOD)")).Output.Trim());
-        Assert.Contains("differs only by what is in configmap/moods", (await Cluster.TryOrchAsync("rollout", "undo", "deployment/moody")).Error, StringComparison.Ordinal);
+        Assert.Contains("differs only in the content of configmap/moods", (await Cluster.TryOrchAsync("rollout", "undo", "deployment/moody")).Error, StringComparison.Ordinal);
         await Cluster.OrchAsync("delete", "deployment/moody", "configmap/moods");
         await Cluster.HoldsAsync(async () => !(await Cluster.OrchAsync("get", "configmaps")).Output.Contains("moods", StringComparison.Ordinal), "the end of the copies");
     }

@@ -15,18 +15,18 @@ public sealed class StartTests : IAsyncLifetime
     public async Task DisposeAsync() => await _lan!.DisposeAsync(); // made before each test
 
     [Theory]
-    [InlineData("--certificate-hours 2161", "at most 2160, which is 90 days")]
+    [InlineData("--certificate-hours 2161", "at most 2160 (90 days)")]
     [InlineData("--election-timeout 1", "--election-timeout 1: 200 to 4000 milliseconds")]
     [InlineData("--restart-grace 4000", "--restart-grace 4000: 0 to 3600 seconds")]
-    [InlineData("--node-lease 1", "--node-lease 1: 2 to 3600 seconds")]
-    [InlineData("--label zone", "--label zone is no label; write name=value")]
-    [InlineData("--label zo:ne=a", "\"zo:ne\" is no label name")]
-    [InlineData("--label zone=a/b", "\"a/b\" is no label value")]
-    [InlineData("--taint gpu", "\"gpu\" is no taint; write key=value:effect")]
-    [InlineData("--system-reserved disk=1Gi", "\"disk=1Gi\" is no reserve")]
-    [InlineData("--drain-on-stop --drain-timeout 0", "--drain-timeout 0 is no time")]
-    [InlineData("--port 65535", "--port 65535 is no port; choose one from 1 to 65532")]
-    [InlineData("--port 0", "--port 0 is no port")]
+    [InlineData("--node-lease 1", "--node-lease 1: must be 2 to 3600 seconds")]
+    [InlineData("--label zone", "invalid --label zone; use name=value")]
+    [InlineData("--label zo:ne=a", "\"zo:ne\" is not a valid label name")]
+    [InlineData("--label zone=a/b", "\"a/b\" is not a valid label value")]
+    [InlineData("--taint gpu", "invalid taint \"gpu\"; use key=value:effect")]
+    [InlineData("--system-reserved disk=1Gi", "invalid reservation \"disk=1Gi\"")]
+    [InlineData("--drain-on-stop --drain-timeout 0", "--drain-timeout 0 must be a number of seconds")]
+    [InlineData("--port 65535", "--port 65535 is not a valid port; choose one from 1 to 65532")]
+    [InlineData("--port 0", "--port 0 is not a valid port")]
     public async Task An_option_that_makes_no_sense_is_named(string options, string said)
     {
         AssertRefused(await StartAsync(["--advertise", Host.Address, .. options.Split(' ')]), said);
@@ -36,7 +36,7 @@ public sealed class StartTests : IAsyncLifetime
     [Fact]
     public async Task An_address_that_the_machine_does_not_have_is_named()
     {
-        AssertRefused(await StartAsync("--advertise", "10.88.0.77"), "this machine has no address 10.88.0.77; give --advertise one that `ip address` lists");
+        AssertRefused(await StartAsync("--advertise", "10.88.0.77"), "this machine has no address 10.88.0.77; set --advertise to one that `ip address` lists");
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class StartTests : IAsyncLifetime
         await using var other = RunningProgram.Start(Host.Namespace.Enter("busybox", "httpd", "-f", "-p", $"{address}:{port}"));
         await Eventually.HoldsAsync(async () => (await Host.Namespace.RunAsync("ss", "-ltn")).Output.Contains($"{address}:{port} ", StringComparison.Ordinal), "the other program");
 
-        AssertRefused(await StartAsync("--advertise", Host.Address, "--ingress"), $"{address}:{port}, for {what}, is in use already", $"choose another port with {option}");
+        AssertRefused(await StartAsync("--advertise", Host.Address, "--ingress"), $"{address}:{port}, for {what}, is already in use", $"choose another port with {option}");
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class StartTests : IAsyncLifetime
         Assert.Equal(0, await Host.StopAsync());
         await Host.Namespace.RunAsync("ip", "address", "add", $"{Now}/24", "dev", "eth0");
 
-        AssertRefused(await StartAsync("--advertise", Now), $"{Now}:6441 is none of them", $"`orchd server recover --advertise {Now} --yes`");
+        AssertRefused(await StartAsync("--advertise", Now), $"{Now}:6441 is not a member", $"`orchd server recover --advertise {Now} --yes`");
 
         (await Host.OrchdAsync("server", "recover", "--advertise", Now, "--yes")).Succeeded();
         Host.Start("server", "--advertise", Now);

@@ -88,7 +88,7 @@ public sealed class StreamTests(SharedCluster shared)
 
         await Cluster.ApplyAsync(Given.Pod("over", "true"));
         await Cluster.HoldsAsync(async () => (await PodView.FindAsync(Cluster, "over"))?.Phase == "Succeeded", "it has ended");
-        Assert.Contains("container main of pod over does not run: Completed", (await Failed("exec", "over", "--", "true")).Error, StringComparison.Ordinal);
+        Assert.Contains("container main of pod over is not running: Completed", (await Failed("exec", "over", "--", "true")).Error, StringComparison.Ordinal);
 
         async Task<ShellResult> Failed(params string[] arguments)
         {
@@ -108,7 +108,7 @@ public sealed class StreamTests(SharedCluster shared)
         await Cluster.HoldsAsync(async () => (await CurlAsync("http://127.0.0.1:18080/")).Output == "hidden\n", "its server listens");
         for (var i = 0; i < 3; i++) Assert.Equal("hidden\n", (await CurlAsync("http://127.0.0.1:18080/")).Output);
         Assert.NotEqual(0, (await CurlAsync("http://127.0.0.1:18081/")).ExitCode);
-        await Cluster.HoldsAsync(() => Task.FromResult(program.Output.Contains("nothing in pod inner answers at port 1", StringComparison.Ordinal)), "it says why");
+        await Cluster.HoldsAsync(() => Task.FromResult(program.Output.Contains("cannot connect to pod inner on port 1", StringComparison.Ordinal)), "it says why");
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class TimeMachineTests(SharedCluster shared)
     [Fact]
     public async Task What_is_no_moment_and_what_is_still_to_come_is_said()
     {
-        Assert.Contains("is no moment", (await Cluster.TryOrchAsync("get", "pods", "--at", "yesterday")).Error, StringComparison.Ordinal);
+        Assert.Contains("invalid value --", (await Cluster.TryOrchAsync("get", "pods", "--at", "yesterday")).Error, StringComparison.Ordinal);
         Assert.Contains("There is no revision 999999999 yet", (await Cluster.TryOrchAsync("get", "pods", "--at", "999999999")).Error, StringComparison.Ordinal);
     }
 

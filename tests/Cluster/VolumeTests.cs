@@ -82,7 +82,7 @@ public sealed class VolumeTests(SharedCluster shared)
             ---
             {{Writer("local")}}
             """);
-        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("describe", "pod/local")).Output.Contains($"{disk}: no directory is there", StringComparison.Ordinal), "the word of what it waits for");
+        await Cluster.HoldsAsync(async () => (await Cluster.OrchAsync("describe", "pod/local")).Output.Contains($"{disk}: not a directory", StringComparison.Ordinal), "the word of what it waits for");
         Assert.Equal(host.Name, (await PodView.FindAsync(Cluster, "local"))?.Node);
 
         Directory.CreateDirectory(disk);

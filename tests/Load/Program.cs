@@ -10,7 +10,7 @@ var results = new Option<FileInfo>("--results") { Description = "the file for th
 var soak = new Option<int>("--soak-minutes") { Description = "how long soak and ingress-soak take", DefaultValueFactory = _ => 2 };
 var hitless = new Option<double>("--hitless-minutes") { Description = "how long hitless takes: 8.4 minutes are 100,000 requests", DefaultValueFactory = _ => 8.4 };
 var churn = new Option<double>("--churn-minutes") { Description = "how long pod-churn takes: thousands of pods in ten", DefaultValueFactory = _ => 10 };
-var chosen = new Option<string[]>("--scenario") { Description = "only this one; may be given several times", DefaultValueFactory = _ => [] };
+var chosen = new Option<string[]>("--scenario") { Description = "only this one; repeatable", DefaultValueFactory = _ => [] };
 chosen.AcceptOnlyFromAmong([.. Scenario.All(default, default, default).Select(scenario => scenario.Name)]);
 var root = new RootCommand("Loads a cluster of three hosts, keeps to its thresholds or fails, and writes a report of each scenario.") { chosen, output, results, soak, hitless, churn };
 root.SetAction(async (parsed, token) =>

@@ -42,7 +42,7 @@ public sealed class CaseTests
         var text = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
         for (var i = 1; i < 10; i++) text.Append($"a{i}: &a{i} [{string.Join(", ", Enumerable.Repeat($"*a{i - 1}", 10))}]\n");
         var read = ManifestReader.Read([new ManifestFile("bomb.yaml", text.ToString())]);
-        Assert.Contains("once its aliases are followed", Assert.Single(read.Problems).Message, StringComparison.Ordinal);
+        Assert.Contains("after expanding aliases", Assert.Single(read.Problems).Message, StringComparison.Ordinal);
     }
 
     static string Printed(ManifestSet read)

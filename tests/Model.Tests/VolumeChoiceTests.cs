@@ -13,7 +13,7 @@ public sealed class VolumeChoiceTests
     [Theory]
     [InlineData("shop", "old", ReclaimPolicy.Retain, null)]
     [InlineData("shop", "old", ReclaimPolicy.Delete, "volume pvc-disk is being deleted")]
-    [InlineData("bank", "old", ReclaimPolicy.Retain, "volume pvc-disk has files of namespace bank; take its claimRef away to hand them over")]
+    [InlineData("bank", "old", ReclaimPolicy.Retain, "volume pvc-disk has data of namespace bank; remove its claimRef to release it")]
     [InlineData("bank", null, ReclaimPolicy.Retain, "volume pvc-disk is reserved for bank/data")]
     [InlineData("shop", null, ReclaimPolicy.Retain, null)]
     public void A_named_volume_is_had_only_when_it_was_kept_for_the_namespace(string @namespace, string? uid, ReclaimPolicy policy, string? refusal)

@@ -23,8 +23,8 @@ public sealed class SystemdTests
     [InlineData("a--b.slice:b:c", "not the name of a slice")]
     [InlineData(".slice:b:c", "not the name of a slice")]
     [InlineData("a.slice:b:c.slice", "a container is a scope")]
-    [InlineData("a.slice:b:../c", "no part of a unit's name")]
-    [InlineData("a.slice/..:b:c", "no part of a unit's name")]
+    [InlineData("a.slice:b:../c", "not a valid part of a unit's name")]
+    [InlineData("a.slice/..:b:c", "not a valid part of a unit's name")]
     public void Another_form_is_refused(string asked, string why) => Assert.Contains(why, Assert.Throws<ConfigException>(() => UnitPlace.Of(asked, "id")).Message, StringComparison.Ordinal);
 
     [Theory]

@@ -182,7 +182,7 @@ public sealed class UserNamespaceTests
     [InlineData("""{"namespaces":[{"type":"mount"},{"type":"user"}],"uidMappings":[{"containerID":5,"hostID":1,"size":1}]}""", "id 0 of the container")]
     [InlineData("""{"namespaces":[{"type":"mount"},{"type":"user"}],"uidMappings":[{"containerID":0,"hostID":1,"size":0}]}""", "linux.uidMappings[0].size")]
     [InlineData("""{"namespaces":[{"type":"mount"},{"type":"user"}],"uidMappings":[{"containerID":0,"hostID":4294967290,"size":100}]}""", "beyond the last id")]
-    [InlineData("""{"namespaces":[{"type":"mount","path":"/proc/1/ns/mnt"},{"type":"user"}],"uidMappings":[{"containerID":0,"hostID":1,"size":1}],"gidMappings":[{"containerID":0,"hostID":1,"size":1}]}""", "do not go together")]
+    [InlineData("""{"namespaces":[{"type":"mount","path":"/proc/1/ns/mnt"},{"type":"user"}],"uidMappings":[{"containerID":0,"hostID":1,"size":1}],"gidMappings":[{"containerID":0,"hostID":1,"size":1}]}""", "can't be combined with a joined")]
     [InlineData("""{"namespaces":[{"type":"mount"}],"timeOffsets":{"monotonic":{"secs":5}}}""", "needs a new time namespace")]
     [InlineData("""{"namespaces":[{"type":"mount"},{"type":"time"}],"timeOffsets":{"realtime":{"secs":5}}}""", "no clock 'realtime'")]
     public void What_contradicts_itself_is_refused_by_its_field(string linux, string problem)

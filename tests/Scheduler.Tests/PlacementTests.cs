@@ -30,7 +30,7 @@ public sealed class PlacementTests
         var state = Given([ANode("n1", 1000), ANode("n2", 1000) with { Spec = new NodeSpec { Unschedulable = true } }, ANode("n3", 8000)], [Bound("a", "n3", 7500)]);
         var unplaced = Assert.IsType<Unplaced>(Placement.Decide(state, [APod("big", 2000)]).Single());
         Assert.Equal("0/3 nodes are available: 2 Insufficient cpu, 1 node(s) were unschedulable.", unplaced.Summary());
-        Assert.Equal("asks for 2 and 500m of 8 is free", unplaced.Refusals.Single(refusal => refusal.Node == "n3").Detail);
+        Assert.Equal("requests 2 and 500m of 8 is free", unplaced.Refusals.Single(refusal => refusal.Node == "n3").Detail);
     }
 
     [Theory]

@@ -105,7 +105,7 @@ public sealed class KubernetesBehaviorTests
         _cluster.Advance(TimeSpan.FromMinutes(3));
         Assert.Equal(["v1", "v1"], _cluster.Pods.Select(pod => pod.Spec.Containers[0].Image));
         Assert.Equal("ProgressDeadlineExceeded", Progressing().Reason);
-        Assert.Contains("its pods crash", Progressing().Message, StringComparison.Ordinal);
+        Assert.Contains("its pods keep crashing", Progressing().Message, StringComparison.Ordinal);
     }
 
     [Theory]

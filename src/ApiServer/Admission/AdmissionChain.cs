@@ -176,7 +176,7 @@ public sealed class AdmissionChain
             Report(
                 step,
                 key,
-                [("", $"namespace {key.Name} is always there and can't be deleted")],
+                [("", $"namespace {key.Name} is a system namespace and can't be deleted")],
                 ProblemKind.Forbidden
             );
         if (key.Kind == Service.KindName)
@@ -191,12 +191,12 @@ public sealed class AdmissionChain
         var home = _policies.Find<Namespace>(Namespace.KindName, "", name);
         if (home is null)
             Reject(
-                $"there is no namespace {name}; create it first, or in the same manifest",
+                $"namespace {name} not found; create it first, or in the same manifest",
                 ProblemKind.MissingNamespace
             );
         else if (home.IsBeingDeleted())
             Reject(
-                $"namespace {name} is being deleted, and nothing new is taken into it; wait until it is gone",
+                $"namespace {name} is terminating and accepts no new objects; wait until it is deleted",
                 ProblemKind.TerminatingNamespace
             );
 

@@ -40,7 +40,7 @@ static class AdmissionWarnings
         {
             Gateway { IsOurs: false, Spec.GatewayClassName: var name } =>
             [
-                $"spec.gatewayClassName: the ingresses here do not serve class {name}; say {Gateway.OwnClass}",
+                $"spec.gatewayClassName: the ingress does not serve class {name}; use {Gateway.OwnClass}",
             ],
             _ => [],
         };
@@ -59,6 +59,6 @@ static class AdmissionWarnings
         var limits = Limits.Of(policies, resource.Namespace);
         return Limits
             .Broken(Limits.Filled(new Pod { Spec = template.Spec }, limits).Spec, limits)
-            .Select(broken => $"spec.template.{broken.Path}: its pods will be refused: {broken.Message}");
+            .Select(broken => $"spec.template.{broken.Path}: its pods will be rejected: {broken.Message}");
     }
 }

@@ -49,7 +49,7 @@ public sealed partial class ClusterService
     public override Task<DiffReply> Diff(DiffRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind));
-        if (request.From is null) throw RpcErrors.Invalid("from which moment on is missing");
+        if (request.From is null) throw RpcErrors.Invalid("the start time or revision is required");
         var present = await store.ReadAsync(context.CancellationToken);
         var from = store.StateAt(PointOf(request.From));
         var to = request.To is null ? present : store.StateAt(PointOf(request.To));
@@ -88,7 +88,7 @@ public sealed partial class ClusterService
 
     Scope ScopeOf(string kind, string @namespace, string name, bool derived, bool anyKind)
     {
-        if (name.Length > 0 && kind.Length == 0) throw RpcErrors.Invalid($"of which kind {name} is, is missing");
+        if (name.Length > 0 && kind.Length == 0) throw RpcErrors.Invalid($"a kind is required with the name {name}");
         var known = kind.Length == 0 ? null : KindOf(kind);
         return new Scope(known, known?.Namespaced == false ? "" : @namespace, name, derived || known is not null, anyKind || known is not null);
     }

@@ -59,7 +59,7 @@ public sealed partial class ClusterService
         Moment.PointOneofCase.Revision => new PointInTime(moment.Revision, null),
         Moment.PointOneofCase.UnixMilliseconds when moment.UnixMilliseconds >= 0 && moment.UnixMilliseconds < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() =>
             new PointInTime(null, DateTimeOffset.FromUnixTimeMilliseconds(moment.UnixMilliseconds)),
-        _ => throw RpcErrors.Invalid("a moment is a revision or a time after 1970"),
+        _ => throw RpcErrors.Invalid("a point in time must be a revision or a time after 1970"),
     };
 
     /// <summary>Where a list goes on: at which revision and after which object. Opaque to clients.</summary>
@@ -77,7 +77,7 @@ public sealed partial class ClusterService
                 && Encoding.UTF8.GetString(bytes, 0, length).Split(Separator) is [var number, var kind, var @namespace, var name]
                 && long.TryParse(number, out var revision)
                 ? new Continuation(revision, new ResourceKey(kind, @namespace, name))
-                : throw RpcErrors.Invalid("the continue token is not one that this API has given out");
+                : throw RpcErrors.Invalid("invalid continue token; list again without it");
         }
     }
 }

@@ -24,7 +24,7 @@ public sealed partial class ClusterService
     {
         var token = context.CancellationToken;
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
-            throw RpcErrors.Invalid("the first message of an import names the image and the nodes");
+            throw RpcErrors.Invalid("the first message of an import must name the image and the nodes");
         if (images is null) return await base.ImportImage(requestStream, context);
         var archive = requestStream.ReadAllAsync(token).Select(message => message.Data);
         return await RpcErrors.Translated(() => images.ImportAsync(context.User(), start, archive, token));

@@ -11,7 +11,7 @@ public sealed partial class ClusterService
 {
     public override Task<RollbackReply> Rollback(RollbackRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        if (request.To is null) throw RpcErrors.Invalid("the moment to go back to is missing");
+        if (request.To is null) throw RpcErrors.Invalid("the revision or time to roll back to is required");
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
         var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true));
         RollbackReply reply = new();
@@ -45,8 +45,8 @@ public sealed partial class ClusterService
         var found = now.Find(key) ?? then.Find(key) ?? throw RpcErrors.NotFound(key);
         if (Grpc.Rollback.IsUserWritten(found)) return;
         throw RpcErrors.Invalid(found.Metadata.Controller() is { } owner
-            ? $"{key} belongs to {owner.Kind.ToLowerInvariant()}/{owner.Name}; roll that back"
-            : $"a {scope.Kind.Singular} is written by the cluster and not rolled back");
+            ? $"{key} is controlled by {owner.Kind.ToLowerInvariant()}/{owner.Name}; roll that back instead"
+            : $"a {scope.Kind.Singular} is managed by the cluster and can't be rolled back");
     }
 
     static RolledBackObject Message(Rollback.Step step, bool anyKind) => new()

@@ -18,12 +18,12 @@ public sealed partial class ClusterService
         var token = context.CancellationToken;
         await context.WriteResponseHeadersAsync([]);
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
-            throw RpcErrors.Invalid("the first message names the pod and the command");
-        if (start.Command.Count == 0 && !start.Attach) throw RpcErrors.Invalid("no command is named");
-        if (start.Command.Count > 0 && start.Attach) throw RpcErrors.Invalid("who attaches to a container runs no command in it");
+            throw RpcErrors.Invalid("the first message must name the pod and the command");
+        if (start.Command.Count == 0 && !start.Attach) throw RpcErrors.Invalid("a command is required");
+        if (start.Command.Count > 0 && start.Attach) throw RpcErrors.Invalid("attach does not take a command");
         context.User().Audit?.Annotate("orchestrator/command", string.Join(' ', start.Command));
         AuthorizeStream(context, "create", KeyOf(Pod.KindName, start.Namespace, start.Pod), start.Attach ? "attach" : "exec");
-        var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "no command can run in it", token);
+        var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "commands can't run in it", token);
         start.Namespace = pod.Namespace;
         start.Container = ContainerOf(pod, start.Container);
         await AdmitAsync(context, ConnectRequest.Exec(start));
@@ -36,9 +36,9 @@ public sealed partial class ClusterService
         var token = context.CancellationToken;
         await context.WriteResponseHeadersAsync([]);
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
-            throw RpcErrors.Invalid("the first message names the pod and the port");
+            throw RpcErrors.Invalid("the first message must name the pod and the port");
         AuthorizeStream(context, "create", KeyOf(Pod.KindName, start.Namespace, start.Pod), "portforward");
-        var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "nothing listens in it", token);
+        var (pod, node) = await PlacedAsync(start.Namespace, start.Pod, "its ports can't be forwarded", token);
         start.Namespace = pod.Namespace;
         await AdmitAsync(context, ConnectRequest.Forward(pod.Namespace, pod.Name, [(int)start.Port]));
         await using var call = await calls.StartAsync(node, new Call { Forward = start }, token);
@@ -73,7 +73,7 @@ public sealed partial class ClusterService
         var key = KeyOf(Pod.KindName, @namespace, name);
         var state = await RpcErrors.Translated(() => store.ReadAsync(token));
         var pod = state.Find(key) as Pod ?? throw RpcErrors.NotFound(key);
-        return (pod, pod.Spec.NodeName ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{key} is not placed on a node yet: {consequence}")));
+        return (pod, pod.Spec.NodeName ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{key} is not scheduled yet: {consequence}")));
     }
 
     /// <exception cref="RpcException">The pod has no such container, or several and none was named.</exception>

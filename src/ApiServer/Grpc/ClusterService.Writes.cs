@@ -20,7 +20,7 @@ public sealed partial class ClusterService
         RpcErrors.Translated(async () =>
         {
             if (request.Objects.Count == 0)
-                throw RpcErrors.Invalid("the request holds no object");
+                throw RpcErrors.Invalid("the request contains no objects");
             var objects = request.Objects.Select(each => each.Memory).ToList();
             var write = Write(context, request.RequestId, draft => ManifestWrites.Apply(draft, objects));
             var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
@@ -67,7 +67,7 @@ public sealed partial class ClusterService
             var key = KeyOf(request.Kind, request.Namespace, request.Name);
             if (request is { HasGracePeriodSeconds: true, GracePeriodSeconds: < 0 or > int.MaxValue })
                 throw RpcErrors.Invalid(
-                    $"a grace of {request.GracePeriodSeconds} s is none; it is from 0 to {int.MaxValue}"
+                    $"invalid grace period {request.GracePeriodSeconds} s; use 0 to {int.MaxValue}"
                 );
             var policy = request.PropagationPolicy.Length == 0 ? null : request.PropagationPolicy;
             if (policy is not null && !Deletions.Policies.Contains(policy))
@@ -151,13 +151,13 @@ public sealed partial class ClusterService
         var live = draft.State.Find(key) ?? throw RpcErrors.NotFound(key);
         var scale = Model.Workloads.Scale.Of(live)
             ?? throw RpcErrors.Invalid(
-                $"a {live.Kind.ToLowerInvariant()} has no replicas; scale a deployment, a statefulset or a replicaset"
+                $"a {live.Kind.ToLowerInvariant()} can't be scaled; scale a deployment, a statefulset or a replicaset"
             );
         if (request.HasCurrentReplicas && request.CurrentReplicas != scale.Replicas && !draft.IsRepeat)
             throw new RpcException(
                 new Status(
                     StatusCode.FailedPrecondition,
-                    $"{key} keeps {scale.Replicas} replicas, not {request.CurrentReplicas}"
+                    $"{key} has {scale.Replicas} replicas, not {request.CurrentReplicas}"
                 )
             );
         draft.Steps.Add(
@@ -192,7 +192,9 @@ public sealed partial class ClusterService
             }
 
             if (key is { } once && !named.Add(once))
-                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{once} is in the transaction twice"));
+                draft.Problems.Add(
+                    new WriteProblem(index, "metadata.name", $"{once} appears twice in the transaction")
+                );
         }
     }
 

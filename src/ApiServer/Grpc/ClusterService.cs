@@ -38,8 +38,8 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     ResourceKey KeyOf(string kindName, string @namespace, string name)
     {
         var kind = KindOf(kindName);
-        if (name.Length == 0) throw RpcErrors.Invalid($"the name of the {kind.Singular} is missing");
-        if (Math.Max(name.Length, @namespace.Length) > LongestName) throw RpcErrors.Invalid($"no {kind.Singular} has a name of more than {LongestName} characters");
+        if (name.Length == 0) throw RpcErrors.Invalid($"the name of the {kind.Singular} is required");
+        if (Math.Max(name.Length, @namespace.Length) > LongestName) throw RpcErrors.Invalid($"the name of a {kind.Singular} has at most {LongestName} characters");
         return new ResourceKey(kind.StorageName, kind.Namespaced ? @namespace.Length == 0 ? Namespace.Default : @namespace : "", name);
     }
 

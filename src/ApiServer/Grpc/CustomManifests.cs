@@ -97,7 +97,7 @@ static class CustomManifests
                 kind.Schema,
                 unknown
             );
-            draft.Problems.AddRange(unknown.Select(path => new WriteProblem(index, path, "there is no such field")));
+            draft.Problems.AddRange(unknown.Select(path => new WriteProblem(index, path, "unknown field")));
             document["metadata"]?["resourceVersion"] = live?.Metadata.ResourceVersion; // the caller has checked the manifest's
             var writer = new DocumentWriter(
                 draft,

@@ -25,7 +25,7 @@ public static class ManifestWrites
             var key = wanted.Resource.Key;
             if (!named.Add(key))
             {
-                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} is in the request twice"));
+                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} appears twice in the request"));
                 continue;
             }
 
@@ -66,7 +66,7 @@ public static class ManifestWrites
                 continue;
             draft.Authorize("get", key); // a plan shows the stored values
             if (!named.Add(key))
-                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} is in the request twice"));
+                draft.Problems.Add(new WriteProblem(index, "metadata.name", $"{key} appears twice in the request"));
         }
     }
 

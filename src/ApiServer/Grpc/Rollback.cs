@@ -84,7 +84,7 @@ static class Rollback
         {
             if (live is Pod)
             {
-                steps.Add(new Step(Action.Left, live, old, "a pod runs as it was started; delete it to have it made anew"));
+                steps.Add(new Step(Action.Left, live, old, "a running pod can't be changed; delete it to have it recreated"));
                 return;
             }
 

@@ -71,7 +71,7 @@ public sealed class NodeCall(ChannelWriter<Frame> toNode, ChannelReader<Frame> f
             // The same as a stream that ends without a finish.
         }
 
-        throw new RpcException(new Status(StatusCode.Unavailable, "the stream to the node broke off"));
+        throw new RpcException(new Status(StatusCode.Unavailable, "the stream to the node was interrupted"));
     }
 
     /// <summary>Both ways until the node ends the call. Its output goes on after the end of the input.</summary>

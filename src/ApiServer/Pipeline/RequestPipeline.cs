@@ -57,9 +57,7 @@ public sealed class RequestPipeline(
     public async Task<WriteOutcome> WriteAsync(WriteRequest request, CancellationToken token)
     {
         if (request.RequestId.Length > MaxRequestIdLength)
-            throw ApiException.BadRequest(
-                $"a request's id has at most {MaxRequestIdLength} characters: all servers remember it"
-            );
+            throw ApiException.BadRequest($"a request ID has at most {MaxRequestIdLength} characters");
         if (request.Access is { } access)
             Authorize(request.Caller, access);
         SemaphoreSlim? turn = null;

@@ -18,7 +18,7 @@ public sealed class WatchSlots
             return slot;
         slot.Dispose();
         throw ApiException.TooManyRequests(
-            $"this server has {Limit} watches open already; watch through another one",
+            $"this server has reached its limit of {Limit} watches; use another server",
             1
         );
     }

@@ -28,7 +28,7 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, 
         {
             "/version" => response.WriteJsonAsync(Version()),
             PrometheusEndpoint.Path => metrics.ServeAsync(http),
-            "/readyz" when store.Leader is null => TextAsync(response, 503, "no leader is known"),
+            "/readyz" when store.Leader is null => TextAsync(response, 503, "no leader is elected"),
             "/healthz" or "/livez" or "/readyz" => TextAsync(response, 200, "ok"),
             "/openapi/v2" when accept.Contains("protobuf", StringComparison.Ordinal) => BytesAsync(
                 response,

@@ -87,7 +87,7 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
         if (match.Length > 0 && (version is null || start is not null || (isAny && match == "Exact")))
             throw ListOptions.Invalid(
                 "resourceVersionMatch",
-                "Forbidden: it needs a resourceVersion, and does not go with continue"
+                "Forbidden: it needs a resourceVersion, and can't be combined with continue"
             );
         if (request.Query("sendInitialEvents").Length > 0)
             throw ListOptions.Invalid("sendInitialEvents", "Forbidden: sendInitialEvents is forbidden for list");

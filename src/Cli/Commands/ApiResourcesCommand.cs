@@ -17,17 +17,8 @@ static class ApiResourcesCommand
         };
         var output = new Option<string>("--output", "-o") { Description = "name" };
         output.AcceptOnlyFromAmong("name");
-        var bare = new Option<bool>("--no-headers") { Description = "leave the head of the table out" };
-        var command = new Command(
-            "api-resources",
-            "List the kinds of objects.\nExample: orch api-resources --api-group apps"
-        )
-        {
-            group,
-            namespaced,
-            output,
-            bare,
-        };
+        var bare = new Option<bool>("--no-headers") { Description = "omit the table header" };
+        var command = new Command("api-resources", "List the kinds of objects.") { group, namespaced, output, bare };
         command.SetAction(parsed =>
         {
             var kinds = KnownKinds

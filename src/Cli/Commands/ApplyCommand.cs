@@ -13,11 +13,11 @@ static class ApplyCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var files = new Option<string[]>("--filename", "-f") { Description = "a file, a directory, or - for standard input; may be given several times" };
-        var recursive = new Option<bool>("--recursive", "-R") { Description = "also look into the directories below" };
-        var dryRun = DryRun.Option("say what would be done and do nothing");
-        var plan = new Option<string>("--plan") { Description = "apply what this plan of `orch plan -f` holds, if the cluster has not moved since" };
-        var command = new Command("apply", "Make the cluster's objects what manifests say.") { files, recursive, dryRun, plan };
+        var files = new Option<string[]>("--filename", "-f") { Description = "a file, a directory, or - for standard input; repeatable" };
+        var recursive = new Option<bool>("--recursive", "-R") { Description = "read directories recursively" };
+        var dryRun = DryRun.Option("show what would be done, without doing it");
+        var plan = new Option<string>("--plan") { Description = "apply a plan from `orch plan -f`, unless the cluster has changed since" };
+        var command = new Command("apply", "Create or update objects from manifests.") { files, recursive, dryRun, plan };
         command.SetAction(async (parsed, token) =>
         {
             if (parsed.GetValue(plan) is { } id) return await ApplyPlanAsync(shared, parsed, id, token);

@@ -12,11 +12,11 @@ static class AttachCommand
     public static Command Create(SharedOptions shared)
     {
         var target = new Argument<string>("pod") { Description = "a pod, or deployment/web for one of its pods" };
-        var container = new Option<string>("--container", "-c") { Description = "the container, when the pod has several" };
+        var container = new Option<string>("--container", "-c") { Description = "container name, if the pod has several" };
         var stdin = new Option<bool>("--stdin", "-i") { Description = "pass standard input to the container" };
         var tty = new Option<bool>("--tty", "-t") { Description = "standard input is a terminal" };
         ObjectNames.CompletePods(target, shared);
-        var command = new Command("attach", "Attach to the process that runs in a container.") { target, container, stdin, tty };
+        var command = new Command("attach", "Attach to a container's running process.") { target, container, stdin, tty };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -25,7 +25,7 @@ static class AttachCommand
             var pod = (Pod)(await new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(Pod.KindName), name), token))[0];
             var start = new ExecStart { Namespace = @namespace, Pod = name, Container = parsed.GetValue(container) ?? "", Attach = true, Stdin = parsed.GetValue(stdin) };
             var meant = pod.Spec.AllContainers().FirstOrDefault(each => each.Name == start.Container) ?? pod.Spec.Containers[0];
-            if (start.Stdin && !meant.Stdin) throw new CliException($"container {meant.Name} of pod {name} reads nothing: its manifest does not say stdin: true");
+            if (start.Stdin && !meant.Stdin) throw new CliException($"container {meant.Name} of pod {name} has no standard input: its manifest does not set stdin: true");
             if (parsed.GetValue(tty) && !meant.Tty) await Console.Error.WriteLineAsync($"Unable to use a TTY - container {meant.Name} did not allocate one");
             start.Tty = meant.Tty && (!start.Stdin || RawTerminal.IsThere);
             if (start is { Tty: true, Stdin: true }) await Console.Error.WriteLineAsync("If you don't see a command prompt, try pressing enter.");

@@ -14,7 +14,7 @@ static class BackupCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var file = new Argument<string>("file") { Description = "where to write it; it must not be there yet" };
+        var file = new Argument<string>("file") { Description = "the output file; it must not exist" };
         var keyFile = new Option<string>("--key-file")
         {
             Description = "the key that encrypts the backup's Secrets, created if missing; FILE.key by default",
@@ -28,10 +28,7 @@ static class BackupCommand
         {
             Description = "also store the images of the cluster's registry; the backup is then as large as they are",
         };
-        var command = new Command(
-            "backup",
-            "Write everything the cluster holds into a file, for `orchd server restore`."
-        )
+        var command = new Command("backup", "Back up the cluster's state to a file, for `orchd server restore`.")
         {
             file,
             keyFile,
@@ -43,7 +40,7 @@ static class BackupCommand
             {
                 var (path, named) = (parsed.GetRequiredValue(file), parsed.GetValue(keyFile));
                 if (File.Exists(path))
-                    throw new CliException($"{path} is there already; choose another name");
+                    throw new CliException($"{path} already exists; choose another name");
                 if (named is not null && parsed.GetValue(includeKey))
                     throw new CliException("give either --key-file or --include-key");
                 if (
@@ -126,7 +123,7 @@ static class BackupCommand
             }
 
             if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
-                throw new CliException("the backup did not arrive whole; nothing was written");
+                throw new CliException("the backup was received incompletely; nothing was written");
             if (includeImages && !summary.ImagesIncluded)
                 throw new CliException(
                     "the server is of a release without a registry; upgrade it, or omit --include-images"

@@ -17,11 +17,11 @@ static class CaCommand
     /// <summary>After so long without progress those are named that are waited for.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    public static Command Create(SharedOptions shared) => new("ca", "See the cluster's certificate authority, and replace it.") { Status(shared), Rotate(shared) };
+    public static Command Create(SharedOptions shared) => new("ca", "Inspect and rotate the cluster's certificate authority (CA).") { Status(shared), Rotate(shared) };
 
     static Command Status(SharedOptions shared)
     {
-        var command = new Command("status", "Show which CA signs, and which machines have followed a rotation.");
+        var command = new Command("status", "Show the signing CA and the progress of a rotation.");
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -38,21 +38,21 @@ static class CaCommand
 
     static Command Rotate(SharedOptions shared)
     {
-        var detach = new Option<bool>("--detach", "-d") { Description = "begin it, and don't wait until it is done" };
-        var command = new Command("rotate", "Replace the CA: a new one is trusted by all machines, signs all their certificates anew, and then the old one is trusted no more. Nothing is interrupted.") { detach };
+        var detach = new Option<bool>("--detach", "-d") { Description = "start the rotation without waiting for it" };
+        var command = new Command("rotate", "Rotate the CA without downtime: distribute a new CA, reissue all certificates, then retire the old CA.") { detach };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
             var status = await cluster.AskAccessAsync(client => client.RotateAuthorityAsync(new RotateAuthorityRequest(), cancellationToken: token).ResponseAsync);
             if (parsed.GetValue(detach))
             {
-                Console.WriteLine($"{Stage(status)}; `orch ca status` shows how far it is");
+                Console.WriteLine($"{Stage(status)}; `orch ca status` shows its progress");
                 return 0;
             }
 
             status = await FollowAsync(cluster, status, token);
-            Console.WriteLine($"the cluster's CA is {Short(status.Signing)} now, and the one before is trusted no more");
-            if (await shared.RenewAsync(parsed, cluster, token)) Console.WriteLine($"the certificate in {ConfigFile.Path} is a new one");
+            Console.WriteLine($"the cluster's CA is now {Short(status.Signing)}; the previous one is no longer trusted");
+            if (await shared.RenewAsync(parsed, cluster, token)) Console.WriteLine($"renewed the certificate in {ConfigFile.Path}");
             Console.WriteLine("earlier join tokens, kubeconfigs and copies of admin.json are invalid: copy admin.json again, run `orch user add` for each user, and restart pods that call the API");
             return 0;
         });
@@ -75,7 +75,7 @@ static class CaCommand
             {
                 named = true;
                 foreach (var member in status.Members.Where(member => !Done(status, member)))
-                    Console.WriteLine($"waiting for {member.Role} {member.Name}: it follows as soon as it is up; if it is gone for good, {(member.Role == "server" ? "`orch cluster remove" : "`orch node rm")} {member.Name}`");
+                    Console.WriteLine($"waiting for {member.Role} {member.Name} to come online; if it is permanently gone, run {(member.Role == "server" ? "`orch cluster remove" : "`orch node rm")} {member.Name}`");
             }
 
             await Task.Delay(Pause, token);
@@ -93,9 +93,9 @@ static class CaCommand
         var progress = $"{status.Members.Count(member => Done(status, member))} of {status.Members.Count} machines";
         return status.Stage switch
         {
-            "introducing" => $"the new CA {Short(status.Coming)} is being made known: {progress} trust it",
-            "replacing" => $"the new CA {Short(status.Coming)} signs: {progress} have a certificate of it",
-            _ => "no rotation is under way",
+            "introducing" => $"distributing the new CA {Short(status.Coming)}: {progress} trust it",
+            "replacing" => $"the new CA {Short(status.Coming)} is signing: {progress} have a certificate from it",
+            _ => "no rotation is in progress",
         };
     }
 

@@ -13,18 +13,18 @@ static class ClusterCommand
     /// <summary>A server that says nothing for so long is shown as unreachable.</summary>
     static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
-    public static Command Create(SharedOptions shared) => new("cluster", "Look after the servers: status, members, backup, encryption.")
+    public static Command Create(SharedOptions shared) => new("cluster", "Manage the control plane: status, members, backup, encryption.")
     {
         Status(shared), Members(shared), Add(shared),
-        Change(shared, "promote", "Have a learner vote, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
-        Change(shared, "remove", "Take a server out of the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
+        Change(shared, "promote", "Promote a learner to a voting member, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
+        Change(shared, "remove", "Remove a server from the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
         BackupCommand.Create(shared), Restore(), Recover(),
         EncryptionCommands.Status(shared), EncryptionCommands.RotateKey(shared), EncryptionCommands.PurgeSecret(shared),
     };
 
     static Command Status(SharedOptions shared)
     {
-        var command = new Command("status", "Show how each server is.");
+        var command = new Command("status", "Show the status of each server.");
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -39,7 +39,7 @@ static class ClusterCommand
             var votes = members.Zip(statuses).Where(each => each.First.Role != MemberRole.Learner).ToList();
             var alive = votes.Count(each => each.Second is { Failure.Length: 0 });
             var majority = (votes.Count / 2) + 1;
-            Console.WriteLine($"{alive} of {votes.Count} servers that vote answer; {majority} are needed, {int.Max(0, alive - majority)} more may be lost");
+            Console.WriteLine($"{alive} of {votes.Count} voting servers respond; quorum needs {majority}, {int.Max(0, alive - majority)} more may fail");
             return alive >= majority ? 0 : 1;
         });
         return command;
@@ -59,9 +59,9 @@ static class ClusterCommand
 
     static Command Add(SharedOptions shared)
     {
-        var name = new Argument<string>("name") { Description = "what the server is called" };
-        var address = new Argument<string>("address") { Description = "its address, as host[:port of the API]" };
-        var command = new Command("add", "Note a server as a learner. `orchd server --join` does that by itself.") { name, address };
+        var name = new Argument<string>("name") { Description = "the server's name" };
+        var address = new Argument<string>("address") { Description = "its API address, as host[:port]" };
+        var command = new Command("add", "Add a server as a learner. `orchd server --join` does this automatically.") { name, address };
         command.SetAction(async (parsed, token) =>
         {
             var api = SharedOptions.AddressOf(parsed.GetValue(address)!); // required
@@ -86,11 +86,11 @@ static class ClusterCommand
         return command;
     }
 
-    static Command Restore() => Elsewhere("restore", "Make a new cluster from a backup: on the servers themselves.",
-        "a backup is restored where the data are to be, before the server is started: on the first server of the new cluster run\n  orchd server restore FILE --advertise ADDRESS\nand then start it; the others join it anew, with a token of `orch token create`");
+    static Command Restore() => Elsewhere("restore", "Explain how to restore a backup, which is done on a server.",
+        "restore a backup on the first server of the new cluster, before starting it:\n  orchd server restore FILE --advertise ADDRESS\nThen start it, and join the other servers with a token from `orch token create`");
 
-    static Command Recover() => Elsewhere("recover", "Go on after a majority of the servers is lost for ever: on a server that survived.",
-        "a cluster that has lost its majority is recovered on a server that survived: stop orchd there and run\n  orchd server recover --advertise ADDRESS\nIt shows what it has found, and does nothing before it is told --yes");
+    static Command Recover() => Elsewhere("recover", "Explain how to recover from a permanent loss of quorum, which is done on a surviving server.",
+        "to recover from a permanent loss of quorum, stop orchd on a surviving server and run\n  orchd server recover --advertise ADDRESS\nIt shows what it found, and changes nothing without --yes");
 
     static Command Elsewhere(string verb, string description, string how)
     {

@@ -39,7 +39,7 @@ static class CompletionCommand
     {
         var shell = new Argument<string>("shell") { Description = "bash, zsh or fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print the completion script of a shell: source <(orch completion bash).") { shell };
+        var command = new Command("completion", "Print a shell completion script.") { shell };
         command.SetAction(parsed =>
         {
             Console.WriteLine(parsed.GetValue(shell) switch { "zsh" => Zsh, "fish" => Fish, _ => Bash });

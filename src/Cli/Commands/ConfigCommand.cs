@@ -8,14 +8,14 @@ namespace Orchestrator.Cli.Commands;
 /// <summary><c>orch config</c>: the clusters a person works with.</summary>
 static class ConfigCommand
 {
-    public static Command Create() => new("config", "Choose the cluster that is meant.")
+    public static Command Create() => new("config", "Manage contexts: the clusters that orch knows.")
     {
         List(), Current(), Use(), Set(), Import(), Forget(),
     };
 
     static Command List()
     {
-        var command = new Command("get-contexts", "Show the clusters that are known.");
+        var command = new Command("get-contexts", "List the contexts.");
         command.SetAction(_ =>
         {
             var file = ConfigFile.Read();
@@ -31,11 +31,11 @@ static class ConfigCommand
     static Command Use()
     {
         var name = new Argument<string>("name");
-        var command = new Command("use-context", "Mean this cluster from now on.") { name };
+        var command = new Command("use-context", "Set the current context.") { name };
         command.SetAction(parsed =>
         {
             var (file, chosen) = (ConfigFile.Read(), parsed.GetValue(name)!); // required
-            if (!file.ByName.ContainsKey(chosen)) throw new CliException($"there is no context {chosen}; `orch config get-contexts` lists them");
+            if (!file.ByName.ContainsKey(chosen)) throw new CliException($"context {chosen} not found; `orch config get-contexts` lists them");
             ConfigFile.Write(file with { CurrentContext = chosen });
             Console.WriteLine($"Switched to context \"{chosen}\".");
             return 0;
@@ -45,10 +45,10 @@ static class ConfigCommand
 
     static Command Current()
     {
-        var command = new Command("current-context", "Show the name of the cluster that is meant.");
+        var command = new Command("current-context", "Show the current context.");
         command.SetAction(_ =>
         {
-            Console.WriteLine(ConfigFile.Read().CurrentContext ?? throw new CliException("no context is chosen; `orch config use-context` chooses one"));
+            Console.WriteLine(ConfigFile.Read().CurrentContext ?? throw new CliException("no current context is set; set one with `orch config use-context`"));
             return 0;
         });
         return command;
@@ -57,11 +57,11 @@ static class ConfigCommand
     static Command Forget()
     {
         var name = new Argument<string>("name");
-        var command = new Command("delete-context", "Forget a cluster.") { name };
+        var command = new Command("delete-context", "Delete a context.") { name };
         command.SetAction(parsed =>
         {
             var (file, chosen) = (ConfigFile.Read(), parsed.GetValue(name)!); // required
-            if (!file.ByName.ContainsKey(chosen)) throw new CliException($"there is no context {chosen}; `orch config get-contexts` lists them");
+            if (!file.ByName.ContainsKey(chosen)) throw new CliException($"context {chosen} not found; `orch config get-contexts` lists them");
             var rest = file.ByName.Where(each => each.Key != chosen).ToDictionary();
             ConfigFile.Write(file with { ByName = rest, CurrentContext = file.CurrentContext == chosen ? null : file.CurrentContext });
             Console.WriteLine($"Context \"{chosen}\" deleted.");
@@ -74,14 +74,14 @@ static class ConfigCommand
     {
         var name = new Argument<string>("name") { Arity = ArgumentArity.ZeroOrOne };
         var current = new Option<bool>("--current") { Description = "change the current context" };
-        var command = new Command("set-context", "Remember the servers (--server) and the default namespace (-n) of a cluster.\nExample: orch config set-context --current --namespace shop") { name, current };
+        var command = new Command("set-context", "Remember the servers (--server) and the default namespace (-n) of a cluster.") { name, current };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(current) == (parsed.GetValue(name) is not null)) throw new CliException("give either the name of a context or --current");
             var file = ConfigFile.Read();
             if ((parsed.GetValue(name) ?? file.CurrentContext) is not { } chosen) return SetLocalNamespace(file, parsed);
             var known = file.ByName.GetValueOrDefault(chosen);
-            var servers = parsed.GetValue<string>("--server")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? known?.Servers ?? throw new CliException("give the servers with --server");
+            var servers = parsed.GetValue<string>("--server")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? known?.Servers ?? throw new CliException("specify the servers with --server");
             foreach (var server in servers) SharedOptions.AddressOf(server);
             var context = (known ?? SameCluster(servers) ?? new Context(servers)) with { Servers = servers, Namespace = parsed.GetValue<string>("--namespace") ?? known?.Namespace };
             var contexts = new Dictionary<string, Context>(file.ByName) { [chosen] = context };
@@ -95,7 +95,7 @@ static class ConfigCommand
     /// <summary>The server renews the certificate in its own file, so no context is made of it: a copy would expire.</summary>
     static int SetLocalNamespace(Contexts file, ParseResult parsed)
     {
-        if (ConfigFile.Find(null) is null) throw new CliException("no context is chosen; `orch config use-context` chooses one");
+        if (ConfigFile.Find(null) is null) throw new CliException("no current context is set; set one with `orch config use-context`");
         if (parsed.GetValue<string>("--server") is not null) throw new CliException("this machine's own cluster has no context; give one a name in place of --current");
         ConfigFile.Write(file with { LocalNamespace = parsed.GetValue<string>("--namespace") ?? throw new CliException("give the namespace with --namespace") });
         Console.WriteLine("The default namespace in this machine's own cluster is set.");
@@ -109,15 +109,15 @@ static class ConfigCommand
     static Command Import()
     {
         var source = new Argument<string>("file") { Description = "a copy of admin.json from the data directory of one of the cluster's servers, or a kubeconfig" };
-        var name = new Option<string>("--name") { Description = "what the cluster is called here; a context of that name is replaced" };
-        var command = new Command("import", "Take in another cluster, with the certificate for it.") { source, name };
+        var name = new Option<string>("--name") { Description = "the context's name; an existing context of that name is replaced" };
+        var command = new Command("import", "Import a cluster's address and credentials as a context.") { source, name };
         command.SetAction(parsed =>
         {
             var (file, path) = (ConfigFile.Read(), parsed.GetValue(source)!); // required
             var other = ConfigFile.Read(path);
-            if (other.CurrentContext is not { } own || !other.ByName.TryGetValue(own, out var context)) throw new CliException($"{path} names no cluster; copy admin.json from a server's data directory");
+            if (other.CurrentContext is not { } own || !other.ByName.TryGetValue(own, out var context)) throw new CliException($"{path} contains no cluster; copy admin.json from a server's data directory");
             var chosen = parsed.GetValue(name) ?? own;
-            if (parsed.GetValue(name) is null && file.ByName.ContainsKey(chosen)) throw new CliException($"there is a context {chosen} already; call this one something else with --name, or the same to replace it");
+            if (parsed.GetValue(name) is null && file.ByName.ContainsKey(chosen)) throw new CliException($"context {chosen} already exists; choose another with --name, or repeat that name to replace it");
             var contexts = new Dictionary<string, Context>(file.ByName) { [chosen] = context };
             var current = file.CurrentContext ?? (ConfigFile.Find(null) is null ? chosen : null); // this machine's own cluster needs no name, and stays the one that is meant
             ConfigFile.Write(file with { ByName = contexts, CurrentContext = current });

@@ -93,6 +93,6 @@ static class ContainerStreams
             await to.FlushAsync(token);
         }
 
-        throw new CliException("the connection to the command broke off; whether it ended is not known");
+        throw new CliException("the connection to the command was lost; it may still be running");
     }
 }

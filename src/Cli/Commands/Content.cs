@@ -66,7 +66,7 @@ sealed class Content
 
     void Add((string Key, byte[] Value) pair)
     {
-        if (!_values.TryAdd(pair.Key, pair.Value)) throw new CliException($"the key {pair.Key} is given twice; keep one");
+        if (!_values.TryAdd(pair.Key, pair.Value)) throw new CliException($"duplicate key {pair.Key}");
     }
 
     static (string Key, byte[] Value) Split(string word, string where)
@@ -83,7 +83,7 @@ sealed class Content
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new CliException($"{path} is not there");
+            throw new CliException($"{path} does not exist");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

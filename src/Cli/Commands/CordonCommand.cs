@@ -14,8 +14,8 @@ static class CordonCommand
 {
     public static Command Create(SharedOptions shared, bool cordon)
     {
-        var nodes = new Argument<string[]>("node") { Description = "the nodes' names", Arity = ArgumentArity.OneOrMore };
-        var command = new Command(cordon ? "cordon" : "uncordon", cordon ? "Place no new pods on nodes." : "Place pods on nodes again.") { nodes };
+        var nodes = new Argument<string[]>("node") { Description = "node names", Arity = ArgumentArity.OneOrMore };
+        var command = new Command(cordon ? "cordon" : "uncordon", cordon ? "Mark nodes as unschedulable." : "Mark nodes as schedulable.") { nodes };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);

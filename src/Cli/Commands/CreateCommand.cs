@@ -9,11 +9,11 @@ static class CreateCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var generic = Of(shared, "generic", "of any content", "Create a Secret of files and words.", Secret.KindName, type: true);
+        var generic = Of(shared, "generic", "of any type", "Create a Secret from files and literal values.", Secret.KindName, type: true);
         var tls = Tls(shared);
         return new Command("create", "Create a ConfigMap, a Secret, a namespace or a Job without a manifest.")
         {
-            Of(shared, "configmap", "of any content", "Create a ConfigMap of files and words.", ConfigMap.KindName, type: false),
+            Of(shared, "configmap", "of any type", "Create a ConfigMap from files and literal values.", ConfigMap.KindName, type: false),
             new Command("secret", "Create a Secret.") { generic, tls, DockerRegistry(shared) },
             Namespace(shared),
             CreateJobCommand.Create(shared),
@@ -23,10 +23,10 @@ static class CreateCommand
     static Command Of(SharedOptions shared, string verb, string what, string description, string kind, bool type)
     {
         var name = new Argument<string>("name") { Description = $"its name; it is {what}" };
-        var literals = new Option<string[]>("--from-literal") { Description = "key=value; may be given several times" };
-        var files = new Option<string[]>("--from-file") { Description = "[key=]file, or a directory whose files are taken; may be given several times" };
+        var literals = new Option<string[]>("--from-literal") { Description = "key=value; repeatable" };
+        var files = new Option<string[]>("--from-file") { Description = "[key=]file, or a directory of files; repeatable" };
         var lists = new Option<string[]>("--from-env-file") { Description = "a file with a key=value on each line" };
-        var types = new Option<string>("--type") { Description = "the Secret's type; Opaque when not given" };
+        var types = new Option<string>("--type") { Description = "the Secret's type (default: Opaque)" };
         var making = new ObjectCreation(shared);
         var command = new Command(verb, description) { name, literals, files, lists };
         if (verb == "configmap") command.Aliases.Add("cm");
@@ -47,7 +47,7 @@ static class CreateCommand
         var certificate = new Option<string>("--cert") { Description = "the file with the certificate and its chain, as PEM", Required = true };
         var key = new Option<string>("--key") { Description = "the file with the private key, as PEM", Required = true };
         var making = new ObjectCreation(shared);
-        var command = new Command("tls", "Create a Secret of a certificate and its key.") { name, certificate, key };
+        var command = new Command("tls", "Create a TLS Secret from a certificate and its key.") { name, certificate, key };
         making.AddTo(command);
         command.SetAction((parsed, token) =>
         {
@@ -60,8 +60,8 @@ static class CreateCommand
     static Command DockerRegistry(SharedOptions shared)
     {
         var name = new Argument<string>("name") { Description = "its name" };
-        var server = new Option<string>("--docker-server") { Description = "the registry, as in names of images", DefaultValueFactory = _ => "docker.io" };
-        var user = new Option<string>("--docker-username") { Description = "who logs in", Required = true };
+        var server = new Option<string>("--docker-server") { Description = "the registry's host, as in image names", DefaultValueFactory = _ => "docker.io" };
+        var user = new Option<string>("--docker-username") { Description = "the user name", Required = true };
         var password = new Option<string>("--docker-password") { Description = "the password or token", Required = true };
         var making = new ObjectCreation(shared);
         var command = new Command("docker-registry", "Create a Secret for a pod's imagePullSecrets.") { name, server, user, password };

@@ -19,16 +19,7 @@ static class CreateJobCommand
         };
         var image = new Option<string>("--image") { Description = "the image to run" };
         var from = new Option<string>("--from") { Description = "the CronJob to run now, as cronjob/NAME" };
-        var command = new Command(
-            "job",
-            "Create a Job of an image or of a CronJob.\nExample: orch create job backup-now --from cronjob/backup"
-        )
-        {
-            name,
-            words,
-            image,
-            from,
-        };
+        var command = new Command("job", "Create a Job of an image or of a CronJob.") { name, words, image, from };
         var creation = new ObjectCreation(shared);
         creation.AddTo(command);
         command.SetAction(

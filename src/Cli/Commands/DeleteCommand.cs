@@ -13,19 +13,19 @@ static class DeleteCommand
     public static Command Create(SharedOptions shared)
     {
         var targets = new Argument<string[]>("kind[/name]") { Description = "pod web-1, deployment/web", Arity = ArgumentArity.ZeroOrMore };
-        var files = new Option<string[]>("--filename", "-f") { Description = "delete what these manifests hold: a file, a directory, or - for standard input" };
-        var recursive = new Option<bool>("--recursive", "-R") { Description = "also look into the directories below" };
-        var all = new Option<bool>("--all") { Description = "all of the kind in the namespace" };
-        var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels" };
+        var files = new Option<string[]>("--filename", "-f") { Description = "delete the objects of these manifests: a file, a directory, or - for standard input" };
+        var recursive = new Option<bool>("--recursive", "-R") { Description = "read directories recursively" };
+        var all = new Option<bool>("--all") { Description = "all objects of the kind in the namespace" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector" };
         var fields = Query.FieldsOption();
         var cascade = new Option<string>("--cascade") { Description = "what the object owns is deleted after it (background, the default), before it (foreground), or stays (orphan)" };
         cascade.AcceptOnlyFromAmong("background", "foreground", "orphan");
-        var grace = new Option<long?>("--grace-period") { Description = "seconds a pod gets to stop; its own when not given" };
-        var force = new Option<bool>("--force") { Description = "forget a pod at once, even if its node can't be asked to stop it" };
+        var grace = new Option<long?>("--grace-period") { Description = "grace period in seconds (default: the pod's own)" };
+        var force = new Option<bool>("--force") { Description = "remove a pod immediately, without waiting for its node to stop it" };
         var wait = new Option<bool>("--wait") { Description = "wait until the objects are gone", DefaultValueFactory = _ => true };
-        var missing = new Option<bool>("--ignore-not-found") { Description = "an object that is not there is no error" };
+        var missing = new Option<bool>("--ignore-not-found") { Description = "treat a missing object as success" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("delete", "Remove objects.") { targets, files, recursive, all, selector, fields, cascade, grace, force, wait, missing };
+        var command = new Command("delete", "Delete objects.") { targets, files, recursive, all, selector, fields, cascade, grace, force, wait, missing };
         command.SetAction(async (parsed, token) =>
         {
             var @namespace = shared.Namespace(parsed);
@@ -62,7 +62,7 @@ static class DeleteCommand
             {
                 if (parsed.GetValue(files) is { Length: > 0 } paths)
                 {
-                    if (parsed.GetValue(targets) is [var word, ..]) throw new CliException($"name objects or give -f, not both: {word}");
+                    if (parsed.GetValue(targets) is [var word, ..]) throw new CliException($"name objects or use -f, not both: {word}");
                     if (parsed.GetValue(fields) is not null) throw new CliException("give either -f or --field-selector");
                     var set = await ManifestFiles.CheckedAsync(paths, parsed.GetValue(recursive), shared, parsed, token);
                     // The objects of a kind that only the files define went with its definition.
@@ -72,7 +72,7 @@ static class DeleteCommand
                 var wanted = Target.Read(parsed.GetValue(targets) ?? []);
                 var query = new Query(@namespace, parsed.GetValue(selector) ?? "") { Fields = Query.FieldsOf(parsed.GetValue(fields), wanted) };
                 if (wanted.FirstOrDefault(target => target.Name is null) is { } unnamed && !parsed.GetValue(all) && parsed.GetValue(selector) is null && query.Fields.Length == 0)
-                    throw new CliException($"name the {unnamed.Kind.Plural} to delete, or give --all or -l");
+                    throw new CliException($"name the {unnamed.Kind.Plural} to delete, or use --all or -l");
                 return [.. (await query.NamedAsync(cluster, wanted, token)).Select(target => (target.Kind, @namespace, target.Name!))]; // they have names now
             }
         });

@@ -10,10 +10,10 @@ static class DescribeCommand
     public static Command Create(SharedOptions shared)
     {
         var targets = new Argument<string[]>("kind[/name]") { Description = "pod web-1, deployment/web, node n1", Arity = ArgumentArity.OneOrMore };
-        var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector" };
         var removed = new Option<bool>("--removed") { Description = "the pods of this name or workload that are gone, and how they ended" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("describe", "Show everything worth knowing about objects.") { targets, selector, removed };
+        var command = new Command("describe", "Show the details of objects, with their Events.") { targets, selector, removed };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);

@@ -10,28 +10,28 @@ static class DiffCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var targets = new Argument<string[]>("kind[/name]") { Description = "deployment/web, deploy; everything that users wrote when none is named", Arity = ArgumentArity.ZeroOrMore };
-        var files = new Option<string[]>("--filename", "-f") { Description = "what would change if these manifests were applied, with the statuses of --exit-code" };
-        var recursive = new Option<bool>("--recursive", "-R") { Description = "also look into the directories below" };
+        var targets = new Argument<string[]>("kind[/name]") { Description = "deployment/web, deploy (default: all objects written by users)", Arity = ArgumentArity.ZeroOrMore };
+        var files = new Option<string[]>("--filename", "-f") { Description = "show what applying these manifests would change; implies --exit-code" };
+        var recursive = new Option<bool>("--recursive", "-R") { Description = "read directories recursively" };
         var from = Moments.Option("--from", "since when");
-        var to = Moments.Option("--to", "until when; until now when not given");
+        var to = Moments.Option("--to", "the end (default: now)");
         var everywhere = new Option<bool>("--all-namespaces", "-A") { Description = "in all namespaces" };
-        var all = new Option<bool>("--all") { Description = "also what the cluster made of it and observed: pods, endpoints, status" };
+        var all = new Option<bool>("--all") { Description = "include derived objects and status: pods, endpoints" };
         var exitCode = DiffStatus.Option();
         ObjectNames.Complete(targets, shared);
-        var command = new Command("diff", "Show what changed between two moments, and who did it, or what manifests would change.") { targets, files, recursive, from, to, everywhere, all, exitCode };
+        var command = new Command("diff", "Show what changed between two points in time and who changed it, or what manifests would change.") { targets, files, recursive, from, to, everywhere, all, exitCode };
         command.SetAction((parsed, token) => DiffStatus.OfAsync(parsed.GetValue(exitCode) || parsed.GetValue(files) is { Length: > 0 }, async () =>
         {
             if (parsed.GetValue(files) is { Length: > 0 } named)
             {
-                if (parsed.GetValue(targets) is [_, ..] || parsed.GetValue(from) is not null) throw new CliException("-f compares all that the manifests hold with what there is now; leave objects and --from out");
+                if (parsed.GetValue(targets) is [_, ..] || parsed.GetValue(from) is not null) throw new CliException("-f compares the manifests with the current state; omit objects and --from");
                 if (await PlanCommand.OfFilesAsync(shared, parsed, named, parsed.GetValue(recursive), token) is not var (plan, _)) return null;
                 PlanCommand.ShowChanges(plan);
                 if (plan.Changes.Count == 0) await Console.Error.WriteLineAsync("Nothing differs.");
                 return plan.Changes.Count > 0;
             }
 
-            if (parsed.GetValue(from) is null) throw new CliException("say since when with --from, or name manifests with -f");
+            if (parsed.GetValue(from) is null) throw new CliException("specify a start with --from, or manifests with -f");
             var wanted = Target.ReadOrEverything(parsed.GetValue(targets));
             var whole = parsed.GetValue(all);
             using var cluster = shared.Connect(parsed);

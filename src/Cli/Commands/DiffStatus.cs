@@ -8,7 +8,7 @@ static class DiffStatus
 {
     public const int Failed = 2;
 
-    public static Option<bool> Option() => new("--exit-code") { Description = "end with 0 when nothing differs, with 1 when something does, and with 2 after an error" };
+    public static Option<bool> Option() => new("--exit-code") { Description = "exit with 0 if nothing differs, 1 if something does, 2 on errors" };
 
     /// <param name="asked">Else it is 0 when something differs, too, and 1 after an error.</param>
     /// <param name="differs">Null when it has said what is wrong.</param>

@@ -65,9 +65,9 @@ sealed class Drain(ClusterConnection cluster)
         var bare = pods.Where(pod => pod.Metadata.Controller() is null && !pod.IsTerminal()).ToList();
         var local = pods.Where(pod => !IsDaemon(pod) && !pod.IsTerminal() && pod.Spec.Volumes.Any(volume => volume.EmptyDir is not null)).ToList();
         var problems = new List<string>();
-        if (!IgnoreDaemonSets && daemons.Count > 0) problems.Add($"cannot delete pods of DaemonSets (use --ignore-daemonsets to leave them): {Names(daemons)}");
-        if (!Force && bare.Count > 0) problems.Add($"cannot delete pods without an owner, which nobody makes anew (use --force): {Names(bare)}");
-        if (!DeleteEmptyDirData && local.Count > 0) problems.Add($"cannot delete pods with emptyDir volumes, whose content is lost (use --delete-emptydir-data): {Names(local)}");
+        if (!IgnoreDaemonSets && daemons.Count > 0) problems.Add($"cannot delete DaemonSet-managed pods (use --ignore-daemonsets to ignore them): {Names(daemons)}");
+        if (!Force && bare.Count > 0) problems.Add($"cannot delete pods without a controller, which would not be recreated (use --force): {Names(bare)}");
+        if (!DeleteEmptyDirData && local.Count > 0) problems.Add($"cannot delete pods with emptyDir volumes, whose data would be lost (use --delete-emptydir-data): {Names(local)}");
         if (problems.Count > 0) throw new CliException($"node {node} is not drained: {string.Join("; ", problems)}");
     }
 
@@ -104,7 +104,7 @@ sealed class Drain(ClusterConnection cluster)
             var pods = await PodsAsync(node, token);
             foreach (var ended in pods.Where(pod => pod.IsTerminal() && asked.ContainsKey(pod.Metadata.Uid ?? ""))) await AskAsync(ended, token);
             var kept = pods.Where(pod => asked.ContainsKey(pod.Metadata.Uid ?? "") && !Eviction.IsAsked(pod) && !pod.IsTerminal() && !pod.IsBeingDeleted()).ToList();
-            if (kept.Count > 0) throw new CliException($"node {node} is not drained: `orch uncordon` has let {Names(kept)} stay");
+            if (kept.Count > 0) throw new CliException($"node {node} is not drained: `orch uncordon` canceled the eviction of {Names(kept)}");
             var there = pods.Select(pod => pod.Metadata.Uid).ToHashSet(StringComparer.Ordinal);
             foreach (var (uid, pod) in asked.Where(each => !there.Contains(each.Key)).ToList())
             {
@@ -116,15 +116,15 @@ sealed class Drain(ClusterConnection cluster)
             // Only its node can say that a pod has ended.
             if (pods.Where(pod => pod.IsBeingDeleted() && asked.ContainsKey(pod.Metadata.Uid ?? "")).ToList() is [_, ..] leaving && !await ServesAsync(node, token))
             {
-                foreach (var pod in leaving.Where(pod => asked.Remove(pod.Metadata.Uid ?? ""))) Console.WriteLine($"pod/{pod.Name} is given up: {node} is lost, and stops it when it is back");
+                foreach (var pod in leaving.Where(pod => asked.Remove(pod.Metadata.Uid ?? ""))) Console.WriteLine($"pod/{pod.Name} is abandoned: {node} is unreachable, and stops it when it returns");
             }
 
             if (asked.Count == 0) return;
             if (Patience > TimeSpan.Zero && clock.GetElapsedTime(began) > Patience)
-                throw new CliException($"node {node} is not drained after {Durations.Text(Patience)}; still there: {Names(asked.Values)}. The pods leave when they can; `orch uncordon {node}` lets them stay");
+                throw new CliException($"node {node} is not drained after {Durations.Text(Patience)}; remaining: {Names(asked.Values)}. Eviction continues; `orch uncordon {node}` cancels it");
             if (clock.GetElapsedTime(moved) > Silence)
             {
-                Console.WriteLine($"waiting for replacements to be ready and for budgets to allow it: {Names(asked.Values)}");
+                Console.WriteLine($"waiting for ready replacements and disruption budgets: {Names(asked.Values)}");
                 moved = clock.GetTimestamp();
             }
 

@@ -7,14 +7,14 @@ static class DrainCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var nodes = new Argument<string[]>("node") { Description = "the nodes' names", Arity = ArgumentArity.OneOrMore };
-        var daemons = new Option<bool>("--ignore-daemonsets") { Description = "leave the pods of DaemonSets, which belong to the node" };
-        var data = new Option<bool>("--delete-emptydir-data") { Description = "also pods with emptyDir volumes, whose content is lost" };
-        var force = new Option<bool>("--force") { Description = "also pods without an owner, which nobody makes anew" };
-        var selector = new Option<string>("--pod-selector") { Description = "only pods with these labels" };
-        var timeout = new Option<string>("--timeout") { Description = "give up after so long; 0 waits for ever" };
-        var dryRun = DryRun.Option("say what would be done and do nothing; `orch plan drain` says where the pods would go");
-        var command = new Command("drain", "Empty nodes: each pod is replaced elsewhere before it goes.") { nodes, daemons, data, force, selector, timeout, dryRun };
+        var nodes = new Argument<string[]>("node") { Description = "node names", Arity = ArgumentArity.OneOrMore };
+        var daemons = new Option<bool>("--ignore-daemonsets") { Description = "ignore DaemonSet-managed pods" };
+        var data = new Option<bool>("--delete-emptydir-data") { Description = "also evict pods with emptyDir volumes, whose data is lost" };
+        var force = new Option<bool>("--force") { Description = "also evict pods without a controller, which are not recreated" };
+        var selector = new Option<string>("--pod-selector") { Description = "only pods that match this label selector" };
+        var timeout = new Option<string>("--timeout") { Description = "timeout; 0 waits indefinitely" };
+        var dryRun = DryRun.Option("show what would be done; `orch plan drain` shows where the pods would go");
+        var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, force, selector, timeout, dryRun };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);

@@ -11,7 +11,7 @@ static class DryRun
 {
     const string Name = "--dry-run";
 
-    public static Option<bool> Option(string description) => new(Name) { Description = $"{description}; =none does it, =client and =server are the same" };
+    public static Option<bool> Option(string description) => new(Name) { Description = $"{description}; =client and =server mean the same, =none turns it off" };
 
     /// <summary>The words of a command line as the library understands them. What stands after <c>--</c> is somebody else's.</summary>
     /// <exception cref="CliException">The value is none of kubectl's.</exception>
@@ -25,6 +25,6 @@ static class DryRun
     {
         "client" or "server" or "true" => "true",
         "none" or "false" => "false",
-        _ => throw new CliException($"{Name} is none, client or server, not {value}"),
+        _ => throw new CliException($"{Name} must be none, client or server, not {value}"),
     };
 }

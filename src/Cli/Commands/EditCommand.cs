@@ -12,7 +12,7 @@ namespace Orchestrator.Cli.Commands;
 /// <summary><c>orch edit</c>: an object in the user's editor, and what was saved in the cluster.</summary>
 static class EditCommand
 {
-    const string Help = "# What is saved here is put into the cluster. Lines that begin with # are left out; an empty file changes nothing.\n#\n";
+    const string Help = "# Saving applies this object to the cluster. Lines that begin with # are ignored; an empty file cancels the edit.\n#\n";
 
     static readonly string[] EditorVariables = ["ORCH_EDITOR", "KUBE_EDITOR", "VISUAL", "EDITOR"];
 
@@ -20,7 +20,7 @@ static class EditCommand
     {
         var words = new Argument<string[]>("object") { Description = "deployment/web, or deployment web", Arity = ArgumentArity.OneOrMore };
         ObjectNames.Complete(words, shared);
-        var command = new Command("edit", "Change an object in an editor.") { words };
+        var command = new Command("edit", "Edit an object in $EDITOR.") { words };
         command.SetAction(async (parsed, token) =>
         {
             var targets = Target.Read(parsed.GetValue(words)!); // one or more
@@ -43,7 +43,7 @@ static class EditCommand
             var text = await File.ReadAllTextAsync(file, token);
             if (text == before || IsEmpty(text))
             {
-                if (problems.Length > 0) throw new CliException($"{problems}\n{kind.Singular}/{name} was not changed; what was written is in {file}");
+                if (problems.Length > 0) throw new CliException($"{problems}\n{kind.Singular}/{name} was not changed; your edit is saved in {file}");
                 File.Delete(file);
                 Console.WriteLine("Edit cancelled, no changes made.");
                 return 0;
@@ -70,7 +70,7 @@ static class EditCommand
         }
         catch (Exception failure) when (failure is CliException or RpcException { StatusCode: not StatusCode.Cancelled })
         {
-            throw new CliException($"{failure.Reason()}; what was written is in {file}");
+            throw new CliException($"{failure.Reason()}; your edit is saved in {file}");
         }
     }
 
@@ -83,7 +83,7 @@ static class EditCommand
         {
             using var process = Process.Start(start)!; // it starts or throws
             await process.WaitForExitAsync(token);
-            if (process.ExitCode != 0) throw new CliException($"{editor} ended with {process.ExitCode}; nothing was changed, and what was written is in {file}. Another editor is named with EDITOR");
+            if (process.ExitCode != 0) throw new CliException($"{editor} exited with {process.ExitCode}; nothing was changed, and your edit is saved in {file}. Set EDITOR to use another editor");
         }
         catch (Win32Exception failure)
         {

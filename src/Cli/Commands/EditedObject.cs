@@ -30,7 +30,7 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     {
         var set = ManifestReader.Read([written], _opened.Namespace, () => KindDiscovery.Kinds);
         if (!set.IsRight) return string.Join('\n', set.Problems);
-        if (set.Objects is not [{ Resource: var edited }] || edited.Key != _opened.Key) return $"it has to stay one object, {_opened.Key}";
+        if (set.Objects is not [{ Resource: var edited }] || edited.Key != _opened.Key) return $"the edit must contain exactly the object {_opened.Key}";
         for (var attempt = 1; ; attempt++)
         {
             var (merged, contested) = Rebase.Onto(Editable(_live), _opened, edited.WithoutStatus());
@@ -94,6 +94,6 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     string Told((string Path, string? Theirs) contested)
     {
         var how = contested.Theirs is not { } value ? "taken out" : _opened is Secret ? "changed" : $"changed to {value}";
-        return $"{contested.Path} was {how} by somebody else meanwhile: save it again without this line to have it as it stands here";
+        return $"conflict: {contested.Path} was {how} concurrently; remove this line and save again to overwrite it";
     }
 }

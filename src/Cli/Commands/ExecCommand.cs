@@ -13,15 +13,15 @@ static class ExecCommand
     {
         var target = new Argument<string>("pod") { Description = "a pod, or deployment/web for one of its pods" };
         var words = new Argument<string[]>("command") { Description = "after --, the program and its arguments", Arity = ArgumentArity.ZeroOrMore };
-        var container = new Option<string>("--container", "-c") { Description = "the container, when the pod has several" };
+        var container = new Option<string>("--container", "-c") { Description = "container name, if the pod has several" };
         var stdin = new Option<bool>("--stdin", "-i") { Description = "pass standard input to the command" };
-        var tty = new Option<bool>("--tty", "-t") { Description = "give the command a terminal" };
+        var tty = new Option<bool>("--tty", "-t") { Description = "allocate a terminal (TTY)" };
         ObjectNames.CompletePods(target, shared);
         var command = new Command("exec", "Run a command in a container.") { target, words, container, stdin, tty };
         command.SetAction(async (parsed, token) =>
         {
             var line = parsed.GetValue(words) ?? [];
-            if (line.Length == 0) throw new CliException("say what to run: orch exec pod -- command");
+            if (line.Length == 0) throw new CliException("a command is required: orch exec pod -- command");
             if (parsed.Tokens.All(word => word.Type != TokenType.DoubleDash)) throw new CliException($"the command goes after --: orch exec {parsed.GetValue(target)} -- {string.Join(' ', line)}");
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);

@@ -14,16 +14,16 @@ static class GetCommand
         var targets = new Argument<string[]>("kind[/name]") { Description = "pods, deployment/web, node n1 n2, deploy,svc, all", Arity = ArgumentArity.OneOrMore };
         var output = new Option<string>("--output", "-o") { Description = "wide, yaml, json, name, jsonpath={.metadata.name}, custom-columns=NAME:.metadata.name, jsonpath-file=FILE or custom-columns-file=FILE" };
         var all = new Option<bool>("--all-namespaces", "-A") { Description = "in all namespaces" };
-        var selector = new Option<string>("--selector", "-l") { Description = "only objects with these labels: app=web,tier!=db" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
         var fields = Query.FieldsOption();
-        var watch = new Option<bool>("--watch", "-w") { Description = "go on showing what changes" };
-        var at = Moments.Option("--at", "as they were then");
-        var stale = new Option<bool>("--stale") { Description = "take what the asked server has, perhaps a moment old; it answers without a leader, too" };
-        var bare = new Option<bool>("--no-headers") { Description = "leave the head of the table out" };
-        var labels = new Option<bool>("--show-labels") { Description = "with a column of their labels" };
-        var sort = new Option<string>("--sort-by") { Description = "in the order of a field, such as .metadata.creationTimestamp" };
+        var watch = new Option<bool>("--watch", "-w") { Description = "watch for changes" };
+        var at = Moments.Option("--at", "show the objects as they were at");
+        var stale = new Option<bool>("--stale") { Description = "read from the server's local copy, which may be stale but needs no quorum" };
+        var bare = new Option<bool>("--no-headers") { Description = "omit the table header" };
+        var labels = new Option<bool>("--show-labels") { Description = "show labels as a column" };
+        var sort = new Option<string>("--sort-by") { Description = "sort by a field, such as .metadata.creationTimestamp" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("get", "Show objects.") { targets, output, all, selector, fields, watch, at, stale, bare, labels, sort };
+        var command = new Command("get", "List or print objects.") { targets, output, all, selector, fields, watch, at, stale, bare, labels, sort };
         command.SetAction(async (parsed, token) =>
         {
             var wanted = Target.Read(parsed.GetValue(targets)!); // one or more
@@ -36,8 +36,8 @@ static class GetCommand
                 Consistency = parsed.GetValue(stale) ? Consistency.Serializable : Consistency.Linearizable,
                 Warn = new Warnings().Print,
             };
-            if (query.At is not null && parsed.GetValue(watch)) throw new CliException("the past does not change: --at does not go with --watch; `orch history` shows what changed when");
-            if (parsed.GetValue(sort) is not null && parsed.GetValue(watch)) throw new CliException("what comes later can't be sorted: --sort-by does not go with --watch");
+            if (query.At is not null && parsed.GetValue(watch)) throw new CliException("--at can't be combined with --watch; `orch history` lists past changes");
+            if (parsed.GetValue(sort) is not null && parsed.GetValue(watch)) throw new CliException("--sort-by can't be combined with --watch");
             var printer = Printer.For(parsed.GetValue(output), everywhere, !parsed.GetValue(bare), parsed.GetValue(labels));
             using var cluster = shared.Connect(parsed);
             return parsed.GetValue(watch)

@@ -11,10 +11,10 @@ static class HistoryCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var targets = new Argument<string[]>("kind[/name]") { Description = "deployment/web, deploy; everything when none is named", Arity = ArgumentArity.ZeroOrMore };
-        var from = Moments.Option("--from", "since when; as far back as is kept when not given");
+        var targets = new Argument<string[]>("kind[/name]") { Description = "deployment/web, deploy (default: all objects)", Arity = ArgumentArity.ZeroOrMore };
+        var from = Moments.Option("--from", "the start (default: the oldest retained revision)");
         var to = Moments.Option("--to", "until when");
-        var limit = new Option<int>("--limit") { Description = "the newest so many", DefaultValueFactory = _ => 50 };
+        var limit = new Option<int>("--limit") { Description = "maximum number of entries", DefaultValueFactory = _ => 50 };
         var everywhere = new Option<bool>("--all-namespaces", "-A") { Description = "in all namespaces" };
         ObjectNames.Complete(targets, shared);
         var command = new Command("history", "Show who changed objects, and when.") { targets, from, to, limit, everywhere };
@@ -43,7 +43,7 @@ static class HistoryCommand
 
             if (rows.Count == 0) await Console.Error.WriteLineAsync("No changes found.");
             else Console.Write(TextTable.Text(["REVISION", "TIME", "AUTHOR", "OBJECT", "CHANGE"], rows));
-            if (truncated) await Console.Error.WriteLineAsync("Earlier changes are left out; --limit shows more.");
+            if (truncated) await Console.Error.WriteLineAsync("Earlier changes are omitted; --limit shows more.");
             return 0;
         });
         return command;

@@ -16,13 +16,7 @@ static class KubeconfigCommand
             Description =
                 "add it to the first file in $KUBECONFIG, or to ~/.kube/config, and make it the current context",
         };
-        var command = new Command(
-            "kubeconfig",
-            "Print a kubeconfig for kubectl and Helm. Example: orch kubeconfig --merge && kubectl get nodes"
-        )
-        {
-            merge,
-        };
+        var command = new Command("kubeconfig", "Print a kubeconfig for kubectl and Helm.") { merge };
         command.SetAction(parsed =>
         {
             var (entry, expires) = EntryOf(parsed, shared);
@@ -87,7 +81,7 @@ static class KubeconfigCommand
         }
         catch (CryptographicException broken)
         {
-            throw new CliException($"the certificate of the context can't be used: {broken.Message}");
+            throw new CliException($"the context's certificate is invalid: {broken.Message}");
         }
     }
 }

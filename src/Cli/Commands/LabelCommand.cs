@@ -13,15 +13,15 @@ static class LabelCommand
     {
         var (verb, noun) = annotate ? ("annotate", "annotations") : ("label", "labels");
         var words = new Argument<string[]>("words") { Description = "node n1 disk=ssd, or deployment/web tier=front old-", Arity = ArgumentArity.OneOrMore };
-        var overwrite = new Option<bool>("--overwrite") { Description = "also where another value is there" };
-        var all = new Option<bool>("--all") { Description = "all of the kind in the namespace" };
-        var selector = new Option<string>("--selector", "-l") { Description = "those with these labels: app=web,tier!=db" };
+        var overwrite = new Option<bool>("--overwrite") { Description = "overwrite existing values" };
+        var all = new Option<bool>("--all") { Description = "all objects of the kind in the namespace" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
         ObjectNames.Complete(words, shared);
-        var command = new Command(verb, $"Set {noun} of objects, or take them off.") { words, overwrite, all, selector };
+        var command = new Command(verb, $"Set or remove {noun} of objects.") { words, overwrite, all, selector };
         command.SetAction(async (parsed, token) =>
         {
             var (named, sets) = Split(parsed.GetValue(words)!); // one or more
-            if (sets.Count == 0) throw new CliException($"say which {noun}: key=value sets one, key- takes it off");
+            if (sets.Count == 0) throw new CliException($"specify the {noun}: key=value sets one, key- removes it");
             var targets = Target.Read(named);
             var many = parsed.GetValue(all) || parsed.GetValue(selector) is not null;
             if (targets.FirstOrDefault(target => target.Name is null) is { } unnamed && !many)
@@ -43,7 +43,7 @@ static class LabelCommand
         var sets = words.Where(IsSet).Select(word => word.IndexOf('=') is var equal and >= 0 ? (word[..equal], word[(equal + 1)..]) : (word[..^1], (string?)null)).ToList();
         var named = words.Where(word => !IsSet(word)).ToArray();
         if (named.Length == 0) throw new CliException("name an object, such as node/n1");
-        if (sets.GroupBy(set => set.Item1).FirstOrDefault(same => same.Count() > 1) is { } twice) throw new CliException($"{twice.Key} is named twice");
+        if (sets.GroupBy(set => set.Item1).FirstOrDefault(same => same.Count() > 1) is { } twice) throw new CliException($"{twice.Key} is specified twice");
         return (named, sets);
     }
 
@@ -57,7 +57,7 @@ static class LabelCommand
             var there = (string?)json["metadata"]?[field]?[key];
             if (there == value) continue;
             if (value is null) json.At("metadata", field).Remove(key);
-            else if (!overwrite && there is not null) throw new CliException($"{resource.Kind.ToLowerInvariant()}/{resource.Name} has {key}={there} already; --overwrite changes it");
+            else if (!overwrite && there is not null) throw new CliException($"{resource.Kind.ToLowerInvariant()}/{resource.Name} already has {key}={there}; use --overwrite to change it");
             else json.At("metadata", field)[key] = value;
         }
     }

@@ -17,25 +17,25 @@ static class LogsCommand
     public static Command Create(SharedOptions shared)
     {
         var target = new Argument<string>("pod") { Description = "a pod, or deployment/web for one of its pods", Arity = ArgumentArity.ZeroOrOne };
-        var selector = new Option<string>("--selector", "-l") { Description = "all pods with these labels: app=web,tier!=db" };
-        var container = new Option<string>("--container", "-c") { Description = "the container, when the pod has several" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector for pods, such as app=web,tier!=db" };
+        var container = new Option<string>("--container", "-c") { Description = "container name, if the pod has several" };
         var all = new Option<bool>("--all-containers") { Description = "all containers of the pod" };
-        var prefix = new Option<bool>("--prefix") { Description = "begin each line with its pod and container" };
-        var follow = new Option<bool>("--follow", "-f") { Description = "go on with what is written from now on" };
-        var previous = new Option<bool>("--previous", "-p") { Description = "of the container's run before this one" };
+        var prefix = new Option<bool>("--prefix") { Description = "prefix each line with its pod and container" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "stream new lines" };
+        var previous = new Option<bool>("--previous", "-p") { Description = "show the log of the previous container instance" };
         var removed = new Option<bool>("--removed") { Description = "of the last pod of this name that is gone; of a workload, the last one that failed" };
-        var timestamps = new Option<bool>("--timestamps") { Description = "with the time of each line" };
-        var tail = new Option<long?>("--tail") { Description = $"the last so many lines; {UsualTail} with -l when not given, else all" };
-        var since = new Option<string>("--since") { Description = "not older than, such as 30s, 5m or 1h30m" };
+        var timestamps = new Option<bool>("--timestamps") { Description = "show timestamps" };
+        var tail = new Option<long?>("--tail") { Description = $"number of last lines to show (default: all; {UsualTail} with -l)" };
+        var since = new Option<string>("--since") { Description = "only lines newer than a duration, such as 30s, 5m or 1h30m" };
         ObjectNames.CompletePods(target, shared);
-        var command = new Command("logs", "Show what a container has written.") { target, selector, container, all, prefix, follow, previous, removed, timestamps, tail, since };
+        var command = new Command("logs", "Show a container's logs.") { target, selector, container, all, prefix, follow, previous, removed, timestamps, tail, since };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);
             if ((parsed.GetValue(target) is null) == (parsed.GetValue(selector) is null)) throw new CliException("name a pod, or choose several with -l");
-            if (parsed.GetValue(all) && parsed.GetValue(container) is not null) throw new CliException("-c chooses one container and --all-containers all of them; leave one out");
-            if (parsed.GetValue(removed) && parsed.GetValue(selector) is not null) throw new CliException("--removed does not go with -l; name a pod or a workload");
+            if (parsed.GetValue(all) && parsed.GetValue(container) is not null) throw new CliException("-c can't be combined with --all-containers");
+            if (parsed.GetValue(removed) && parsed.GetValue(selector) is not null) throw new CliException("--removed can't be combined with -l; name a pod or a workload");
             var request = new LogsRequest
             {
                 Namespace = @namespace,
@@ -101,6 +101,6 @@ static class LogsCommand
             start = i + 1;
         }
 
-        return text.Length > 0 && start == text.Length ? total : throw new CliException($"--since {text} is no duration; write 30s, 5m or 1h30m");
+        return text.Length > 0 && start == text.Length ? total : throw new CliException($"invalid duration --since {text}; use 30s, 5m or 1h30m");
     }
 }

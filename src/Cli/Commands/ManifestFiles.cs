@@ -19,7 +19,7 @@ static class ManifestFiles
             if (path == "-") files.Add(new ManifestFile("stdin", Console.In.ReadToEnd()));
             else if (File.Exists(path)) files.Add(new ManifestFile(path, File.ReadAllText(path)));
             else if (Directory.Exists(path)) files.AddRange(Below(path, recursive));
-            else throw new CliException($"{path} is not there");
+            else throw new CliException($"{path} does not exist");
         }
 
         return files;
@@ -33,7 +33,7 @@ static class ManifestFiles
             .ToList();
         return found.Count > 0
             ? found.Select(file => new ManifestFile(file, File.ReadAllText(file)))
-            : throw new CliException($"{directory} holds no .yaml, .yml or .json file");
+            : throw new CliException($"{directory} contains no .yaml, .yml or .json file");
     }
 
     /// <summary>What the files say, or every problem on standard error and null.</summary>
@@ -50,7 +50,7 @@ static class ManifestFiles
         }
 
         if (shared.GivenNamespace(parsed) is { } given && set.Objects.Select(each => each.Resource).FirstOrDefault(each => each.Namespace.Length > 0 && each.Namespace != given) is { } elsewhere)
-            throw new CliException($"{elsewhere.Key} is in namespace {elsewhere.Namespace} and not in {given}, as -n says; leave -n out, or say -n {elsewhere.Namespace}");
+            throw new CliException($"{elsewhere.Key} is in namespace {elsewhere.Namespace}, but -n is {given}; omit -n, or use -n {elsewhere.Namespace}");
         foreach (var warning in set.Warnings) await Console.Error.WriteLineAsync($"Warning: {warning}");
         foreach (var problem in set.Problems) await Console.Error.WriteLineAsync($"error: {problem}");
         return set.IsRight ? set : null;
@@ -61,7 +61,7 @@ static class ManifestFiles
     {
         var leftOut = set.Objects.ToLookup(each => KindNames.WasLeftOut(each.Resource.Kind));
         var outdated = leftOut[true].Select(each => KnownKinds.Of(each.Resource.Key.Kind).NoEffectWarning).ToHashSet();
-        var warnings = leftOut[true].Select(each => new Problem(each.PlaceOf("kind"), "kind", $"{each.Resource.Kind} has no effect here; it is left out"));
+        var warnings = leftOut[true].Select(each => new Problem(each.PlaceOf("kind"), "kind", $"{each.Resource.Kind} has no effect here; it is skipped"));
         return set with { Objects = [.. leftOut[false]], Warnings = [.. set.Warnings.Where(each => !outdated.Contains(each.Message)), .. warnings] };
     }
 }

@@ -19,7 +19,7 @@ static class Moments
         {
             { Revision: { } revision } => new Moment { Revision = revision },
             { Time: { } time } => new Moment { UnixMilliseconds = time.ToUnixTimeMilliseconds() },
-            _ => throw new CliException($"{option.Name} {text} is no moment; write {PointInTime.Forms}"),
+            _ => throw new CliException($"invalid value {option.Name} {text}; use {PointInTime.Forms}"),
         };
     }
 }

@@ -9,13 +9,13 @@ namespace Orchestrator.Cli.Commands;
 /// <summary><c>orch node rm</c>: takes machines out of the cluster for good.</summary>
 static class NodeCommand
 {
-    public static Command Create(SharedOptions shared) => new("node", "Take machines out of the cluster; `orch get nodes` lists them.") { Remove(shared) };
+    public static Command Create(SharedOptions shared) => new("node", "Remove machines from the cluster; `orch get nodes` lists them.") { Remove(shared) };
 
     static Command Remove(SharedOptions shared)
     {
-        var nodes = new Argument<string[]>("node") { Description = "the nodes' names", Arity = ArgumentArity.OneOrMore };
-        var force = new Option<bool>("--force", "-f") { Description = "also nodes that are alive: their pods are replaced, and their agents are shut out at once" };
-        var command = new Command("rm", "Remove nodes: their certificates are worth nothing from then on.") { nodes, force };
+        var nodes = new Argument<string[]>("node") { Description = "node names", Arity = ArgumentArity.OneOrMore };
+        var force = new Option<bool>("--force", "-f") { Description = "also remove running nodes: their pods are replaced, and their agents are disconnected immediately" };
+        var command = new Command("rm", "Remove nodes and revoke their certificates.") { nodes, force };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -29,7 +29,7 @@ static class NodeCommand
     {
         var node = await FindAsync(cluster, name, token);
         await NodeVolumes.WarnAsync(cluster, name, token);
-        if (!force && node?.IsReady() == true) throw new CliException($"node {name} is alive: `orch drain {name}` empties it; then stop orchd there, or give --force");
+        if (!force && node?.IsReady() == true) throw new CliException($"node {name} is running: run `orch drain {name}` and stop orchd there, or use --force");
         var delete = new DeleteRequest { Kind = Node.KindName, Name = name, Uid = node?.Metadata.Uid ?? "", RequestId = Guid.NewGuid().ToString("N") };
         await cluster.AskAsync(client => client.DeleteAsync(delete, cancellationToken: token).ResponseAsync);
         Console.WriteLine($"node/{name} removed");

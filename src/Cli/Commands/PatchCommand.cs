@@ -35,18 +35,7 @@ static class PatchCommand
             Description = "print the result: yaml, json, name, jsonpath=... or custom-columns=...",
         };
         ObjectNames.Complete(targets, shared);
-        var command = new Command(
-            "patch",
-            "Change fields of objects.\nExample: orch patch deploy/web -p '{\"spec\":{\"minReadySeconds\":5}}'"
-        )
-        {
-            targets,
-            inline,
-            file,
-            type,
-            dryRun,
-            output,
-        };
+        var command = new Command("patch", "Change fields of objects.") { targets, inline, file, type, dryRun, output };
         command.SetAction(
             async (parsed, token) =>
             {

@@ -10,10 +10,10 @@ static class PlanCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var files = new Option<string[]>("--filename", "-f") { Description = "a file, a directory, or - for standard input; may be given several times" };
-        var recursive = new Option<bool>("--recursive", "-R") { Description = "also look into the directories below" };
+        var files = new Option<string[]>("--filename", "-f") { Description = "a file, a directory, or - for standard input; repeatable" };
+        var recursive = new Option<bool>("--recursive", "-R") { Description = "read directories recursively" };
         var exitCode = DiffStatus.Option();
-        var command = new Command("plan", "Say what a change would lead to, and do nothing.") { files, recursive, exitCode, Drain(shared), Lose(shared), Add(shared) };
+        var command = new Command("plan", "Preview the effects of a change, without making it.") { files, recursive, exitCode, Drain(shared), Lose(shared), Add(shared) };
         command.SetAction((parsed, token) => DiffStatus.OfAsync(parsed.GetValue(exitCode), async () =>
         {
             if (parsed.GetValue(files) is not { Length: > 0 } named) throw new Connection.CliException("name manifests with -f, or one of drain, lose and add");
@@ -21,7 +21,7 @@ static class PlanCommand
             Show(reply);
             if (objects.Count == 0) return false; // there is nothing to carry out
             PlanFiles.Write(reply.Id, objects);
-            Console.WriteLine($"\nTo carry it out: orch apply --plan {reply.Id}");
+            Console.WriteLine($"\nTo apply it: orch apply --plan {reply.Id}");
             return reply.Changes.Count > 0; // pods that wait are told of in any case
         }));
         return command;
@@ -38,11 +38,11 @@ static class PlanCommand
         return (await AskAsync(shared, parsed, request, token), objects);
     }
 
-    static Command Drain(SharedOptions shared) => Supposing(shared, "drain", "node", "a node's name", "What happens when a node is drained.", static word => new PlanRequest { Drain = word });
+    static Command Drain(SharedOptions shared) => Supposing(shared, "drain", "node", "a node's name", "Preview draining a node.", static word => new PlanRequest { Drain = word });
 
-    static Command Lose(SharedOptions shared) => Supposing(shared, "lose", "label", "the nodes that are lost, such as zone=a", "What happens when nodes are lost.", static word => new PlanRequest { Lose = word });
+    static Command Lose(SharedOptions shared) => Supposing(shared, "lose", "label", "a label of the failed nodes, such as zone=a", "Preview the failure of nodes.", static word => new PlanRequest { Lose = word });
 
-    static Command Add(SharedOptions shared) => Supposing(shared, "add", "nodes", "such as 2x4c8g: two nodes of 4 cores and 8 GiB", "What happens when nodes join.", static word => new PlanRequest { Add = word });
+    static Command Add(SharedOptions shared) => Supposing(shared, "add", "nodes", "such as 2x4c8g: two nodes of 4 cores and 8 GiB", "Preview adding nodes.", static word => new PlanRequest { Add = word });
 
     static Command Supposing(SharedOptions shared, string name, string argument, string means, string description, Func<string, PlanRequest> request)
     {
@@ -80,7 +80,7 @@ static class PlanCommand
             {
                 PodOutcome.Types.Outcome.Placed => $"+ {name} on {node}",
                 PodOutcome.Types.Outcome.Removed => node.Length > 0 ? $"- {name} on {node}" : $"- {name}",
-                PodOutcome.Types.Outcome.Preempted => $"- {name} on {node}, to make way for one of higher priority",
+                PodOutcome.Types.Outcome.Preempted => $"- {name} on {node}, preempted by a pod of higher priority",
                 PodOutcome.Types.Outcome.Waiting => $"? {name} would wait: {reason}",
             });
         }

@@ -18,7 +18,7 @@ static partial class PlanFiles
     /// <exception cref="CliException">There is no such plan, or it can't be decrypted.</exception>
     public static IReadOnlyList<string> Read(string id)
     {
-        if (!File.Exists(PathOf(id))) throw new CliException($"there is no plan {id} here; `orch plan -f` makes one");
+        if (!File.Exists(PathOf(id))) throw new CliException($"plan {id} not found on this machine; create one with `orch plan -f`");
         try
         {
             return Encoding.UTF8.GetString(FileEncryption.Decrypt(File.ReadAllBytes(PathOf(id)), KeyPath)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -48,7 +48,7 @@ static partial class PlanFiles
 
     static string Folder => Path.Combine(Path.GetDirectoryName(ConfigFile.Path) ?? ".", "plans");
 
-    static string PathOf(string id) => IdText().IsMatch(id) ? Path.Combine(Folder, $"{id}.jsonl") : throw new CliException($"{id} is no plan's id; `orch plan -f` tells it");
+    static string PathOf(string id) => IdText().IsMatch(id) ? Path.Combine(Folder, $"{id}.jsonl") : throw new CliException($"invalid plan ID {id}; `orch plan -f` prints it");
 
     [GeneratedRegex("^[0-9a-f]+-[0-9a-f]+-[0-9a-f]{16}$", RegexOptions.CultureInvariant)]
     private static partial Regex IdText();

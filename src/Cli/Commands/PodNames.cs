@@ -30,7 +30,7 @@ static class PodNames
             ReplicaSet or ReplicationController or StatefulSet or DaemonSet or Job => pod =>
                 pod.Metadata.Controller()?.Uid == owner.Metadata.Uid,
             Service { Spec.Selector: { Count: > 0 } selector } => pod => selector.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value),
-            _ => throw new CliException($"a {owner.Kind.ToLowerInvariant()} has no pods of its own; name a pod, or what makes pods, such as a deployment or a job"),
+            _ => throw new CliException($"a {owner.Kind.ToLowerInvariant()} has no pods; name a pod or a workload, such as a deployment or a job"),
         };
         var pods = (await new Query(owner.Namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(Pod.KindName), null), token))
             .Cast<Pod>().Where(pod => isIts(pod) && !pod.IsBeingDeleted()).ToList();

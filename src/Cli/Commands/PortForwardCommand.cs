@@ -19,14 +19,14 @@ static class PortForwardCommand
     public static Command Create(SharedOptions shared)
     {
         var target = new Argument<string>("pod") { Description = "a pod, or deployment/web or service/web for one of its pods" };
-        var ports = new Argument<string[]>("ports") { Description = "8080:80, 80 for the same on both sides, or :80 for any free one here", Arity = ArgumentArity.OneOrMore };
-        var address = new Option<string>("--address") { Description = "the address of this machine to listen on", DefaultValueFactory = _ => "127.0.0.1" };
+        var ports = new Argument<string[]>("ports") { Description = "8080:80, 80 for the same local and remote port, or :80 for any free local port", Arity = ArgumentArity.OneOrMore };
+        var address = new Option<string>("--address") { Description = "the local address to listen on", DefaultValueFactory = _ => "127.0.0.1" };
         ObjectNames.CompletePods(target, shared);
-        var command = new Command("port-forward", "Forward ports of this machine to a pod.") { target, ports, address };
+        var command = new Command("port-forward", "Forward local ports to a pod.") { target, ports, address };
         command.SetAction(async (parsed, token) =>
         {
             var pairs = parsed.GetValue(ports)!.Select(PairOf).ToList(); // one or more
-            if (!IPAddress.TryParse(parsed.GetValue(address), out var here)) throw new CliException($"--address {parsed.GetValue(address)} is no address of this machine, such as 127.0.0.1");
+            if (!IPAddress.TryParse(parsed.GetValue(address), out var here)) throw new CliException($"--address {parsed.GetValue(address)} is not a local IP address, such as 127.0.0.1");
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);
             var text = parsed.GetValue(target)!; // required
@@ -68,7 +68,7 @@ static class PortForwardCommand
         }
         catch (SocketException failure)
         {
-            throw new CliException($"port {port} of {address} can't be listened on: {failure.Message}");
+            throw new CliException($"cannot listen on port {port} of {address}: {failure.Message}");
         }
     }
 
@@ -171,7 +171,7 @@ static class PortForwardCommand
         var local = parts.Length == 1 ? remote : parts[0].Length == 0 ? 0 : PortOf(parts[0]) ?? throw Unreadable();
         return (local, remote);
 
-        CliException Unreadable() => new($"{text} names no ports; write 8080:80, 80, or :80 for any free one here");
+        CliException Unreadable() => new($"invalid ports {text}; use 8080:80, 80, or :80 for any free local port");
     }
 
     static int? PortOf(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : null;

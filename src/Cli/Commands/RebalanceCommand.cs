@@ -10,9 +10,9 @@ static class RebalanceCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var dryRun = DryRun.Option("say what would be moved and do nothing");
-        var most = new Option<int>("--max-moves") { Description = "so many pods may move; the server's own limit when 0" };
-        var command = new Command("rebalance", "Move pods together so that nodes become free.") { dryRun, most };
+        var dryRun = DryRun.Option("show what would be moved, without doing it");
+        var most = new Option<int>("--max-moves") { Description = "maximum number of pods to move; 0 uses the server's limit" };
+        var command = new Command("rebalance", "Consolidate pods onto fewer nodes.") { dryRun, most };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -20,7 +20,7 @@ static class RebalanceCommand
             var reply = await cluster.AskPlannerAsync(client => client.RebalanceAsync(request, cancellationToken: token).ResponseAsync);
             if (reply.Moves.Count == 0)
             {
-                Console.WriteLine($"Nothing to gain: none of the {reply.NodesInUse} nodes in use can be emptied onto the others.");
+                Console.WriteLine($"Nothing to consolidate: none of the {reply.NodesInUse} nodes in use can be emptied onto the others.");
                 return 0;
             }
 

@@ -92,7 +92,7 @@ static class RemovedPods
             Console.WriteLine(
                 each.KeptOnNode
                     ? $"Its last logs: orch logs -n {pod.Namespace} --removed {pod.Metadata.Uid}"
-                    : "Its node does not answer or no longer keeps it; this is the last status that it reported."
+                    : "Its node does not respond or no longer has it; this is the last status that it reported."
             );
             Console.Write(await Description.OfAsync(shown, cluster, TimeProvider.System, token));
         }

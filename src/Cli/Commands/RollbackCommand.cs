@@ -10,18 +10,18 @@ static class RollbackCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var targets = new Argument<string[]>("kind/name") { Description = "deployment/web; everything in the namespace of -n when none is named", Arity = ArgumentArity.ZeroOrMore };
-        var to = Moments.Option("--to", "the moment to go back to", required: true);
+        var targets = new Argument<string[]>("kind/name") { Description = "deployment/web (default: everything in the namespace of -n)", Arity = ArgumentArity.ZeroOrMore };
+        var to = Moments.Option("--to", "the point in time to roll back to", required: true);
         var dry = DryRun.Option("only show what would be done");
         ObjectNames.Complete(targets, shared);
-        var command = new Command("rollback", "Make objects what they were at a moment: all of them or none.") { targets, to, dry };
+        var command = new Command("rollback", "Roll objects back to a point in time, atomically.") { targets, to, dry };
         command.SetAction(async (parsed, token) =>
         {
             var words = parsed.GetValue(targets) ?? [];
             if (words.Length == 0 && shared.GivenNamespace(parsed) is null)
                 throw new CliException("name what to roll back: an object, such as deployment/web, or a whole namespace with -n");
             var wanted = words.Length == 0 ? null : Target.Read(words);
-            if (wanted is { Count: > 1 }) throw new CliException("one object is rolled back at a time, or with -n all of a namespace at once");
+            if (wanted is { Count: > 1 }) throw new CliException("roll back one object, or a whole namespace with -n");
             var request = new RollbackRequest
             {
                 AnyKind = true,
@@ -36,7 +36,7 @@ static class RollbackCommand
             var reply = await cluster.AskAsync(client => client.RollbackAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print));
             foreach (var step in reply.Objects) Show(step, request.DryRun);
             if (reply.Objects.Count == 0) Console.WriteLine($"nothing differs from revision {reply.ToRevision}");
-            else if (!request.DryRun) Console.WriteLine($"as at revision {reply.ToRevision}, by revision {reply.Revision}");
+            else if (!request.DryRun) Console.WriteLine($"rolled back to revision {reply.ToRevision}, as revision {reply.Revision}");
             return 0;
         });
         return command;
@@ -50,7 +50,7 @@ static class RollbackCommand
             RolledBackObject.Types.Action.Configured => "configured",
             RolledBackObject.Types.Action.Created => "created",
             RolledBackObject.Types.Action.Deleted => "deleted",
-            RolledBackObject.Types.Action.Left => $"left as it is: {step.Warning}",
+            RolledBackObject.Types.Action.Left => $"skipped: {step.Warning}",
             _ => "changed",
         };
         Console.WriteLine($"{KnownKinds.NameOf(message.Kind, message.Name)} {action}{(dry ? " (dry run)" : "")}");

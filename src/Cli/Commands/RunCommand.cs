@@ -18,7 +18,7 @@ sealed class RunCommand(SharedOptions shared)
         Arity = ArgumentArity.ZeroOrMore,
     };
     readonly Option<string> _image = new("--image") { Description = "the image to run", Required = true };
-    readonly Option<string[]> _env = new("--env") { Description = "NAME=value; may be given several times" };
+    readonly Option<string[]> _env = new("--env") { Description = "NAME=value; repeatable" };
     readonly Option<int?> _port = new("--port") { Description = "the port that the container listens on" };
     readonly Option<string> _labels = new("--labels", "-l")
     {
@@ -62,10 +62,7 @@ sealed class RunCommand(SharedOptions shared)
     Command Build()
     {
         _restart.AcceptOnlyFromAmong("Always", "OnFailure", "Never");
-        var command = new Command(
-            "run",
-            "Run an image in a new pod.\nExample: orch run shell --image busybox -it --rm -- sh"
-        )
+        var command = new Command("run", "Run an image in a new pod.")
         {
             _name,
             _words,

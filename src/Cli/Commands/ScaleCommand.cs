@@ -10,10 +10,10 @@ static class ScaleCommand
     public static Command Create(SharedOptions shared)
     {
         var targets = new Argument<string[]>("kind/name") { Description = "deployment/web, or deployment web", Arity = ArgumentArity.OneOrMore };
-        var replicas = new Option<int>("--replicas") { Description = "how many pods there should be", Required = true };
-        var current = new Option<int?>("--current-replicas") { Description = "only when there should be so many now" };
+        var replicas = new Option<int>("--replicas") { Description = "the desired number of replicas", Required = true };
+        var current = new Option<int?>("--current-replicas") { Description = "precondition: the current number of replicas" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("scale", "Set how many pods a deployment or a statefulset keeps.") { targets, replicas, current };
+        var command = new Command("scale", "Set the number of replicas of a workload.") { targets, replicas, current };
         command.SetAction(async (parsed, token) =>
         {
             var wanted = Target.ReadNamed(parsed.GetValue(targets)!, "scale"); // one or more

@@ -22,21 +22,13 @@ static class SetImageCommand
             Description = "objects, then container=image; * stands for every container",
             Arity = ArgumentArity.OneOrMore,
         };
-        var all = new Option<bool>("--all") { Description = "all of the kind in the namespace" };
+        var all = new Option<bool>("--all") { Description = "all objects of the kind in the namespace" };
         var selector = new Option<string>("--selector", "-l")
         {
-            Description = "those with these labels: app=web,tier!=db",
+            Description = "label selector, such as app=web,tier!=db",
         };
         ObjectNames.Complete(words, shared);
-        var image = new Command(
-            "image",
-            "Change the images of a workload's containers.\nExample: orch set image deploy/web web=nginx:1.27"
-        )
-        {
-            words,
-            all,
-            selector,
-        };
+        var image = new Command("image", "Change the images of a workload's containers.") { words, all, selector };
         image.SetAction(
             async (parsed, token) =>
             {

@@ -14,10 +14,10 @@ sealed class SharedOptions
 
     readonly Option<string> _server = new("--server", "-s") { Description = "the cluster's servers, as host[:port], separated by commas", Recursive = true };
 
-    readonly Option<string> _context = new("--context") { Description = "the cluster by its name in the config file", Recursive = true };
+    readonly Option<string> _context = new("--context") { Description = "the context to use", Recursive = true };
 
     readonly Option<string> _kubeconfig = new("--kubeconfig") { Description = "a kubeconfig to use in place of the config file", Recursive = true };
-    readonly Option<string> _namespace = new("--namespace", "-n") { Description = "the namespace that is meant", Recursive = true };
+    readonly Option<string> _namespace = new("--namespace", "-n") { Description = "the namespace to use", Recursive = true };
 
     public void AddTo(RootCommand root)
     {
@@ -55,7 +55,7 @@ sealed class SharedOptions
     {
         var full = text.Contains("://", StringComparison.Ordinal) ? text : $"https://{text}";
         if (!Uri.TryCreate(full, UriKind.Absolute, out var address) || address.Host.Length == 0)
-            throw new CliException($"{text} is no server's address; write host or host:port");
+            throw new CliException($"invalid server address {text}; use host or host:port");
         var named = full.AsSpan(full.IndexOf("://", StringComparison.Ordinal) + 3).TrimEnd('/').ToString().EndsWith($":{address.Port}", StringComparison.Ordinal);
         return named ? address : new UriBuilder(address) { Port = DefaultPort }.Uri;
     }
@@ -85,7 +85,7 @@ sealed class SharedOptions
         }
         catch (CryptographicException broken)
         {
-            throw new CliException($"the certificate of the context can't be used: {broken.Message}");
+            throw new CliException($"the context's certificate is invalid: {broken.Message}");
         }
     }
 }

@@ -32,5 +32,5 @@ static class Spans
         return span;
     }
 
-    static CliException Wrong(string text) => new($"{text} is no length of time; write 90s, 5m or 1h30m");
+    static CliException Wrong(string text) => new($"invalid duration {text}; use 90s, 5m or 1h30m");
 }

@@ -21,7 +21,7 @@ static class StatusCommand
         var output = new Option<string>("--output", "-o") { Description = "output format" }.AcceptOnlyFromAmong("json");
         var command = new Command(
             "status",
-            "Show what is wrong in the cluster, or in the namespace of -n. Exits with 1 if there is a problem.\nExample: orch status"
+            "Show what is wrong in the cluster, or in the namespace of -n. Exits with 1 if there is a problem."
         )
         {
             all,

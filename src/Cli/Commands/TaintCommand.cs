@@ -21,10 +21,7 @@ static class TaintCommand
         var all = new Option<bool>("--all") { Description = "all nodes" };
         var selector = new Option<string>("--selector", "-l") { Description = "the nodes with these labels: zone=a" };
         ObjectNames.Complete(words, shared);
-        var command = new Command(
-            "taint",
-            "Keep pods without a toleration off nodes.\nExample: orch taint node n1 dedicated=db:NoSchedule"
-        )
+        var command = new Command("taint", "Keep pods without a toleration off nodes.")
         {
             words,
             overwrite,
@@ -78,7 +75,7 @@ static class TaintCommand
         return pair[0].Length > 0 && (effect is null ? removes : effects.Contains(effect))
             ? new Change(pair[0], pair.ElementAtOrDefault(1) ?? "", effect, removes)
             : throw new CliException(
-                $"{word} is no taint; write key=value:Effect, with one of {string.Join(", ", effects)}"
+                $"invalid taint {word}; use key=value:Effect, with one of {string.Join(", ", effects)}"
             );
     }
 

@@ -22,9 +22,9 @@ sealed record Target(ResourceDefinition Kind, string? Name)
         if (words.Count == 0) throw new CliException("name a kind of object, such as pods or deployment/web");
         if (words[0].Contains('/')) return [.. words.Select(Slashed)];
         var kinds = words[0].Split(',', StringSplitOptions.RemoveEmptyEntries).SelectMany(KindsOf).Distinct().ToList();
-        if (kinds.Count == 0) throw new CliException($"\"{words[0]}\" names no kind of object; write pods or deploy,svc");
+        if (kinds.Count == 0) throw new CliException($"\"{words[0]}\" is not a resource type; use pods or deploy,svc");
         if (words.Count == 1) return [.. kinds.Select(kind => new Target(kind, null))];
-        if (kinds.Count > 1) throw new CliException("names go with one kind only; write kind/name for each");
+        if (kinds.Count > 1) throw new CliException("names require a single kind; use kind/name for each");
         return [.. words.Skip(1).Select(name => new Target(kinds[0], name) { IsEndpointsAlias = KindLookup.IsEndpointSliceAlias(words[0]) })];
     }
 
@@ -53,8 +53,8 @@ sealed record Target(ResourceDefinition Kind, string? Name)
         if (KnownKinds.Named(word) is { } kind) return kind;
         var known = KnownKinds.Served.SelectMany(each => each.ShortNames.Append(each.Plural).Append(each.Singular));
         var near = Spelling.Nearest(word, known);
-        if (near is null && KindDiscovery.Failure is { } why) throw new CliException($"there is no kind of object {word} built in, and custom kinds can't be looked up: {why}");
-        throw new CliException($"there is no kind of object {word}{(near is null ? "" : $"; did you mean {near}?")}");
+        if (near is null && KindDiscovery.Failure is { } why) throw new CliException($"unknown resource type {word} built in, and custom kinds can't be looked up: {why}");
+        throw new CliException($"unknown resource type {word}{(near is null ? "" : $"; did you mean {near}?")}");
     }
 
     static Target Slashed(string word)
@@ -62,6 +62,6 @@ sealed record Target(ResourceDefinition Kind, string? Name)
         var parts = word.Split('/');
         return parts is [{ Length: > 0 } kind, { Length: > 0 } name]
             ? new Target(KindOf(kind), name) { IsEndpointsAlias = KindLookup.IsEndpointSliceAlias(kind) }
-            : throw new CliException($"{word} names no object; write kind/name");
+            : throw new CliException($"invalid object {word}; use kind/name");
     }
 }

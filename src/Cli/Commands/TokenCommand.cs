@@ -9,19 +9,19 @@ namespace Orchestrator.Cli.Commands;
 /// <summary><c>orch token</c>: who may join the cluster.</summary>
 static class TokenCommand
 {
-    public static Command Create(SharedOptions shared) => new("token", "Let machines join the cluster: create, list and revoke join tokens.")
+    public static Command Create(SharedOptions shared) => new("token", "Create, list and revoke join tokens.")
     {
         Make(shared), List(shared), Revoke(shared),
     };
 
     static Command Make(SharedOptions shared)
     {
-        var role = new Option<string>("--role") { Description = "what the machine joins as: server, agent or ingress", Required = true };
+        var role = new Option<string>("--role") { Description = "the machine's role: server, agent or ingress", Required = true };
         role.AcceptOnlyFromAmong("server", "agent", "ingress");
-        var ttl = new Option<string>("--ttl") { Description = "how long the token is good, such as 30m, 24h or 7d", DefaultValueFactory = _ => "24h" };
-        var once = new Option<bool>("--once") { Description = "good for one machine only" };
-        var quiet = new Option<bool>("--quiet", "-q") { Description = "print the token alone" };
-        var command = new Command("create", "Make a token and print the command that joins with it.") { role, ttl, once, quiet };
+        var ttl = new Option<string>("--ttl") { Description = "the token's lifetime, such as 30m, 24h or 7d", DefaultValueFactory = _ => "24h" };
+        var once = new Option<bool>("--once") { Description = "valid for one machine only" };
+        var quiet = new Option<bool>("--quiet", "-q") { Description = "print only the token" };
+        var command = new Command("create", "Create a join token and print the join command.") { role, ttl, once, quiet };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -35,7 +35,7 @@ static class TokenCommand
 
     static Command List(SharedOptions shared)
     {
-        var command = new Command("ls", "List the tokens that are good; their secrets are kept nowhere.");
+        var command = new Command("ls", "List valid join tokens; their secrets are not stored.");
         command.Aliases.Add("list");
         command.SetAction(async (parsed, token) =>
         {
@@ -51,7 +51,7 @@ static class TokenCommand
     static Command Revoke(SharedOptions shared)
     {
         var id = new Argument<string>("id") { Description = "as `orch token ls` shows it" };
-        var command = new Command("revoke", "Have a token be good for nothing. Who has joined with it stays.") { id };
+        var command = new Command("revoke", "Revoke a join token. Machines that have joined are not affected.") { id };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -71,6 +71,6 @@ static class TokenCommand
         var unit = text.Length > 0 ? text[^1] switch { 's' => 1, 'm' => 60, 'h' => 3600, 'd' => 86400, _ => 0 } : 0;
         return unit > 0 && long.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is > 0 and < int.MaxValue
             ? count * unit
-            : throw new CliException($"--ttl {text} is no duration; write a number and s, m, h or d, such as 24h");
+            : throw new CliException($"invalid duration --ttl {text}; use a number and s, m, h or d, such as 24h");
     }
 }

@@ -14,13 +14,13 @@ static class TopCommand
     const string Cpu = "CPU(cores)", Memory = "MEMORY(bytes)", Unknown = "<unknown>";
     const long BytesPerMebibyte = 1 << 20;
 
-    public static Command Create(SharedOptions shared) => new("top", "Show how much cpu and memory nodes and pods use.") { Nodes(shared), Pods(shared) };
+    public static Command Create(SharedOptions shared) => new("top", "Show resource usage.") { Nodes(shared), Pods(shared) };
 
     static Command Nodes(SharedOptions shared)
     {
         var names = new Argument<string[]>("name") { Description = "only these nodes", Arity = ArgumentArity.ZeroOrMore };
         var (selector, sort, bare) = (Selector(), SortBy(), NoHeaders());
-        var command = new Command("nodes", "Of each node, and how much that is of what it has for pods.") { names, selector, sort, bare };
+        var command = new Command("nodes", "Show the CPU and memory usage of nodes.") { names, selector, sort, bare };
         command.Aliases.Add("node");
         command.Aliases.Add("no");
         command.SetAction(async (parsed, token) =>
@@ -46,9 +46,9 @@ static class TopCommand
     {
         var names = new Argument<string[]>("name") { Description = "only these pods", Arity = ArgumentArity.ZeroOrMore };
         var all = new Option<bool>("--all-namespaces", "-A") { Description = "in all namespaces" };
-        var containers = new Option<bool>("--containers") { Description = "each container by itself" };
+        var containers = new Option<bool>("--containers") { Description = "show each container" };
         var (selector, sort, bare) = (Selector(), SortBy(), NoHeaders());
-        var command = new Command("pods", "Of each pod, or of each container.") { names, all, containers, selector, sort, bare };
+        var command = new Command("pods", "Show the CPU and memory usage of pods.") { names, all, containers, selector, sort, bare };
         command.Aliases.Add("pod");
         command.Aliases.Add("po");
         command.SetAction(async (parsed, token) =>
@@ -66,18 +66,18 @@ static class TopCommand
                     .Select(each => Row(everywhere, each.Pod.Namespace, [each.Pod.Name, each.Container.Name], each.Container.CpuMillicores, each.Container.MemoryBytes)).ToList())
                 : ((IReadOnlyList<string>)[.. place, "NAME", Cpu, Memory], Sorted(heard, parsed.GetValue(sort), pod => $"{pod.Namespace}/{pod.Name}", CpuOf, MemoryOf)
                     .Select(pod => Row(everywhere, pod.Namespace, [pod.Name], CpuOf(pod), MemoryOf(pod))).ToList());
-            return Show(heads, rows, !parsed.GetValue(bare), pods.Count == 0 ? "no pods" : "no metrics of these pods yet: a node tells them every 5 s of those that run");
+            return Show(heads, rows, !parsed.GetValue(bare), pods.Count == 0 ? "no pods" : "no metrics for these pods yet: nodes report running pods every 5 s");
         });
         return command;
     }
 
-    static Option<string> Selector() => new("--selector", "-l") { Description = "only those with these labels: app=web,tier!=db" };
+    static Option<string> Selector() => new("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
 
-    static Option<bool> NoHeaders() => new("--no-headers") { Description = "leave the head of the table out" };
+    static Option<bool> NoHeaders() => new("--no-headers") { Description = "omit the table header" };
 
     static Option<string> SortBy()
     {
-        var option = new Option<string>("--sort-by") { Description = "cpu or memory, the most first; by name when left out" };
+        var option = new Option<string>("--sort-by") { Description = "sort by cpu or memory, descending (default: by name)" };
         option.AcceptOnlyFromAmong("cpu", "memory");
         return option;
     }

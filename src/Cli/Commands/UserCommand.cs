@@ -18,24 +18,18 @@ static class UserCommand
         var name = new Argument<string>("name");
         var roles = new Option<string[]>("--role")
         {
-            Description = "a role to bind, such as view, edit, admin or cluster-admin; may be given several times",
+            Description = "a role to bind, such as view, edit, admin or cluster-admin; repeatable",
         };
         var everywhere = new Option<bool>("--all-namespaces", "-A")
         {
             Description = "bind the roles in the whole cluster",
         };
-        var groups = new Option<string[]>("--group")
-        {
-            Description = "a group of the user; may be given several times",
-        };
+        var groups = new Option<string[]>("--group") { Description = "a group of the user; repeatable" };
         var ttl = new Option<string>("--ttl")
         {
             Description = "how long the certificate is valid, such as 8h or 365d; 90d by default",
         };
-        var command = new Command(
-            "add",
-            "Issue a certificate and print a kubeconfig for kubectl and orch.\nExample: orch user add deploy --role edit -n shop > deploy.yaml"
-        )
+        var command = new Command("add", "Issue a certificate and print a kubeconfig for kubectl and orch.")
         {
             name,
             roles,
@@ -91,10 +85,7 @@ static class UserCommand
 
     static Command List(SharedOptions shared)
     {
-        var command = new Command("ls", "List the users with certificates, and their roles.\nExample: orch user ls")
-        {
-            Aliases = { "list" },
-        };
+        var command = new Command("ls", "List the users with certificates, and their roles.") { Aliases = { "list" } };
         command.SetAction(
             async (parsed, token) =>
             {
@@ -114,13 +105,7 @@ static class UserCommand
     static Command Revoke(SharedOptions shared)
     {
         var name = new Argument<string>("name");
-        var command = new Command(
-            "revoke",
-            "Revoke all certificates of a user, and end their open streams.\nExample: orch user revoke deploy"
-        )
-        {
-            name,
-        };
+        var command = new Command("revoke", "Revoke all certificates of a user, and end their open streams.") { name };
         command.SetAction(
             async (parsed, token) =>
             {

@@ -13,13 +13,13 @@ static class VersionCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var client = new Option<bool>("--client") { Description = "only of this program" };
+        var client = new Option<bool>("--client") { Description = "show only the client version" };
         var output = new Option<string>("--output", "-o") { Description = "json or yaml" };
-        var command = new Command("version", "Show the versions of this program and of the cluster.") { client, output };
+        var command = new Command("version", "Show the client and server versions.") { client, output };
         command.SetAction(async (parsed, token) =>
         {
             var form = parsed.GetValue(output);
-            if (form is not (null or "json" or "yaml")) throw new CliException($"versions are shown as json or yaml, not {form}");
+            if (form is not (null or "json" or "yaml")) throw new CliException($"the output format must be json or yaml, not {form}");
             var own = typeof(VersionCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
             if (form is null) Console.WriteLine($"Client: {own}");
             var server = parsed.GetValue(client) ? null : await AskAsync();

@@ -18,16 +18,16 @@ static class WaitCommand
     {
         var targets = new Argument<string[]>("kind[/name]") { Description = "pod web-1, deployment/web", Arity = ArgumentArity.OneOrMore };
         var until = new Option<string>("--for") { Description = "condition=Ready, condition=Ready=False, or delete", Required = true };
-        var timeout = new Option<string>("--timeout") { Description = "give up after so long: seconds, or 90s, 5m; 0 only looks", DefaultValueFactory = _ => "30s" };
-        var all = new Option<bool>("--all") { Description = "all of the kind in the namespace" };
-        var selector = new Option<string>("--selector", "-l") { Description = "those with these labels: app=web,tier!=db" };
+        var timeout = new Option<string>("--timeout") { Description = "timeout, in seconds or such as 90s, 5m; 0 checks once", DefaultValueFactory = _ => "30s" };
+        var all = new Option<bool>("--all") { Description = "all objects of the kind in the namespace" };
+        var selector = new Option<string>("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("wait", "Wait until a condition of objects holds, or until they are gone.") { targets, until, timeout, all, selector };
+        var command = new Command("wait", "Wait for a condition of objects, or for their deletion.") { targets, until, timeout, all, selector };
         command.SetAction(async (parsed, token) =>
         {
             var wanted = Target.Read(parsed.GetValue(targets)!); // one or more
             if (wanted.FirstOrDefault(target => target.Name is null) is { } unnamed && !parsed.GetValue(all) && parsed.GetValue(selector) is null)
-                throw new CliException($"name the {unnamed.Kind.Plural} to wait for, or give --all or -l");
+                throw new CliException($"name the {unnamed.Kind.Plural} to wait for, or use --all or -l");
             var holds = Read(parsed.GetValue(until)!); // required
             var most = Spans.Read(parsed.GetValue(timeout)!); // it has a default
             var query = new Query(shared.Namespace(parsed), parsed.GetValue(selector) ?? "");
@@ -78,7 +78,7 @@ static class WaitCommand
             if (holds(change.Resource.ToResource())) return;
         }
 
-        throw new CliException($"the watch ended before the condition held on {present.Key}");
+        throw new CliException($"the watch ended before the condition was met on {present.Key}");
     }
 
     /// <returns>Whether an object is as it should be; null when it should be gone.</returns>
@@ -86,7 +86,7 @@ static class WaitCommand
     static Func<Resource, bool>? Read(string text)
     {
         if (text == Delete) return null;
-        if (!text.StartsWith(Condition, StringComparison.Ordinal)) throw new CliException($"--for={text} can't be waited for; write condition=Ready, condition=Ready=False, or delete");
+        if (!text.StartsWith(Condition, StringComparison.Ordinal)) throw new CliException($"invalid --for={text}; use condition=Ready, condition=Ready=False, or delete");
         var words = text[Condition.Length..].Split('=', 2);
         return resource => Holds(resource, words[0], words.ElementAtOrDefault(1) ?? nameof(ConditionStatus.True));
     }

@@ -66,9 +66,9 @@ static class WhyCommand
 
         if (reply.Remedies.Count > 0)
         {
-            Console.WriteLine("\nAny one of these would place it:");
+            Console.WriteLine("\nAny one of these would make it schedulable:");
             foreach (var each in reply.Remedies) Console.WriteLine($"  {each.Change}  (then it goes to {each.Node})");
         }
-        else if (reply.Refusals.Count > 0) Console.WriteLine("\nNo single change that was tried would place it.");
+        else if (reply.Refusals.Count > 0) Console.WriteLine("\nNo single change that was tried makes it schedulable.");
     }
 }

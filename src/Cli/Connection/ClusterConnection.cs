@@ -90,8 +90,8 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         if (Untrusted(last?.Status.DebugException) is { } why) throw new NoServerException(why);
         if (IsBrokenOff(last)) throw last!; // it is one
         throw new NoServerException(IsUnreachable(last)
-            ? $"no server answers at {string.Join(", ", servers.Select(server => server.Authority))}; is orchd running there? Name other servers with --server or `orch config set-context`"
-            : last?.Status.Detail ?? "no server is named");
+            ? $"cannot connect to {string.Join(", ", servers.Select(server => server.Authority))}; is orchd running there? Specify other servers with --server or `orch config set-context`"
+            : last?.Status.Detail ?? "no server is configured");
     }
 
     /// <summary>A stream of answers from a server that answers. It is not taken up again by another one when it breaks; <see cref="Watches"/> are.</summary>
@@ -158,7 +158,7 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     static string? Untrusted(Exception? failure) => failure switch
     {
         null => null,
-        AuthenticationException => "the server is not one of the cluster that the context is for, or does not take its certificate (another CA, or expired): copy admin.json anew from a server's data directory",
+        AuthenticationException => "TLS handshake failed: the server belongs to another cluster, or rejects the context's certificate (another CA, or expired); copy admin.json again from a server's data directory",
         _ => Untrusted(failure.InnerException),
     };
 
@@ -175,7 +175,7 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         {
             if (_channels.TryGetValue(server, out var channel)) return channel;
             if (credential is null && Bearer is null && server.Scheme == Uri.UriSchemeHttps)
-                throw new NoServerException("there is no certificate to show to the cluster: as root on a server's machine it is found by itself; elsewhere copy admin.json from the server's data directory and take the copy in with `orch config import`");
+                throw new NoServerException("no credentials to authenticate with: root on a server finds them automatically; elsewhere, copy admin.json from a server's data directory and run `orch config import`");
             var handler = Handler();
             channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions
             {

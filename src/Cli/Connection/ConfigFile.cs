@@ -25,7 +25,7 @@ static class ConfigFile
         var contexts = File.Exists(Path) ? Read(Path, name) : new Contexts();
         name ??= contexts.CurrentContext;
         if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && CanRead(OfThisMachine) && Current(Read(OfThisMachine)) is { } local ? local with { Namespace = contexts.LocalNamespace ?? local.Namespace } : null;
-        return contexts.ByName.TryGetValue(name, out var context) ? context : throw new CliException($"there is no context {name} in {Path}; `orch config get-contexts` lists them");
+        return contexts.ByName.TryGetValue(name, out var context) ? context : throw new CliException($"context {name} not found in {Path}; `orch config get-contexts` lists them");
     }
 
     /// <summary>
@@ -97,7 +97,7 @@ static class ConfigFile
         }
         catch (UnauthorizedAccessException)
         {
-            throw new CliException($"{path} is for somebody else's eyes only; run as its owner, or name another file with ORCH_CONFIG");
+            throw new CliException($"permission denied for {path}; run as its owner, or set ORCH_CONFIG to another file");
         }
     }
 }

@@ -11,8 +11,8 @@ namespace Orchestrator.Cli.Diagnosis;
 /// <summary>The latest change of a workload's pod template, or of a ConfigMap or Secret that its pods read.</summary>
 static class PrecedingChange
 {
-    /// <summary>Most entries of a workload are status updates.</summary>
-    const int Entries = 300;
+    /// <summary>Scaling makes entries too.</summary>
+    const int Entries = 100;
 
     const int ShownFields = 3;
 
@@ -62,7 +62,7 @@ static class PrecedingChange
             Kind = key.Kind,
             Namespace = key.Namespace,
             Name = key.Name,
-            Limit = Entries,
+            SpecOnly = true, Limit = Entries,
         };
         try
         {

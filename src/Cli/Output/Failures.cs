@@ -48,7 +48,7 @@ static class Failures
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Cancelled)
         {
-            await Console.Error.WriteLineAsync($"error: the call was broken off{(failure.Status.Detail.Length > 0 ? $": {failure.Status.Detail}" : "")}; whether it was carried out is not known");
+            await Console.Error.WriteLineAsync($"error: the request was interrupted{(failure.Status.Detail.Length > 0 ? $": {failure.Status.Detail}" : "")}; it may or may not have been applied");
             return failed;
         }
         catch (RpcException failure)
@@ -67,7 +67,7 @@ static class Failures
         }
         catch (OperationCanceledException failure)
         {
-            await Console.Error.WriteLineAsync($"error: given up: {failure.Message}");
+            await Console.Error.WriteLineAsync($"error: timed out or canceled: {failure.Message}");
             return failed;
         }
     }

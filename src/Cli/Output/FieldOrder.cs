@@ -13,7 +13,7 @@ static class FieldOrder
     public static IReadOnlyList<Resource> By(string path, IReadOnlyList<Resource> resources)
     {
         var fields = path.Trim('{', '}').TrimStart('.').Split('.');
-        if (fields.Any(field => field.Length == 0 || field.AsSpan().IndexOfAny('[', '(', '*') >= 0)) throw new CliException($"--sort-by {path} is no path of fields; write .metadata.name");
+        if (fields.Any(field => field.Length == 0 || field.AsSpan().IndexOfAny('[', '(', '*') >= 0)) throw new CliException($"invalid field path --sort-by {path}; use a path such as .metadata.name");
         var found = resources.Select(resource => (Resource: resource, Value: fields.Aggregate(JsonNode.Parse(ModelJson.Encode(resource)), (node, field) => (node as JsonObject)?[field]) as JsonValue)).ToList();
         if (found.Count > 0 && found.TrueForAll(each => each.Value is null)) throw new CliException($"none of the objects has a field {path} to sort by");
         return [.. found.OrderBy(each => Number(each.Value)).ThenBy(each => each.Value?.ToString(), StringComparer.Ordinal).Select(each => each.Resource)];

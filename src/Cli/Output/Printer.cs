@@ -52,7 +52,7 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
         "name" => Format.Name,
         _ when OutputTemplate.Formats.Contains(text.Split('=')[0]) => Format.Template,
         _ when ElsewhereOnly.FirstOrDefault(each => text.StartsWith(each, StringComparison.Ordinal)) is { } known =>
-            throw new Connection.CliException($"-o {known} is not there; take -o json and let a program such as jq choose from it"),
+            throw new Connection.CliException($"-o {known} is not supported; use -o json with a program such as jq"),
         _ => throw new Connection.CliException($"there is no output format {text}{Likely(text)}; choose wide, yaml, json, name, jsonpath or custom-columns"),
     };
 

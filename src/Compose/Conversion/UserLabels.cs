@@ -14,7 +14,7 @@ static class UserLabels
             if (!ComposeNames.IsLabelKey(label.Name) || label.Name.Contains("orchestrator/", StringComparison.Ordinal))
             {
                 if (!IsRouting(label))
-                    label.Warn("is left out: Kubernetes does not allow this key, or the cluster uses it");
+                    label.Warn("is skipped: Kubernetes does not allow this key, or the cluster uses it");
             }
             else
             {

@@ -18,7 +18,7 @@ public sealed class Credential
     public Credential(X509Certificate2 certificate, X509Certificate2Collection roots)
     {
         (Certificate, _roots) = (certificate, roots);
-        Identity = Identity.Of(certificate) ?? throw new CryptographicException($"the certificate of {certificate.Subject} is not one of a cluster");
+        Identity = Identity.Of(certificate) ?? throw new CryptographicException($"the certificate of {certificate.Subject} is not a cluster certificate");
         _context = SslStreamCertificateContext.Create(certificate, null, offline: true);
     }
 
@@ -55,14 +55,14 @@ public sealed class Credential
     /// <summary>The same against given roots.</summary>
     public static Identity? Judge(X509Certificate2? certificate, X509Certificate2Collection roots, out string why)
     {
-        why = "no certificate was shown";
+        why = "no certificate was presented";
         if (certificate is null) return null;
         using var chain = new X509Chain { ChainPolicy = OfflineChain.Policy(roots) };
         var built = chain.Build(certificate);
         why = built ? "" : string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()).Distinct());
-        if (built && chain.ChainElements.Count != ChainLength) (built, why) = (false, "it is not signed by the CA itself");
+        if (built && chain.ChainElements.Count != ChainLength) (built, why) = (false, "it is not signed directly by the CA");
         var identity = built ? Identity.Of(certificate) : null;
-        if (built && identity is null) why = "its subject names nobody";
+        if (built && identity is null) why = "its subject has no name";
         foreach (var element in chain.ChainElements) element.Certificate.Dispose();
         return identity;
     }

@@ -27,7 +27,7 @@ public sealed class CredentialFiles
     public Credential? Known => _current;
 
     /// <summary>The credential of a machine that has joined.</summary>
-    public Credential Current => _current ?? throw new InvalidOperationException($"there is no credential in {_directory}");
+    public Credential Current => _current ?? throw new InvalidOperationException($"no credentials in {_directory}");
 
     string NodePath => Path.Combine(_directory, "node.pem");
 
@@ -108,7 +108,7 @@ public sealed class CredentialFiles
         }
         catch (CryptographicException damage)
         {
-            throw new IOException($"the credential in {_directory} can't be used: {damage.Message}");
+            throw new IOException($"the credentials in {_directory} are invalid: {damage.Message}");
         }
     }
 

@@ -62,7 +62,7 @@ static class AcmeAccounts
         };
         return await writer.WriteAsync([new Create(secret)], CertificateLoop.Author, token) is Applied
             ? key
-            : throw new AcmeException("the account's key could not be stored");
+            : throw new AcmeException("failed to store the ACME account key");
     }
 
     /// <summary>Null for an issuer without an external account binding.</summary>

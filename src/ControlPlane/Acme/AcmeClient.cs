@@ -55,7 +55,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
         }
 
         var made = await PostAsync(Place("newAccount"), payload, token);
-        _account = made.Location ?? throw new AcmeException("the authority does not say where the account is");
+        _account = made.Location ?? throw new AcmeException("the ACME server returned no account URL");
     }
 
     /// <summary>Null if the authority does not offer it (RFC 9773). It needs no account.</summary>
@@ -86,7 +86,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
     public Task<AcmeAnswer> PostAsync(string place, JsonObject? payload, CancellationToken token) => SendAsync(async () =>
     {
         if (_nonce is null) await SendAsync(() => Task.FromResult(new HttpRequestMessage(HttpMethod.Head, Checked(Place("newNonce")))), token);
-        var head = new JsonObject { ["alg"] = "ES256", ["nonce"] = _nonce ?? throw new AcmeException("the authority gives no nonce"), ["url"] = place };
+        var head = new JsonObject { ["alg"] = "ES256", ["nonce"] = _nonce ?? throw new AcmeException("the ACME server returned no nonce"), ["url"] = place };
         if (_account is null) head["jwk"] = PublicKey();
         else head["kid"] = _account;
         var signed = Signed(head, payload, input => Key.SignData(input, HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation));
@@ -103,7 +103,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
         return parts.Count == 0 ? detail : $"{detail} ({string.Join("; ", parts)})";
     }
 
-    public static JsonNode Parse(string text) => TryParse(text) ?? throw new AcmeException("the authority does not answer in JSON");
+    public static JsonNode Parse(string text) => TryParse(text) ?? throw new AcmeException("the ACME server's response is not JSON");
 
     Task<AcmeAnswer> GetAsync(string place, CancellationToken token) =>
         SendAsync(() => Task.FromResult(new HttpRequestMessage(HttpMethod.Get, Checked(place))), token);
@@ -144,10 +144,10 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
         return new JsonObject { ["protected"] = protectedPart, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) };
     }
 
-    string Place(string name) => (string?)_directory[name] ?? throw new AcmeException($"the authority's directory has no {name}");
+    string Place(string name) => (string?)_directory[name] ?? throw new AcmeException($"the ACME directory has no {name}");
 
     // What the authority names is spoken to as the authority is.
-    Uri Checked(string place) => Uri.TryCreate(place, UriKind.Absolute, out var uri) && uri.Scheme == directory.Scheme ? uri : throw new AcmeException($"the authority names {place}, which is no {directory.Scheme} address");
+    Uri Checked(string place) => Uri.TryCreate(place, UriKind.Absolute, out var uri) && uri.Scheme == directory.Scheme ? uri : throw new AcmeException($"the ACME server returned {place}, which is not an {directory.Scheme} URL");
 
     // In the order and without the blanks that the digest wants (RFC 7638).
     JsonObject PublicKey()

@@ -37,7 +37,7 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
         if (open.Finalized is not var (place, pem))
         {
             var made = await client.NewOrderAsync(names, replaces, token);
-            place = made.Location ?? throw new AcmeException("the authority does not say where the order is");
+            place = made.Location ?? throw new AcmeException("the ACME server returned no order URL");
             await ShowAsync(AcmeClient.Parse(made.Text), publish, token);
             pem = key.ExportPkcs8PrivateKeyPem();
         }
@@ -49,12 +49,12 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
             open.Finalized = (place, pem);
             if ((string?)order["status"] != "valid")
             {
-                var finalize = (string?)order["finalize"] ?? throw new AcmeException("the order does not say how it is finished");
+                var finalize = (string?)order["finalize"] ?? throw new AcmeException("the ACME order has no finalize URL");
                 await FinalizeAsync(place, finalize, SigningRequest(names, key), token);
                 order = await AwaitAsync(place, static status => status == "valid", token);
             }
 
-            var chain = (await client.ReadAsync((string?)order["certificate"] ?? throw new AcmeException("the order has no certificate"), token)).Text;
+            var chain = (await client.ReadAsync((string?)order["certificate"] ?? throw new AcmeException("the ACME order has no certificate"), token)).Text;
             return Checked(chain, key);
         }
         catch (AcmeException refused) when (!refused.IsTemporary)
@@ -85,9 +85,9 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
             var authorization = AcmeClient.Parse((await client.ReadAsync(place, token)).Text);
             if ((string?)authorization["status"] == "valid") continue; // shown not long ago
             var name = (string?)authorization["identifier"]?["value"] ?? "";
-            var challenge = (authorization["challenges"] as JsonArray ?? []).FirstOrDefault(each => (string?)each?["type"] == Http) ?? throw new AcmeException($"the authority takes no answer over HTTP for {name}");
+            var challenge = (authorization["challenges"] as JsonArray ?? []).FirstOrDefault(each => (string?)each?["type"] == Http) ?? throw new AcmeException($"the ACME server offers no http-01 challenge for {name}");
             var (word, url) = ((string?)challenge["token"], (string?)challenge["url"]);
-            if (word is null || url is null || !word.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')) throw new AcmeException($"the authority's challenge for {name} can't be understood");
+            if (word is null || url is null || !word.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')) throw new AcmeException($"the ACME challenge for {name} is malformed");
             open.Add((place, url, new Asked(name, word, client.AnswerTo(word))));
         }
 
@@ -110,7 +110,7 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
             await Task.Delay(pause < LongestPause ? pause : LongestPause, clock, token);
         }
 
-        throw new AcmeException($"the authority does not come to a decision about {name ?? "the order"}") { IsTemporary = true };
+        throw new AcmeException($"timed out waiting for the ACME server to validate {name ?? "the order"}") { IsTemporary = true };
     }
 
     static string WhyOf(JsonNode json)
@@ -139,7 +139,7 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
         }
         catch (Exception bad) when (bad is CryptographicException or ArgumentException)
         {
-            throw new AcmeException($"the certificate that came is of no use: {bad.Message}");
+            throw new AcmeException($"the issued certificate is invalid: {bad.Message}");
         }
     }
 }

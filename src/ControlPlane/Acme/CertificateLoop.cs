@@ -69,7 +69,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         || (failure is OperationCanceledException && !token.IsCancellationRequested);
 
     static AcmeIssuer IssuerOf(ClusterState state, CertificateOrder order) =>
-        state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", order.Issuer)?.Spec.Acme ?? throw new AcmeException($"issuer {order.Issuer} has gone");
+        state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", order.Issuer)?.Spec.Acme ?? throw new AcmeException($"issuer {order.Issuer} was deleted");
 
     static Secret? SecretOf(ClusterState state, CertificateOrder order) => state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName);
 
@@ -183,7 +183,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
                 Spec = new ChallengeSpec { DnsName = each.Asked.Name, Token = each.Asked.Token, Key = each.Asked.Answer },
             }),
         ];
-        if (await writer.WriteAsync([.. challenges.Select(each => new Create(each))], Author, token) is not Applied applied) throw new AcmeException("the challenges could not be stored");
+        if (await writer.WriteAsync([.. challenges.Select(each => new Create(each))], Author, token) is not Applied applied) throw new AcmeException("failed to store the ACME challenges");
         shown.AddRange(challenges.Select(each => each.Key));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
         limit.CancelAfter(SpreadTimeout);
@@ -223,7 +223,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
             Data = new Dictionary<string, string> { [SecretTypes.TlsChain] = Base64(issued.Chain), [SecretTypes.TlsKey] = Base64(issued.Key) },
         };
         var result = await writer.WriteAsync([present is null ? new Create(secret) : new Update(secret)], Author, token);
-        if (result is not Applied) throw new AcmeException("somebody else has written the Secret meanwhile");
+        if (result is not Applied) throw new AcmeException("the Secret was modified concurrently");
     }
 
     /// <returns>False if the store was unavailable. A conflict is a change, which wakes the loop.</returns>
@@ -248,10 +248,10 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
     static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
-    [LoggerMessage(EventIds.CertificateCame, LogLevel.Information, "Certificate {Secret} for {Hosts} came from {Issuer}")]
+    [LoggerMessage(EventIds.CertificateCame, LogLevel.Information, "Certificate {Secret} for {Hosts} was issued by {Issuer}")]
     partial void Came(string secret, string hosts, string issuer);
 
-    [LoggerMessage(EventIds.CertificateNotCame, LogLevel.Warning, "Certificate {Secret} did not come from {Issuer}, which is asked again later: {Why}")]
+    [LoggerMessage(EventIds.CertificateNotCame, LogLevel.Warning, "Failed to obtain certificate {Secret} from {Issuer}; will retry: {Why}")]
     partial void NotCame(string secret, string issuer, string why);
 
     [LoggerMessage(EventIds.RenewalInfoFailed, LogLevel.Information, "Renewal information for certificate {Secret} could not be read from {Issuer}: {Why}")]

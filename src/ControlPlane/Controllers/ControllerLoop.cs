@@ -141,12 +141,12 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
     [LoggerMessage(EventIds.PlanCarriedOut, LogLevel.Information, "{Work}: {Because} (revision {Revision})")]
     partial void CarriedOut(Work work, string because, long revision);
 
-    [LoggerMessage(EventIds.PlanRefused, LogLevel.Debug, "{Work}: looks again, because of {Result}")]
+    [LoggerMessage(EventIds.PlanRefused, LogLevel.Debug, "{Work}: requeued after {Result}")]
     partial void Refused(Work work, ApplyResult result);
 
     [LoggerMessage(EventIds.StoreUnavailable, LogLevel.Warning, "{Work}: the store is not available: {Message}")]
     partial void Unavailable(Work work, string message);
 
-    [LoggerMessage(EventIds.ControllerFailed, LogLevel.Error, "{Work} failed; it is tried again")]
+    [LoggerMessage(EventIds.ControllerFailed, LogLevel.Error, "{Work} failed; will retry")]
     partial void Failed(Exception bug, Work work);
 }

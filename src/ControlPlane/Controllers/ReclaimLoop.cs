@@ -75,6 +75,6 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
         }
     }
 
-    [LoggerMessage(EventIds.VolumeStays, LogLevel.Warning, "Volume {Volume} can't be taken away from node {Node} yet: {Why}")]
+    [LoggerMessage(EventIds.VolumeStays, LogLevel.Warning, "Failed to delete volume {Volume} from node {Node}; will retry: {Why}")]
     partial void Stays(string volume, string? node, string why);
 }

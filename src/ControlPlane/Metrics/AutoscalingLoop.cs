@@ -58,7 +58,7 @@ sealed partial class AutoscalingLoop(
 
     static string UidOf(HorizontalPodAutoscaler autoscaler) => autoscaler.Metadata.Uid!; // stored ones have one
 
-    [LoggerMessage(EventIds.ControllerFailed, LogLevel.Error, "{Autoscaler} can't be looked at; it is tried again")]
+    [LoggerMessage(EventIds.ControllerFailed, LogLevel.Error, "Failed to reconcile {Autoscaler}; will retry")]
     partial void Failed(Exception bug, ResourceKey autoscaler);
 
     [LoggerMessage(EventIds.Scaled, LogLevel.Information, "{Because}")]

@@ -23,7 +23,7 @@ sealed class NetworkFeed(ClusterStore store, Followers followers, TimeProvider c
     /// <param name="node">The name in the agent's certificate.</param>
     public async Task RunAsync(string node, IAsyncStreamReader<NetworkApplied> incoming, IServerStreamWriter<NetworkChange> outgoing, CancellationToken token)
     {
-        if (!await incoming.MoveNext(token) || incoming.Current.Node != node) throw RpcErrors.Invalid("the first message names the agent's own node");
+        if (!await incoming.MoveNext(token) || incoming.Current.Node != node) throw RpcErrors.Invalid("the first message must name the agent's own node");
         using var follower = followers.AddNode(node);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
         var loops = new[] { SendAsync(follower, outgoing, over.Token), ListenAsync(follower, incoming, over.Token) };

@@ -58,7 +58,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         return await Task.WhenAny(stands, Task.Delay(LookTimeout, clock, token)) == stands && await stands;
     }
 
-    static RpcException Deaf() => RpcErrors.Unavailable("this server hears nothing of a majority of the others");
+    static RpcException Deaf() => RpcErrors.Unavailable("this server has no contact with a quorum");
 
     async Task ListenAsync(string caller, Follower follower, IAsyncStreamReader<RoutesRequest> requests, CancellationToken token)
     {
@@ -113,9 +113,9 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     [LoggerMessage(EventIds.Woken, LogLevel.Information, "{Because}")]
     partial void Woken(string because);
 
-    [LoggerMessage(EventIds.NotWoken, LogLevel.Warning, "Requests wait for {Backend}, but it can't be scaled up now: {Why}")]
+    [LoggerMessage(EventIds.NotWoken, LogLevel.Warning, "Requests are waiting for {Backend}, but scaling it up failed: {Why}")]
     partial void NotWoken(string backend, string why);
 
-    [LoggerMessage(EventIds.IngressConnected, LogLevel.Information, "Ingress {Ingress} asks for the routes")]
+    [LoggerMessage(EventIds.IngressConnected, LogLevel.Information, "Ingress {Ingress} subscribed to routes")]
     partial void Connected(string ingress);
 }

@@ -37,7 +37,7 @@ sealed partial class AgentSession
             case BeatAnswer.Renewed:
                 if (await CountedOnAsync(session.Node, token) is not { } revision)
                 {
-                    if (_inVain == 0) LeaseUnavailable(session.Node, "the leader has not yet seen that it is back");
+                    if (_inVain == 0) LeaseUnavailable(session.Node, "the leader has not yet observed its return");
                     return false;
                 }
 
@@ -48,7 +48,7 @@ sealed partial class AgentSession
                 Superseded(session.Node, session.Epoch);
                 throw new RpcException(new Status(StatusCode.Aborted, $"node {session.Node} has opened a newer session"));
             case BeatAnswer.Unavailable:
-                if (_inVain == 0) LeaseUnavailable(session.Node, "its session does not answer, or a majority of the servers");
+                if (_inVain == 0) LeaseUnavailable(session.Node, "its session or the quorum does not respond");
                 return sessions.CanRenew ? false : throw NoLeases();
             default:
                 throw new System.Diagnostics.UnreachableException();

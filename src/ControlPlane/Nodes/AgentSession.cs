@@ -49,9 +49,9 @@ sealed partial class AgentSession(
     public async Task RunAsync(Identity caller, IAsyncStreamReader<AgentMessage> incoming, IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
     {
         if (!await incoming.MoveNext(token) || incoming.Current.Hello?.Node is not { } hello)
-            throw RpcErrors.Invalid("the first message of a session is the hello");
+            throw RpcErrors.Invalid("the first message of a session must be a hello");
         if (!sessions.CanRenew) throw NoLeases();
-        if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent speaks for its own node only");
+        if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
         var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, token));
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
@@ -115,7 +115,7 @@ sealed partial class AgentSession(
         _movableFenceSeconds = said.Status.MovableFenceSeconds;
         var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
-            throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still run on the machine that was {said.Name} before; this one is let in when that is over");
+            throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still be running on the previous machine named {said.Name}; this one is admitted once those are fenced");
         var known = state.Find<Node>(Node.KindName, "", said.Name);
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
         var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
@@ -125,7 +125,7 @@ sealed partial class AgentSession(
         var result = await store.WriteAsync(command, token);
         if (result is Conflict) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
-        if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is behind the others; another one knows the node's pods"); // an old list would end some and revive others
+        if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is lagging; connect to another one"); // an old list would end some and revive others
         await sessions.OpenAsync(said.Name, applied.Revision, token);
         await _outgoing.Writer.WriteAsync(new ServerMessage
         {
@@ -160,7 +160,7 @@ sealed partial class AgentSession(
                     metrics.Heard(session.Node, message.Metrics);
                     break;
                 case AgentMessage.MessageOneofCase.Hello or AgentMessage.MessageOneofCase.None:
-                    throw RpcErrors.Invalid("a session has one hello, at its start");
+                    throw RpcErrors.Invalid("a session has exactly one hello, at its start");
             }
         }
     }
@@ -258,7 +258,7 @@ sealed partial class AgentSession(
     {
         var reader = new Utf8JsonReader(json);
         while (reader.Read())
-            if (reader.TokenType == JsonTokenType.Null) throw RpcErrors.Invalid("a pod's status says nothing by null");
+            if (reader.TokenType == JsonTokenType.Null) throw RpcErrors.Invalid("a pod's status must not be null");
         return ModelJson.Decode<PodStatus>(json);
     }
 
@@ -288,11 +288,11 @@ sealed partial class AgentSession(
     }
 
     // A node that stayed here would lose its lease, and with it its pods, while another server could renew it.
-    static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases at the moment; another one may");
+    static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases now; connect to another one");
 
     static RpcException NotYours(string why) => new(new Status(StatusCode.PermissionDenied, why));
 
-    [LoggerMessage(EventIds.NodePressed, LogLevel.Warning, "Node {Node} is pressed by {Pressures}")]
+    [LoggerMessage(EventIds.NodePressed, LogLevel.Warning, "Node {Node} has the pressure conditions {Pressures}")]
     partial void Pressed(string node, string pressures);
 
     [LoggerMessage(2120, LogLevel.Warning, "Node {Node} may not set these labels, which are protected or an administrator's: {Labels}. Use `orch label node`")]
@@ -304,7 +304,7 @@ sealed partial class AgentSession(
     [LoggerMessage(EventIds.SessionOpened, LogLevel.Information, "Node {Node} has opened session {Epoch}")]
     partial void Opened(string node, long epoch);
 
-    [LoggerMessage(EventIds.SessionClosed, LogLevel.Information, "Session {Epoch} of node {Node} is over")]
+    [LoggerMessage(EventIds.SessionClosed, LogLevel.Information, "Session {Epoch} of node {Node} ended")]
     partial void Closed(string node, long epoch);
 
     [LoggerMessage(EventIds.SessionSuperseded, LogLevel.Information, "Session {Epoch} of node {Node} has been superseded by a newer one")]

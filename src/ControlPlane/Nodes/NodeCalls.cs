@@ -76,7 +76,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     {
         if (!await fromAgent.MoveNext(token) || !_pending.TryGetValue(fromAgent.Current.CallId, out var pending) || pending.Node != node
             || !_pending.TryRemove(fromAgent.Current.CallId, out _))
-            throw new RpcException(new Status(StatusCode.NotFound, "nobody waits for this call any more"));
+            throw new RpcException(new Status(StatusCode.NotFound, "the call was canceled"));
         pending.Opened.TrySetResult();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token, pending.Ended.Token);
         await CarryAsync(fromAgent, toAgent, pending, over.Token);
@@ -98,7 +98,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
         }
         catch (TimeoutException)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the agent of node {node} did not answer within {Patience.TotalSeconds:0} s"));
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the agent of node {node} did not respond within {Patience.TotalSeconds:0} s"));
         }
         finally
         {
@@ -175,7 +175,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     }
 
     static RpcException Unreachable(string node) =>
-        new(new Status(StatusCode.Unavailable, $"node {node} has no session with any server at the moment"), new Metadata { { NoSession, node } });
+        new(new Status(StatusCode.Unavailable, $"node {node} is not connected to any server"), new Metadata { { NoSession, node } });
 
     // Only then: what has arrived may have been done.
     static bool HasNotArrived(RpcException refused) =>

@@ -166,6 +166,6 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     [LoggerMessage(EventIds.NodeJudged, LogLevel.Information, "{Because}")]
     partial void Judged(string because);
 
-    [LoggerMessage(EventIds.NodeNotJudged, LogLevel.Error, "whether node {Node} is lost can't be told")]
+    [LoggerMessage(EventIds.NodeNotJudged, LogLevel.Error, "failed to determine whether node {Node} is lost")]
     partial void NotJudged(string node, Exception exception);
 }

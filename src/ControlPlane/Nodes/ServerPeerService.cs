@@ -18,7 +18,7 @@ sealed class ServerPeerService(ClusterStore store, NodeCalls calls, HeardMetrics
     {
         var token = context.CancellationToken;
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "the first message of a call names the node"));
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "the first message of a call must name the node"));
         await using var call = await calls.StartHereAsync(start.Node, start.Call, token);
         await context.WriteResponseHeadersAsync([]); // the call is open: what follows may take long
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);

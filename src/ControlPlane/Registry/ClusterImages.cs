@@ -60,7 +60,7 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
                     : store.Current.All<Node>(Node.KindName).Where(node => node.IsReady()).Select(node => node.Name),
             ];
             if (targets.Count == 0 && reply.Stored.Count == 0)
-                throw RpcErrors.Unavailable("no node is ready to take the image");
+                throw RpcErrors.Unavailable("no node is ready to receive the image");
             reply.Images.AddRange(await SendAsync(file, start, targets, token));
             return reply;
         }

@@ -36,7 +36,7 @@ public static class Bindings
     public static IReadOnlyList<Operation> Of(Preempting preempting, DateTimeOffset now)
     {
         var pod = preempting.Pod;
-        var status = Waiting(pod.Status, $"{preempting.Victims.Count} pods of lower priority are being stopped on {preempting.Node} to make way", now);
+        var status = Waiting(pod.Status, $"preempting {preempting.Victims.Count} pods of lower priority on {preempting.Node}", now);
         return
         [
             .. preempting.Victims.Where(victim => victim.FollowsKubernetes())

@@ -40,7 +40,7 @@ public sealed partial class Foresight
     {
         var foresight = new Foresight(state.WithoutTransient(), now, token);
         change = [.. change.Where(each => !IsTransient(each))];
-        if (change.Count > 0 && foresight.Write(change) is not Applied and var refused) throw new InvalidOperationException($"the change would be refused: {refused}");
+        if (change.Count > 0 && foresight.Write(change) is not Applied and var refused) throw new InvalidOperationException($"the change would be rejected: {refused}");
         foresight.Settle();
         return foresight;
     }

@@ -52,8 +52,8 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
             PlanRequest.SuppositionOneofCase.Replacements => tried!.Decision.Operations, // likewise
             PlanRequest.SuppositionOneofCase.Drain => Suppositions.Drain(state, request.Drain, clock.GetUtcNow()) ?? throw RpcErrors.NotFound(new ResourceKey(Model.Nodes.Node.KindName, "", request.Drain)),
             PlanRequest.SuppositionOneofCase.Lose => Suppositions.Lose(state, Selector(request.Lose), clock.GetUtcNow()) ?? throw RpcErrors.Invalid($"no node has {request.Lose}"),
-            PlanRequest.SuppositionOneofCase.Add => Suppositions.Add(request.Add) ?? throw RpcErrors.Invalid($"{request.Add} names no nodes; write how many, their cores and their GiB, such as 2x4c8g"),
-            PlanRequest.SuppositionOneofCase.None => throw RpcErrors.Invalid("say what is to be planned: objects, drain, lose or add"),
+            PlanRequest.SuppositionOneofCase.Add => Suppositions.Add(request.Add) ?? throw RpcErrors.Invalid($"invalid nodes {request.Add}; use their count, cores and GiB, such as 2x4c8g"),
+            PlanRequest.SuppositionOneofCase.None => throw RpcErrors.Invalid("specify what to plan: objects, drain, lose or add"),
         };
         var foresight = Foresight.Of(state, change, clock.GetUtcNow(), context.CancellationToken);
         var reply = new PlanReply { Id = PlanId(state, objects), Incomplete = !foresight.IsComplete };
@@ -72,7 +72,7 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
             ManifestWrites.Apply(draft, objects);
             StepAuthorization.Require(draft); // before the plan's id, which tells of the whole cluster
             if (PlanId(draft.State, objects) != request.Id && !draft.IsRepeat) // else it is this request that has moved it
-                throw new RpcException(new Status(StatusCode.FailedPrecondition, $"the cluster has moved since plan {request.Id} was made; plan again"));
+                throw new RpcException(new Status(StatusCode.FailedPrecondition, $"the cluster has changed since plan {request.Id} was made; plan again"));
         });
         var outcome = await pipeline.WriteAsync(write with { RequestId = request.RequestId }, context.CancellationToken);
         return outcome.ToApplyReply(clock.GetUtcNow(), stored: false, new Visibility(outcome.Before, pipeline.Registry, context.User()));
@@ -92,7 +92,7 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
     void AuthorizeWholeCluster(ServerCallContext context) => Array.ForEach(WholeCluster, access => pipeline.Authorize(context.User(), access));
 
     static List<ReadOnlyMemory<byte>> Objects(Google.Protobuf.Collections.RepeatedField<Google.Protobuf.ByteString> objects) =>
-        objects.Count > 0 ? [.. objects.Select(each => each.Memory)] : throw RpcErrors.Invalid("the request holds no object");
+        objects.Count > 0 ? [.. objects.Select(each => each.Memory)] : throw RpcErrors.Invalid("the request contains no objects");
 
     /// <summary>What was planned, and for which state: the newest revision and the number of all that the scheduler and the controllers look at.</summary>
     static string PlanId(ClusterState state, List<ReadOnlyMemory<byte>> objects)

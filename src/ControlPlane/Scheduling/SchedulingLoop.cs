@@ -95,7 +95,7 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
     [LoggerMessage(EventIds.PodPlaced, LogLevel.Information, "{Pod} -> {Node} (revision {Revision})")]
     partial void Bound(ResourceKey pod, string node, long revision);
 
-    [LoggerMessage(EventIds.PodsPreempted, LogLevel.Information, "{Pod} -> {Node} when {Victims} made way (revision {Revision})")]
+    [LoggerMessage(EventIds.PodsPreempted, LogLevel.Information, "{Pod} -> {Node} after preempting {Victims} (revision {Revision})")]
     partial void Preempted(ResourceKey pod, string node, string victims, long revision);
 
     [LoggerMessage(EventIds.PodUnplaced, LogLevel.Information, "{Pod} stays pending: {Reason}")]

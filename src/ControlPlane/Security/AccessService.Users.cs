@@ -44,7 +44,7 @@ sealed partial class AccessService
                 }
                 catch (CryptographicException broken)
                 {
-                    throw RpcErrors.Invalid($"the signing request can't be used: {broken.Message}");
+                    throw RpcErrors.Invalid($"invalid certificate signing request: {broken.Message}");
                 }
 
                 reply.Roots = authority.Record.RootsPem;

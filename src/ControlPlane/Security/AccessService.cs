@@ -16,9 +16,9 @@ sealed partial class AccessService(ClusterStore store, RequestPipeline pipeline,
 
     public override Task<CreateTokenReply> CreateToken(CreateTokenRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        if (Identity.PurposeOf(request.Role) is not { } role || role == Purpose.User) throw RpcErrors.Invalid($"a token is for a server, an agent or an ingress, not for \"{request.Role}\"");
+        if (Identity.PurposeOf(request.Role) is not { } role || role == Purpose.User) throw RpcErrors.Invalid($"a token's role must be server, agent or ingress, not \"{request.Role}\"");
         var life = TimeSpan.FromSeconds(request.TtlSeconds);
-        if (life <= TimeSpan.Zero || life > LongestLife) throw RpcErrors.Invalid($"a token lives for more than a second and at most {LongestLife.TotalDays} days");
+        if (life <= TimeSpan.Zero || life > LongestLife) throw RpcErrors.Invalid($"a token's lifetime must be between one second and {LongestLife.TotalDays} days");
         var (token, record) = await authority.NewTokenAsync(role, life, request.Once, context.Caller().Name, context.CancellationToken);
         var reply = new CreateTokenReply { Token = token.ToText(), Summary = Summary(record) };
         reply.Servers.AddRange(ServerInfo.All(store.Current).Select(server => server.Api));
@@ -37,7 +37,7 @@ sealed partial class AccessService(ClusterStore store, RequestPipeline pipeline,
     public override Task<RevokeTokenReply> RevokeToken(RevokeTokenRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         if (TokenRecord.Of(await store.ReadAsync(context.CancellationToken), request.Id) is null)
-            throw new RpcException(new Status(StatusCode.NotFound, $"there is no token {request.Id}; `orch token ls` lists them"));
+            throw new RpcException(new Status(StatusCode.NotFound, $"token {request.Id} not found; `orch token ls` lists them"));
         await WriteAsync([new Delete(TokenRecord.KeyOf(request.Id))], context);
         return new RevokeTokenReply();
     });

@@ -77,9 +77,9 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
         Written(path);
     }
 
-    [LoggerMessage(EventIds.AdminWritten, LogLevel.Information, "What orch needs to work with this cluster is in {Path}")]
+    [LoggerMessage(EventIds.AdminWritten, LogLevel.Information, "Wrote the admin credentials for orch to {Path}")]
     partial void Written(string path);
 
-    [LoggerMessage(EventIds.AdminNotWritten, LogLevel.Error, "{Path} can't be written, which is tried again: {Problem}")]
+    [LoggerMessage(EventIds.AdminNotWritten, LogLevel.Error, "Failed to write {Path}; will retry: {Problem}")]
     partial void NotWritten(string path, string problem);
 }

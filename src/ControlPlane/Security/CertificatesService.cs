@@ -34,7 +34,7 @@ sealed class CertificatesService(ClusterStore store, ClusterAuthority authority,
         }
         catch (CryptographicException broken)
         {
-            throw RpcErrors.Invalid($"the signing request can't be used: {broken.Message}");
+            throw RpcErrors.Invalid($"invalid certificate signing request: {broken.Message}");
         }
     });
 

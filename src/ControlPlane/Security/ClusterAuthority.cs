@@ -169,10 +169,10 @@ public sealed partial class ClusterAuthority(
 
     static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
 
-    [LoggerMessage(EventIds.AuthorityNotCopied, LogLevel.Warning, "The cluster's CA can't be noted on the disk, which is tried again: {Problem}")]
+    [LoggerMessage(EventIds.AuthorityNotCopied, LogLevel.Warning, "Failed to persist the cluster's CA; will retry: {Problem}")]
     partial void NotCopied(string problem);
 
-    [LoggerMessage(EventIds.AuthorityStored, LogLevel.Information, "The cluster's CA is made; the SHA-256 of its certificate is {Digest}")]
+    [LoggerMessage(EventIds.AuthorityStored, LogLevel.Information, "Created the cluster's CA; the SHA-256 of its certificate is {Digest}")]
     partial void Stored(string digest);
 }
 

@@ -41,7 +41,7 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
     public Identity? JudgeServer(X509Certificate2? shown, string door)
     {
         if (Judge(shown, door) is not { } identity) return null;
-        var why = identity.Purpose != Purpose.Server ? "it is not a server's" : IsRemoved(identity) ? "its bearer was removed from the cluster" : null;
+        var why = identity.Purpose != Purpose.Server ? "it is not a server certificate" : IsRemoved(identity) ? "its owner was removed from the cluster" : null;
         if (why is null) return identity;
         Tell(door, identity.ToString(), why);
         return null;
@@ -93,9 +93,9 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
         public void Dispose() => gate._inside.TryRemove(this, out _);
     }
 
-    [LoggerMessage(EventIds.StrangerRefused, LogLevel.Warning, "A connection to {Door} was refused: {Who}: {Why}")]
+    [LoggerMessage(EventIds.StrangerRefused, LogLevel.Warning, "Rejected a connection to {Door}: {Who}: {Why}")]
     partial void Stranger(string door, string who, string why);
 
-    [LoggerMessage(EventIds.RemovedBrokenOff, LogLevel.Information, "A connection of {Who} was broken off: it was removed from the cluster")]
+    [LoggerMessage(EventIds.RemovedBrokenOff, LogLevel.Information, "Closed a connection of {Who}: it was removed from the cluster")]
     partial void BrokenOff(string who);
 }

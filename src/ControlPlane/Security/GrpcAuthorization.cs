@@ -74,22 +74,22 @@ sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, 
             audit?.User = Caller.From(machine);
             var remedy =
                 machine.Purpose == Purpose.Server
-                    ? "`orchd reset --keep-volumes` it and join with a new token"
+                    ? "run `orchd reset --keep-volumes` on it and join with a new token"
                     : "start it once with --join and a new --token";
             throw Denied(
                 gate.IsRemoved(machine)
-                    ? $"{machine} was removed from the cluster; to have it back, {remedy}"
-                    : $"{machine} may not call this"
+                    ? $"{machine} was removed from the cluster; to rejoin, {remedy}"
+                    : $"{machine} is not authorized to call this method"
             );
         }
 
         var caller = await authentication.AuthenticateAsync(http, audit);
         if (caller.IsAnonymous)
             throw Authorization.Unauthorized(
-                "a certificate of the cluster is needed; on a server, root finds one in admin.json of its data directory (ORCH_CONFIG names it)"
+                "authentication is required; on a server, root finds credentials in admin.json in the data directory (set ORCH_CONFIG to it)"
             );
         if (rule?.Callers.Contains(Purpose.User) != true)
-            throw Denied($"user {caller.Name} may not call this");
+            throw Denied($"user {caller.Name} is not authorized to call this method");
         if (rule.Needs is { } access)
             Authorization.Require(store.Current, caller, access);
         http.Items[typeof(Caller)] = caller;

@@ -59,32 +59,32 @@ sealed partial class JoiningService(
 
     (TokenRecord Token, long Revision) Checked(ClusterState state, JoinRequest request)
     {
-        if (Math.Max(request.TokenId.Length, request.Secret.Length) > LongestPart) throw Denied("that is no token");
+        if (Math.Max(request.TokenId.Length, request.Secret.Length) > LongestPart) throw Denied("malformed join token");
         if (TokenRecord.Of(state, request.TokenId) is not var (token, revision) || !token.Fits(request.Secret))
         {
             // Only for those without a good one: else anybody could keep everybody out.
-            if (!failures.MayTry) throw new RpcException(new Status(StatusCode.ResourceExhausted, "too many tokens that are not good were tried here; try again in a few seconds"));
+            if (!failures.MayTry) throw new RpcException(new Status(StatusCode.ResourceExhausted, "too many attempts with invalid tokens; retry in a few seconds"));
             failures.Count();
-            Refused(MemberRecord.IsName(request.Name) ? request.Name : "of no name", request.TokenId.All(char.IsAsciiLetterOrDigit) ? request.TokenId : "of no token");
-            throw Denied("the token is not good here: it was used, revoked, or belongs to another cluster; `orch token create` makes a new one");
+            Refused(MemberRecord.IsName(request.Name) ? request.Name : "(no name)", request.TokenId.All(char.IsAsciiLetterOrDigit) ? request.TokenId : "(no token)");
+            throw Denied("invalid join token: it was used, was revoked, or belongs to another cluster; create one with `orch token create`");
         }
 
-        if (token.Expires <= clock.GetUtcNow()) throw Denied($"the token expired at {token.Expires:yyyy-MM-dd HH:mm:ss} UTC; `orch token create --role {Identity.WordOf(token.Role)}` makes a new one");
-        if (Identity.WordOf(token.Role) != request.Role) throw Denied($"the token is for role {Identity.WordOf(token.Role)}, not for {request.Role}; `orch token create --role {request.Role}` makes the right one");
+        if (token.Expires <= clock.GetUtcNow()) throw Denied($"the token expired at {token.Expires:yyyy-MM-dd HH:mm:ss} UTC; create one with `orch token create --role {Identity.WordOf(token.Role)}`");
+        if (Identity.WordOf(token.Role) != request.Role) throw Denied($"the token is for role {Identity.WordOf(token.Role)}, not for {request.Role}; create one with `orch token create --role {request.Role}`");
         return (token, revision);
     }
 
     (MemberRecord Member, string Notice) Newcomer(ClusterState state, Purpose role, string name)
     {
-        if (!MemberRecord.IsName(name)) throw RpcErrors.Invalid($"\"{name}\" is no name of a machine; use lower-case letters, digits, - and . (--name)");
+        if (!MemberRecord.IsName(name)) throw RpcErrors.Invalid($"invalid machine name \"{name}\"; use lower-case letters, digits, - and . (--name)");
         var known = MemberRecord.Of(state, name);
         if (ServerInfo.All(state).FirstOrDefault(server => server.Name == name) is { } server)
-            throw Taken($"there is a server {name} at {server.Raft} already; choose another --name, or take that one out with `orch cluster remove {name}`");
+            throw Taken($"a server {name} already exists at {server.Raft}; choose another --name, or run `orch cluster remove {name}`");
         var node = state.Find<Node>(Node.KindName, "", name);
         if (known is { Removed: null } && node?.IsReady() == true)
-            throw Taken($"a node {name} is alive at {node.Status.InternalIp()}; choose another --name, or take that one out with `orch delete node {name}`");
+            throw Taken($"a node {name} is running at {node.Status.InternalIp()}; choose another --name, or run `orch delete node {name}`");
         var member = new MemberRecord(role, name, Identity.NewMembership(clock.GetUtcNow(), known?.Membership), clock.GetUtcNow(), Follows: known is null ? 0 : state.Revision);
-        var notice = known is { Removed: null } ? $"the name {name} was that of a machine that joined at {known.Joined:yyyy-MM-dd HH:mm} UTC and is not alive: its certificate is worth nothing from now on" : "";
+        var notice = known is { Removed: null } ? $"the name {name} belonged to a machine that joined at {known.Joined:yyyy-MM-dd HH:mm} UTC and is offline: its certificate is now revoked" : "";
         return (member, notice);
     }
 
@@ -96,18 +96,18 @@ sealed partial class JoiningService(
         }
         catch (CryptographicException broken)
         {
-            throw RpcErrors.Invalid($"the signing request can't be used: {broken.Message}");
+            throw RpcErrors.Invalid($"invalid certificate signing request: {broken.Message}");
         }
     }
 
     /// <summary>A server that the others can't reach, or a node whose pods they can't reach, is noticed now and not later.</summary>
     async Task CheckReachedAsync(JoinRequest request, Purpose role, CancellationToken token)
     {
-        if (!IPEndPoint.TryParse(request.ReachedAt, out var address)) throw RpcErrors.Invalid($"\"{request.ReachedAt}\" is no address:port");
+        if (!IPEndPoint.TryParse(request.ReachedAt, out var address)) throw RpcErrors.Invalid($"\"{request.ReachedAt}\" is not an address:port");
         var outcome = await Knock.AtAsync(address, ReachTimeout, token);
         if (role == Purpose.Server ? outcome == SocketError.Success : outcome.IsAnswer()) return; // a firewall that says no is reached; only servers need to be connected to
         throw new RpcException(new Status(StatusCode.FailedPrecondition,
-            $"server {options.ServerName} does not reach {address}: {(outcome == SocketError.TimedOut ? "no answer" : outcome)}; give --advertise an address that the others reach, and open that port in firewalls"));
+            $"server {options.ServerName} cannot connect to {address}: {(outcome == SocketError.TimedOut ? "timed out" : outcome)}; set --advertise to an address that the others can reach, and open that port in firewalls"));
     }
 
     static RpcException Denied(string why) => new(new Status(StatusCode.PermissionDenied, why));
@@ -117,7 +117,7 @@ sealed partial class JoiningService(
     [LoggerMessage(EventIds.Joined, LogLevel.Information, "{Role} {Name} has joined with token {Token} from {Peer}")]
     partial void HasJoined(string role, string name, string token, string peer);
 
-    [LoggerMessage(EventIds.JoinRefused, LogLevel.Warning, "{Name} wanted to join with token {Token}, which is not good")]
+    [LoggerMessage(EventIds.JoinRefused, LogLevel.Warning, "{Name} failed to join: invalid token {Token}")]
     partial void Refused(string name, string token);
 }
 

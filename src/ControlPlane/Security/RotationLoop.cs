@@ -46,9 +46,9 @@ sealed partial class RotationLoop(ClusterStore store, TimeProvider clock, ILogge
         return true;
     }
 
-    [LoggerMessage(EventIds.AuthoritySigns, LogLevel.Information, "All members trust the new CA {Digest}, which signs from now on; their certificates are being replaced")]
+    [LoggerMessage(EventIds.AuthoritySigns, LogLevel.Information, "All members trust the new CA {Digest}, which now signs; reissuing their certificates")]
     partial void Signs(string digest);
 
-    [LoggerMessage(EventIds.AuthoritySettled, LogLevel.Information, "All members have certificates of the CA {Digest}; the one before is trusted no more")]
+    [LoggerMessage(EventIds.AuthoritySettled, LogLevel.Information, "All members have certificates from the CA {Digest}; the previous one is no longer trusted")]
     partial void Settled(string digest);
 }

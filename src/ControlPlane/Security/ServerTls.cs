@@ -26,7 +26,7 @@ public sealed class ServerTls(Gate gate, string door)
             Identity? other = null;
             await handshake(secured, shown => (other = gate.JudgeServer(shown, door)) is not null);
             secured.Entered = gate.Entered(other!, secured.Dispose); // a handshake that succeeds has judged
-            return gate.IsRemoved(other!) ? throw new AuthenticationException($"{other} was removed meanwhile") : secured; // as above
+            return gate.IsRemoved(other!) ? throw new AuthenticationException($"{other} was removed from the cluster") : secured; // as above
         }
         catch
         {

@@ -33,7 +33,7 @@ static class SiloTls
         }
         catch (Exception refused) when (refused is IOException or OperationCanceledException or System.Security.Authentication.AuthenticationException)
         {
-            context.Abort(new ConnectionAbortedException("no server of this cluster", refused));
+            context.Abort(new ConnectionAbortedException("not a server of this cluster", refused));
             return;
         }
 

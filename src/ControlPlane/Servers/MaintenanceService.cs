@@ -49,12 +49,12 @@ sealed partial class MaintenanceService(
 
     public override Task<ListMembersReply> AddMember(AddMemberRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        if (request.Name.Length == 0) throw RpcErrors.Invalid("the name of the server is missing");
-        if (!IPEndPoint.TryParse(request.Raft, out var raft)) throw RpcErrors.Invalid($"\"{request.Raft}\" is no address:port of a server");
-        if (!Uri.TryCreate(request.Api, UriKind.Absolute, out _)) throw RpcErrors.Invalid($"\"{request.Api}\" is no URI of a server's API");
+        if (request.Name.Length == 0) throw RpcErrors.Invalid("the server's name is required");
+        if (!IPEndPoint.TryParse(request.Raft, out var raft)) throw RpcErrors.Invalid($"\"{request.Raft}\" is not an address:port");
+        if (!Uri.TryCreate(request.Api, UriKind.Absolute, out _)) throw RpcErrors.Invalid($"\"{request.Api}\" is not a valid API URL");
         var state = await store.ReadAsync(context.CancellationToken);
         var other = ServerInfo.All(state).FirstOrDefault(each => (each.Name == request.Name) != (each.Raft == request.Raft));
-        if (other is not null) throw Refused($"there is a server {other.Name} at {other.Raft} already; remove it first: orch cluster remove {other.Name}");
+        if (other is not null) throw Refused($"a server {other.Name} already exists at {other.Raft}; remove it first: orch cluster remove {other.Name}");
         var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version)
         {
             // Until it registers its own, which a learner never does, it must not turn off what the cluster already uses.
@@ -68,7 +68,7 @@ sealed partial class MaintenanceService(
     public override Task<ListMembersReply> PromoteMember(PromoteMemberRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var info = Named(await store.ReadAsync(context.CancellationToken), request.Name);
-        if (info.Votes(store)) throw Refused($"server {info.Name} votes already");
+        if (info.Votes(store)) throw Refused($"server {info.Name} is already a voter");
         await ChangeAsync(info, add: true, context.CancellationToken);
         Promoted(info.Name, info.Raft);
         return Members(store.Current);
@@ -79,7 +79,7 @@ sealed partial class MaintenanceService(
         var state = await store.ReadAsync(context.CancellationToken);
         var info = Named(state, request.Name);
         // Once it is out it is cut off, and could not say how that went.
-        if (info.Name == options.ServerName && store.Members.Count > 1) throw new RpcException(new Status(StatusCode.Unavailable, $"server {info.Name} can't take itself out: ask another one"));
+        if (info.Name == options.ServerName && store.Members.Count > 1) throw new RpcException(new Status(StatusCode.Unavailable, $"server {info.Name} can't remove itself; send the request to another server"));
         if (info.Votes(store))
         {
             await CheckMajorityWithoutAsync(state, info, context.CancellationToken);
@@ -102,9 +102,9 @@ sealed partial class MaintenanceService(
         var answers = await Task.WhenAll(staying.Select(raft => raft == store.Self.ToString() ? Task.FromResult(true) : AnswersAsync(known.GetValueOrDefault(raft), token)));
         var majority = (staying.Count / 2) + 1;
         var alive = answers.Count(answers => answers);
-        if (staying.Count == 0) throw Refused("the last server can't be removed: the cluster would be gone");
+        if (staying.Count == 0) throw Refused("the last server can't be removed");
         if (alive < majority)
-            throw Refused($"without {leaving.Name} only {alive} of {staying.Count} servers that vote would answer, and {majority} are needed; bring the others back, or remove those that are dead first");
+            throw Refused($"removing {leaving.Name} would lose quorum: only {alive} of {staying.Count} voting servers would respond, and {majority} are needed; restore the others, or remove dead servers first");
     }
 
     async Task<bool> AnswersAsync(ServerInfo? server, CancellationToken token)
@@ -140,7 +140,7 @@ sealed partial class MaintenanceService(
     }
 
     static ServerInfo Named(ClusterState state, string name) => ServerInfo.All(state).FirstOrDefault(each => each.Name == name)
-        ?? throw new RpcException(new Status(StatusCode.NotFound, $"there is no server {name}; there are {string.Join(", ", ServerInfo.All(state).Select(each => each.Name))}"));
+        ?? throw new RpcException(new Status(StatusCode.NotFound, $"server {name} not found; the servers are {string.Join(", ", ServerInfo.All(state).Select(each => each.Name))}"));
 
     static RpcException Refused(string why) => new(new Status(StatusCode.FailedPrecondition, why));
 
@@ -163,10 +163,10 @@ sealed partial class MaintenanceService(
         return reply;
     }
 
-    [LoggerMessage(EventIds.MemberAdded, LogLevel.Information, "Server {Name} at {Raft} is a learner of the cluster")]
+    [LoggerMessage(EventIds.MemberAdded, LogLevel.Information, "Server {Name} at {Raft} joined as a learner")]
     partial void Added(string name, string raft);
 
-    [LoggerMessage(EventIds.MemberPromoted, LogLevel.Information, "Server {Name} at {Raft} votes from now on")]
+    [LoggerMessage(EventIds.MemberPromoted, LogLevel.Information, "Server {Name} at {Raft} was promoted to a voter")]
     partial void Promoted(string name, string raft);
 
     [LoggerMessage(EventIds.MemberRemoved, LogLevel.Information, "Server {Name} at {Raft} was removed from the cluster")]

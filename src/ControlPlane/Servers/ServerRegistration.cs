@@ -130,15 +130,15 @@ sealed partial class ServerRegistration(
         return false;
     }
 
-    [LoggerMessage(EventIds.ServerRegistered, LogLevel.Information, "Server {Name} is known to the cluster at {Raft}")]
+    [LoggerMessage(EventIds.ServerRegistered, LogLevel.Information, "Server {Name} is registered at {Raft}")]
     partial void Registered(string name, IPEndPoint raft);
 
-    [LoggerMessage(EventIds.ServersNotNoted, LogLevel.Error, "Where the cluster's servers are can't be noted on the disk, which is tried again: {Problem}")]
+    [LoggerMessage(EventIds.ServersNotNoted, LogLevel.Error, "Failed to persist the list of servers; will retry: {Problem}")]
     partial void NotNoted(string problem);
 
-    [LoggerMessage(EventIds.NotPromoted, LogLevel.Information, "Server {Name} does not vote yet: {Why}")]
+    [LoggerMessage(EventIds.NotPromoted, LogLevel.Information, "Server {Name} is not a voter yet: {Why}")]
     partial void NotPromoted(string name, string why);
 
-    [LoggerMessage(EventIds.ServerRemoved, LogLevel.Error, "Server {Name} was removed from the cluster, and stops. To have it back, `orchd reset --keep-volumes` it and join with a new token")]
+    [LoggerMessage(EventIds.ServerRemoved, LogLevel.Error, "Server {Name} was removed from the cluster, and stops. To rejoin, run `orchd reset --keep-volumes` and join with a new token")]
     partial void Removed(string name);
 }

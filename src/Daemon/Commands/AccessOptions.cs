@@ -30,7 +30,7 @@ sealed class AccessOptions
     );
     readonly Option<string[]> _required = new("--oidc-required-claim")
     {
-        Description = "a claim that tokens must have, as name=value; may be given several times",
+        Description = "a claim that tokens must have, as name=value; repeatable",
     };
     readonly Option<string> _directory = Text(
         "--audit-log-dir",

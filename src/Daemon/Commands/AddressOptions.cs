@@ -10,9 +10,9 @@ sealed class AddressOptions
 {
     const string Cluster = "--cluster-cidr", Ipv6 = "--ipv6-prefix";
 
-    readonly Option<string> _cluster = new(Cluster) { Description = "the range of all pods' addresses, chosen when the cluster is made; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualClusterCidr.ToString() };
+    readonly Option<string> _cluster = new(Cluster) { Description = "the pod CIDR, fixed when the cluster is created; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualClusterCidr.ToString() };
 
-    readonly Option<string?> _ipv6 = new(Ipv6) { Description = "give pods and services IPv6 addresses too, of this /48, such as one of RFC 4193 like fd6a:52c1:90e7::/48; the same on all servers" };
+    readonly Option<string?> _ipv6 = new(Ipv6) { Description = "enable IPv6 for pods and services with this /48 prefix, such as the RFC 4193 prefix fd6a:52c1:90e7::/48; the same on all servers" };
 
     public void AddTo(Command command)
     {
@@ -24,12 +24,12 @@ sealed class AddressOptions
     public ServerSettings With(ParseResult parsed, ServerSettings settings) => settings with { ClusterCidr = ClusterOf(parsed.GetValue(_cluster)!), Ipv6Prefix = Ipv6Of(parsed.GetValue(_ipv6)) }; // has a default
 
     static IPNetwork ClusterOf(string text) => IPNetwork.TryParse(text, out var range) && ControlPlaneOptions.IsClusterCidr(range) ? range
-        : throw new StartException($"{Cluster} {text} is no range for pods; give one of IPv4 between /10 and /22 such as 10.244.0.0/16, without the services' 10.96.0.0/16: each node gets a /24 of it");
+        : throw new StartException($"{Cluster} {text} is not a valid pod CIDR; use an IPv4 range from /10 to /22, such as 10.244.0.0/16, outside the service CIDR 10.96.0.0/16: each node gets a /24 of it");
 
     static IPNetwork? Ipv6Of(string? text) => text switch
     {
         null => null,
         _ when IPNetwork.TryParse(text, out var prefix) && ControlPlaneOptions.IsIpv6Prefix(prefix) => prefix,
-        _ => throw new StartException($"{Ipv6} {text} is no /48 of IPv6 addresses; give one such as fd6a:52c1:90e7::/48"),
+        _ => throw new StartException($"{Ipv6} {text} is not an IPv6 /48 prefix, such as fd6a:52c1:90e7::/48"),
     };
 }

@@ -9,7 +9,9 @@ static class AgentCommand
     public static Command Create()
     {
         var shared = new SharedOptions();
-        var command = new Command("agent", "Run pods on this machine for a cluster that it joins with --join and --token at its first start.");
+        var command = new Command("agent",
+            "Run a node agent, which runs pods. The first start needs --join and --token.\n"
+            + "Example: orchd agent --advertise 10.0.0.4 --join 10.0.0.1 --token-file token");
         shared.AddTo(command);
         command.SetAction((parsed, token) => OrchdHost.RunAsync(shared.Read(parsed) with { Agent = true }, token));
         return command;

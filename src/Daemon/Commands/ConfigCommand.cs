@@ -8,18 +8,22 @@ static class ConfigCommand
 {
     public static Command Create(RootCommand root)
     {
-        var file = new Option<string>(Configuration.FileOption) { Description = "the file to look at", DefaultValueFactory = _ => Configuration.DefaultFile };
-        var check = new Command("check", "Say what is wrong with the configuration file and the ORCHD_ variables; the exit status is 1 when something is.") { file };
+        var file = new Option<string>(Configuration.FileOption) { Description = "the configuration file", DefaultValueFactory = _ => Configuration.DefaultFile };
+        var check = new Command("check",
+            "Validate the configuration file and the ORCHD_ variables. Exits with 1 if they are invalid.\n"
+            + "Example: orchd config check --config new.yaml") { file };
         check.SetAction(parsed =>
         {
             var path = parsed.GetValue(file)!; // has a default
-            if (!File.Exists(path)) throw new StartException($"there is no file {path}");
+            if (!File.Exists(path)) throw new StartException($"{path} does not exist");
             var (settings, problems) = Configuration.Check(root, path, Environment.GetEnvironmentVariables());
             foreach (var problem in problems) Console.Error.WriteLine(problem);
             if (problems.Count > 0) return 1;
-            Console.WriteLine($"{path}: {settings} settings, all of them fine");
+            Console.WriteLine($"{path}: {settings} settings, all valid");
             return 0;
         });
-        return new Command("config", "Look after the configuration.") { check };
+        return new Command("config",
+            "Manage the configuration.\n"
+            + "Example: orchd config check") { check };
     }
 }

@@ -12,7 +12,9 @@ static class DevCommand
     public static Command Create()
     {
         var shared = new SharedOptions();
-        var command = new Command("dev", "Run a whole cluster on this machine: server, agent, and an ingress on ports 8080 and, for TLS, 8443.");
+        var command = new Command("dev",
+            "Run a whole cluster on this machine: server, agent, and an ingress on ports 8080 and, for TLS, 8443.\n"
+            + "Example: orchd dev --data-dir /var/lib/orchd-dev");
         var history = new HistoryOptions();
         history.AddTo(command);
         var addresses = new AddressOptions();

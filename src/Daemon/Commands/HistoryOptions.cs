@@ -12,9 +12,9 @@ sealed class HistoryOptions
     /// <summary>A few KiB each, in memory and in every snapshot.</summary>
     const int MaxRevisions = 1_000_000;
 
-    readonly Option<int> _revisions = new("--history-revisions") { Description = "how many revisions are kept to look back at; the same on all servers", DefaultValueFactory = _ => 16_384 };
+    readonly Option<int> _revisions = new("--history-revisions") { Description = "the number of revisions to retain in the history; the same on all servers", DefaultValueFactory = _ => 16_384 };
 
-    readonly Option<double> _hours = new("--history-hours") { Description = "how old a kept revision may be, in hours; the same on all servers", DefaultValueFactory = _ => 24 };
+    readonly Option<double> _hours = new("--history-hours") { Description = "the maximum age of retained revisions, in hours; the same on all servers", DefaultValueFactory = _ => 24 };
 
     public void AddTo(Command command)
     {
@@ -26,8 +26,8 @@ sealed class HistoryOptions
     public HistorySettings Read(ParseResult parsed)
     {
         var (revisions, hours) = (parsed.GetValue(_revisions), parsed.GetValue(_hours));
-        if (revisions is < MinRevisions or > MaxRevisions) throw new StartException($"--history-revisions {revisions}: keep {MinRevisions} to {MaxRevisions} of them");
-        if (hours is not (> 0 and <= 24 * 365)) throw new StartException($"--history-hours {hours}: keep more than 0 hours and at most a year");
+        if (revisions is < MinRevisions or > MaxRevisions) throw new StartException($"--history-revisions {revisions}: must be from {MinRevisions} to {MaxRevisions}");
+        if (hours is not (> 0 and <= 24 * 365)) throw new StartException($"--history-hours {hours}: must be more than 0 and at most a year");
         return new HistorySettings(revisions, TimeSpan.FromHours(hours));
     }
 }

@@ -9,7 +9,9 @@ static class IngressCommand
     public static Command Create()
     {
         var shared = new SharedOptions();
-        var command = new Command("ingress", "Take requests from outside and bring them to the pods of a cluster that this machine joins, as an agent does, at its first start.");
+        var command = new Command("ingress",
+            "Run an ingress, which routes external requests to pods. The first start needs --join and --token.\n"
+            + "Example: orchd ingress --advertise 10.0.0.5 --join 10.0.0.1 --token-file token");
         shared.AddTo(command);
         command.SetAction((parsed, token) => OrchdHost.RunAsync(shared.WithIngress(parsed, shared.Read(parsed)), token));
         return command;

@@ -16,8 +16,10 @@ static class RecoverCommand
 
     public static Command Create(SharedOptions shared)
     {
-        var yes = new Option<bool>("--yes") { Description = "do it; without this only what would be done is shown" };
-        var command = new Command("recover", "Go on alone with this server's data, when a majority of the servers is lost for ever. Writes that this server has not seen are lost.") { yes };
+        var yes = new Option<bool>("--yes") { Description = "perform the recovery; without it, only show what would be done" };
+        var command = new Command("recover",
+            "Recover from a permanent loss of quorum: continue with this server alone. Writes that it has not received are lost.\n"
+            + "Example: orchd server recover --advertise 10.0.0.1 --yes") { yes };
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) => RunAsync(shared.Read(parsed), parsed.GetValue(yes), token));
         return command;
@@ -27,7 +29,7 @@ static class RecoverCommand
     {
         var directory = StoreSettings.DirectoryOf(settings);
         var options = StoreSettings.Of(settings);
-        if (ClusterStore.IsNew(options)) throw new StartException($"there are no data of a server in {directory}");
+        if (ClusterStore.IsNew(options)) throw new StartException($"no server data in {directory}");
         var backup = directory + $".recovered-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
         var found = await OfflineStore.ReadAsync(options, backup, token);
         Console.WriteLine($"data        {directory}");
@@ -39,23 +41,23 @@ static class RecoverCommand
             var self = member.Equals(options.RaftEndpoint);
             var answers = !self && await AnswersAsync(member, token);
             alive += self || answers ? 1 : 0;
-            Console.WriteLine($"member      {member} {(self ? "(this server)" : answers ? "answers" : "does not answer")}");
+            Console.WriteLine($"member      {member} {(self ? "(this server)" : answers ? "responds" : "does not respond")}");
         }
 
         var majority = (found.Members.Count / 2) + 1;
         if (alive >= majority)
         {
             File.Delete(backup);
-            throw new StartException($"{alive} of {found.Members.Count} servers can be had and {majority} are enough: the cluster is not lost. Start this server as before; replace those that are dead with `orch cluster remove` and --join");
+            throw new StartException($"{alive} of {found.Members.Count} servers are available and quorum needs {majority}: no recovery is needed. Start this server as before; replace dead ones with `orch cluster remove` and --join");
         }
 
         if (!yes)
         {
             File.Delete(backup);
-            Console.WriteLine($"\nWith --yes this server goes on alone, as a new cluster. Before that:\n"
-                + $"  - make sure that the others never start again with their old data: they would be a second cluster\n"
+            Console.WriteLine($"\nWith --yes this server continues alone, as a new cluster. Before that:\n"
+                + $"  - make sure that the others never start again with their old data: they would form a second cluster\n"
                 + $"  - if another server survived, recover the one whose last entry has the highest term, then index\n"
-                + $"  - afterwards `orchd reset --keep-volumes` the others, and have them join with `orch token create --role server`");
+                + $"  - afterwards run `orchd reset --keep-volumes` on the others, and join them with `orch token create --role server`");
             return 1;
         }
 
@@ -64,7 +66,7 @@ static class RecoverCommand
         try
         {
             var recovered = await RestoreCommand.RestoreAsync(backup, settings, new([]), token);
-            Console.WriteLine($"\nThis server is a cluster of one from now on; the revision goes on from {recovered.Revision}. What it had before is in {before}");
+            Console.WriteLine($"\nThis server is now a cluster of one; revisions continue from {recovered.Revision}. Its previous data is in {before}");
             Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}");
             return 0;
         }

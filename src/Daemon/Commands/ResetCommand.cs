@@ -12,9 +12,11 @@ static class ResetCommand
     public static Command Create()
     {
         var shared = new SharedOptions();
-        var command = new Command("reset", "Stop this machine's containers and remove everything orchd made here, its data included.");
-        var keep = new Option<bool>("--keep-data") { Description = "leave the data directory: the next start finds this machine as it was, without its containers" };
-        var keepVolumes = new Option<bool>("--keep-volumes") { Description = "leave the volumes of claims: pods find them again when this machine has joined anew under its name" };
+        var command = new Command("reset",
+            "Stop this machine's containers and remove everything that orchd created, including its data.\n"
+            + "Example: orchd reset --keep-volumes");
+        var keep = new Option<bool>("--keep-data") { Description = "keep the data directory: remove only containers and network state" };
+        var keepVolumes = new Option<bool>("--keep-volumes") { Description = "keep persistent volumes: pods find them again when this machine rejoins under the same name" };
         command.Options.Add(keep);
         command.Options.Add(keepVolumes);
         shared.AddTo(command, joins: false);
@@ -42,6 +44,6 @@ static class ResetCommand
     static void TellVolumes(string directory)
     {
         if (DirectoryWipe.CountVolumes(directory) is > 0 and var volumes)
-            Console.WriteLine($"volumes of claims that are deleted, too: {volumes}; --keep-volumes leaves them in {directory}");
+            Console.WriteLine($"persistent volumes that are deleted too: {volumes}; --keep-volumes keeps them in {directory}");
     }
 }

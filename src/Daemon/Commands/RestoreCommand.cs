@@ -11,26 +11,28 @@ static class RestoreCommand
 {
     public static Command Create(SharedOptions shared)
     {
-        var backup = new Argument<string>("file") { Description = "what `orch cluster backup` has written" };
+        var backup = new Argument<string>("file") { Description = "a file from `orch cluster backup`" };
         var keyFile = new Option<string>("--key-file") { Description = "the backup's key, or a copy of a server's pki/secrets.keys; FILE.key by default" };
         var skip = new Option<bool>("--skip-encrypted-secrets") { Description = "if the key is lost: restore everything except the Secrets" };
-        var command = new Command("restore", "Make this server's data from a backup, for a new cluster that begins with it.") { backup, keyFile, skip };
+        var command = new Command("restore",
+            "Restore a backup into this server's data directory, as the first server of a new cluster.\n"
+            + "Example: orchd server restore cluster.backup --advertise 10.0.0.1") { backup, keyFile, skip };
         shared.AddTo(command, joins: false);
         command.SetAction(async (parsed, token) =>
         {
             var settings = shared.Read(parsed);
             var file = parsed.GetValue(backup)!; // required
-            if (!File.Exists(file)) throw new StartException($"there is no file {file}");
+            if (!File.Exists(file)) throw new StartException($"{file} does not exist");
             var named = parsed.GetValue(keyFile);
-            if (named is not null && !File.Exists(named)) throw new StartException($"there is no file {named} (--key-file)");
+            if (named is not null && !File.Exists(named)) throw new StartException($"{named} does not exist (--key-file)");
             HashSet<string> skipped = [];
             var decryption = new SnapshotDecryption([new KeyFile(named ?? file + ".key")], parsed.GetValue(skip) ? secret => skipped.Add(secret) : null);
             Machine.CheckDirectory(settings.DataDirectory);
             Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             var restored = await RestoreAsync(file, settings, decryption, token);
             foreach (var secret in skipped) await Console.Error.WriteLineAsync($"Warning: {secret} is not restored");
-            Console.WriteLine($"restored {restored.Objects} objects into {StoreSettings.DirectoryOf(settings)}; the revision goes on from {restored.Revision}");
-            Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}; the others join it anew, with `orch token create`");
+            Console.WriteLine($"restored {restored.Objects} objects into {StoreSettings.DirectoryOf(settings)}; revisions continue from {restored.Revision}");
+            Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}; join the others with `orch token create`");
             return 0;
         });
         return command;

@@ -19,18 +19,20 @@ static class ServerCommand
     {
         var shared = new SharedOptions();
         var agent = new Option<bool>("--agent") { Description = "also run pods on this machine" };
-        var ingress = new Option<bool>("--ingress") { Description = "also take requests from outside on this machine" };
-        var learner = new Option<bool>("--learner") { Description = "take a copy of the data and neither vote nor follow until `orch cluster promote`" };
-        var life = new Option<double>("--certificate-hours") { Description = "how long the certificates are good that this server signs", DefaultValueFactory = _ => MaxCertificateHours };
-        var lease = new Option<double>("--node-lease") { Description = "seconds without a sign after which a node counts as lost; the same on all servers", DefaultValueFactory = _ => 3 };
-        var grace = new Option<double>("--restart-grace") { Description = "seconds beyond its lease for which a node keeps its pods while its machine answers, as when orchd restarts there; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
-        var election = new Option<int>("--election-timeout") { Description = "milliseconds without a sign of the leader after which another one is elected; more for slow disks or long ways; the same on all servers", DefaultValueFactory = _ => MinElectionMilliseconds };
+        var ingress = new Option<bool>("--ingress") { Description = "also run an ingress on this machine" };
+        var learner = new Option<bool>("--learner") { Description = "join as a learner, which replicates but does not vote until `orch cluster promote`" };
+        var life = new Option<double>("--certificate-hours") { Description = "the lifetime in hours of the certificates that this server signs", DefaultValueFactory = _ => MaxCertificateHours };
+        var lease = new Option<double>("--node-lease") { Description = "seconds without a heartbeat after which a node is considered lost; the same on all servers", DefaultValueFactory = _ => 3 };
+        var grace = new Option<double>("--restart-grace") { Description = "additional seconds for which a node keeps its pods while its machine is reachable, as during a restart of orchd; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
+        var election = new Option<int>("--election-timeout") { Description = "the Raft election timeout in milliseconds; raise it for slow disks or high latency; the same on all servers", DefaultValueFactory = _ => MinElectionMilliseconds };
         var addresses = new AddressOptions();
         // By the words that Calico has for it, "vxlanMode".
-        var vxlan = new Option<string>("--vxlan-mode") { Description = "cross-subnet: pods reach those of nodes on the same link by plain routes, and others by VXLAN; always: all by VXLAN, for clouds that drop packets with pods' addresses; the same on all servers", DefaultValueFactory = _ => "cross-subnet" };
+        var vxlan = new Option<string>("--vxlan-mode") { Description = "cross-subnet: direct routes between nodes of one subnet and VXLAN between others; always: VXLAN only, for clouds that drop packets from pod addresses; the same on all servers", DefaultValueFactory = _ => "cross-subnet" };
         vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
         var sans = TlsSanOption.Create();
-        var command = new Command("server", "Run a server of the control plane: the first one makes a cluster, others join it.") { agent, ingress, learner, life, lease, grace, election, vxlan, sans };
+        var command = new Command("server",
+            "Run a control plane server. The first creates a cluster; others join it.\n"
+            + "Example: orchd server --name s1 --advertise 10.0.0.1 --agent --ingress") { agent, ingress, learner, life, lease, grace, election, vxlan, sans };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var quota = RegistryQuotaOption.Create();
@@ -45,9 +47,9 @@ static class ServerCommand
         {
             var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed))) with { Server = true, Agent = parsed.GetValue(agent), History = history.Read(parsed), TunnelsAll = parsed.GetValue(vxlan) == "always" };
             var hours = parsed.GetValue(life);
-            if (hours is not (> 0 and <= MaxCertificateHours)) throw new StartException($"--certificate-hours {hours}: more than 0 and at most {MaxCertificateHours}, which is 90 days");
+            if (hours is not (> 0 and <= MaxCertificateHours)) throw new StartException($"--certificate-hours {hours}: must be more than 0 and at most {MaxCertificateHours} (90 days)");
             var seconds = parsed.GetValue(lease);
-            if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds)) throw new StartException($"--node-lease {seconds}: {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents give a sign every second");
+            if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds)) throw new StartException($"--node-lease {seconds}: must be {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents send a heartbeat every second");
             var longer = parsed.GetValue(grace);
             if (longer is not (>= 0 and <= MaxLeaseSeconds)) throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
             var milliseconds = parsed.GetValue(election);

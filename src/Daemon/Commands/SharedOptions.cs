@@ -20,36 +20,36 @@ sealed partial class SharedOptions
 
     const int DefaultIngressPort = 80, DefaultIngressTlsPort = 443;
 
-    readonly Option<string> _name = new("--name") { Description = "what this machine is called in the cluster", DefaultValueFactory = _ => Environment.MachineName.ToLowerInvariant() };
+    readonly Option<string> _name = new("--name") { Description = "this machine's name in the cluster", DefaultValueFactory = _ => Environment.MachineName.ToLowerInvariant() };
 
-    readonly Option<IPAddress> _advertise = Address("--advertise", "the address that other machines reach this one at; the only one that is listened on");
+    readonly Option<IPAddress> _advertise = Address("--advertise", "the IP address to listen on and advertise to other machines");
 
-    readonly Option<string> _data = new("--data-dir") { Description = "where everything is kept", DefaultValueFactory = _ => "/var/lib/orchd" };
+    readonly Option<string> _data = new("--data-dir") { Description = "the directory for persistent data", DefaultValueFactory = _ => "/var/lib/orchd" };
 
-    readonly Option<string> _run = new("--run-dir") { Description = "sockets and mounts, which a reboot may remove; keep the path short", DefaultValueFactory = _ => "/run/orchd" };
+    readonly Option<string> _run = new("--run-dir") { Description = "the directory for sockets and mounts, which need not survive a reboot; keep the path short", DefaultValueFactory = _ => "/run/orchd" };
 
-    readonly Option<int> _port = new("--port") { Description = "the API's port; the next three are Raft, sessions, and health and metrics", DefaultValueFactory = _ => Ports.DefaultApi };
+    readonly Option<int> _port = new("--port") { Description = "the API port; the next three are for Raft, sessions, and health and metrics", DefaultValueFactory = _ => Ports.DefaultApi };
 
-    readonly Option<string[]> _join = new("--join") { Description = "servers of the cluster that this machine joins at its first start, as host[:port], separated by commas; later starts need it no more" };
+    readonly Option<string[]> _join = new("--join") { Description = "servers of the cluster to join, as host[:port], separated by commas; needed only at the first start" };
 
-    readonly Option<string> _token = new("--token") { Description = "what lets it in, from `orch token create`" };
+    readonly Option<string> _token = new("--token") { Description = "the join token, from `orch token create`" };
 
-    readonly Option<string> _tokenFile = new("--token-file") { Description = "a file that the token is in, so that no list of processes shows it" };
+    readonly Option<string> _tokenFile = new("--token-file") { Description = "a file with the join token, which keeps it out of the process list" };
 
-    readonly Option<string[]> _labels = new("--label") { Description = "a label of this node, as name=value; may be given several times" };
+    readonly Option<string[]> _labels = new("--label") { Description = "a label of this node, as name=value; repeatable" };
 
-    readonly Option<string[]> _taints = new("--taint") { Description = "a taint that this node has when it first joins, as key=value:effect; may be given several times" };
+    readonly Option<string[]> _taints = new("--taint") { Description = "a taint to register this node with, as key=value:effect; repeatable" };
 
-    readonly Option<string> _reserved = new("--system-reserved") { Description = "what of this machine is not for pods, such as cpu=200m,memory=512Mi,ephemeral-storage=1Gi", DefaultValueFactory = _ => "" };
+    readonly Option<string> _reserved = new("--system-reserved") { Description = "resources reserved for the system, such as cpu=200m,memory=512Mi,ephemeral-storage=1Gi", DefaultValueFactory = _ => "" };
 
-    readonly Option<string[]> _insecure = new("--insecure-registry") { Description = "a registry that is spoken to without TLS, as host:port; may be given several times" };
+    readonly Option<string[]> _insecure = new("--insecure-registry") { Description = "a registry to access over plain HTTP, as host:port; repeatable" };
 
-    readonly Option<string?> _registryAuth = new("--registry-auth") { Description = "a file with the names and passwords for registries, as `docker login` writes ~/.docker/config.json" };
+    readonly Option<string?> _registryAuth = new("--registry-auth") { Description = "a file with registry credentials, in the format of ~/.docker/config.json" };
 
     readonly Option<string[]> _mirrors = new("--registry-mirror")
     {
         Description = "a mirror to try before a registry, such as docker.io=https://mirror.example; * stands for all "
-            + "registries; may be given several times",
+            + "registries; repeatable",
     };
 
     readonly Option<string> _registryCertificates = new("--registry-certs-dir")
@@ -58,42 +58,42 @@ sealed partial class SharedOptions
         DefaultValueFactory = _ => "/etc/orchd/certs.d",
     };
 
-    readonly Option<int> _imageGc = new("--image-gc-high-threshold") { Description = "unused images are removed when their disk is fuller than this, in percent, until it is at 5 less; 100 keeps all", DefaultValueFactory = _ => 85 };
+    readonly Option<int> _imageGc = new("--image-gc-high-threshold") { Description = "the disk usage in percent above which unused images are garbage collected, down to 5 points less; 100 disables it", DefaultValueFactory = _ => 85 };
 
-    readonly Option<string> _evictionHard = new("--eviction-hard") { Description = "a pod is evicted when less than this is left of something on its node; empty for never", DefaultValueFactory = _ => EvictionThresholds.Usual };
+    readonly Option<string> _evictionHard = new("--eviction-hard") { Description = "hard eviction thresholds; empty disables eviction", DefaultValueFactory = _ => EvictionThresholds.Usual };
 
-    readonly Option<string?> _cniConfigurations = new("--cni-conf-dir") { Description = "connect this node's pods by CNI plugins, as the first *.conflist or *.conf there says, instead of by its own network; such as /etc/cni/net.d" };
+    readonly Option<string?> _cniConfigurations = new("--cni-conf-dir") { Description = "use CNI plugins instead of the built-in pod network, with the first *.conflist or *.conf in this directory, such as /etc/cni/net.d" };
 
-    readonly Option<string[]> _cniPlugins = new("--cni-bin-dir") { Description = "where CNI plugins are; may be given several times", DefaultValueFactory = _ => ["/opt/cni/bin", "/usr/lib/cni"] };
+    readonly Option<string[]> _cniPlugins = new("--cni-bin-dir") { Description = "a directory of CNI plugins; repeatable", DefaultValueFactory = _ => ["/opt/cni/bin", "/usr/lib/cni"] };
 
     readonly Option<string?> _kubelet = new("--kubelet-dir")
     {
         Description = "where CSI drivers register and mount volumes, if their manifests do not say /var/lib/kubelet",
     };
 
-    readonly Option<bool> _drain = new(DrainOption) { Description = "have the node's pods replaced elsewhere before this process stops; without it they run on" };
+    readonly Option<bool> _drain = new(DrainOption) { Description = "drain the node before this process stops; otherwise its pods keep running" };
 
-    readonly Option<int> _drainTimeout = new(DrainTimeoutOption) { Description = "stop all the same after so many seconds", DefaultValueFactory = _ => 300 };
+    readonly Option<int> _drainTimeout = new(DrainTimeoutOption) { Description = "the timeout of --drain-on-stop, in seconds", DefaultValueFactory = _ => 300 };
 
-    readonly Option<string> _cgroup = new("--cgroup-root") { Description = "the cgroup below which this node's containers stand", DefaultValueFactory = _ => "/orch" };
+    readonly Option<string> _cgroup = new("--cgroup-root") { Description = "the parent cgroup of this node's containers", DefaultValueFactory = _ => "/orch" };
 
-    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens at, 0.0.0.0 for all of this machine's; that of --advertise when it is left out");
+    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, or 0.0.0.0 for all (default: that of --advertise)");
 
-    readonly Option<int> _ingressPort = new("--ingress-port") { Description = "the port of the ingress", DefaultValueFactory = _ => DefaultIngressPort };
+    readonly Option<int> _ingressPort = new("--ingress-port") { Description = "the ingress's HTTP port", DefaultValueFactory = _ => DefaultIngressPort };
 
-    readonly Option<int> _ingressTlsPort = new("--ingress-tls-port") { Description = "the port of the ingress for TLS", DefaultValueFactory = _ => DefaultIngressTlsPort };
+    readonly Option<int> _ingressTlsPort = new("--ingress-tls-port") { Description = "the ingress's HTTPS port", DefaultValueFactory = _ => DefaultIngressTlsPort };
 
-    readonly Option<string[]> _ingressProxies = new("--ingress-proxy-protocol") { Description = "networks of load balancers whose connections to the ingress begin with a header of the PROXY protocol, such as 10.0.0.0/24", AllowMultipleArgumentsPerToken = true };
+    readonly Option<string[]> _ingressProxies = new("--ingress-proxy-protocol") { Description = "CIDRs of load balancers that send a PROXY protocol header, such as 10.0.0.0/24", AllowMultipleArgumentsPerToken = true };
 
-    readonly Option<string[]> _ingressHeaders = new("--ingress-proxy-headers") { Description = "networks of proxies that the ingress believes when they say, by X-Forwarded-For and -Proto, whom a request is from, such as 10.0.0.0/24", AllowMultipleArgumentsPerToken = true };
+    readonly Option<string[]> _ingressHeaders = new("--ingress-proxy-headers") { Description = "CIDRs of proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted, such as 10.0.0.0/24", AllowMultipleArgumentsPerToken = true };
 
-    readonly Option<string?> _ingressLog = new("--ingress-access-log") { Description = "a directory for files with a line for each request to the ingress" };
+    readonly Option<string?> _ingressLog = new("--ingress-access-log") { Description = "a directory for the ingress's access logs" };
 
     readonly Option<string> _logFormat = new("--log-format") { Description = "text or json", DefaultValueFactory = _ => "text" };
 
-    readonly Option<string> _config = new(Configuration.FileOption) { Description = "a file with these options, as `name: value`; each may also be in the environment, --data-dir as ORCHD_DATA_DIR", DefaultValueFactory = _ => Configuration.DefaultFile };
+    readonly Option<string> _config = new(Configuration.FileOption) { Description = "a YAML file of these options, as `name: value`; each is also an environment variable, such as ORCHD_DATA_DIR for --data-dir", DefaultValueFactory = _ => Configuration.DefaultFile };
 
-    readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "log more" };
+    readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "enable debug logging" };
 
     readonly BuildOptions _builds = new();
 
@@ -132,7 +132,7 @@ sealed partial class SharedOptions
             Taints = (parsed.GetValue(_taints) ?? []) is var taints && taints.Select(JoinTaints.ProblemOf).FirstOrDefault(problem => problem is not null) is { } wrong ? throw new StartException($"--taint: {wrong}") : taints,
             SystemReserved = parsed.GetValue(_reserved) is var reserved && SystemReserve.ProblemOf(reserved ?? "") is { } unread ? throw new StartException($"--system-reserved: {unread}") : reserved ?? "",
             InsecureRegistries = parsed.GetValue(_insecure) ?? [],
-            ImageGcHighPercent = parsed.GetValue(_imageGc) is var percent and >= 1 and <= 100 ? percent : throw new StartException($"--image-gc-high-threshold {parsed.GetValue(_imageGc)} is no share of a disk; choose 1 to 100"),
+            ImageGcHighPercent = parsed.GetValue(_imageGc) is var percent and >= 1 and <= 100 ? percent : throw new StartException($"--image-gc-high-threshold {parsed.GetValue(_imageGc)} must be from 1 to 100"),
             BuildCacheBytes = _builds.CacheBytes(parsed),
             BuildMemoryBytes = _builds.MemoryBytes(parsed),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
@@ -173,7 +173,7 @@ sealed partial class SharedOptions
     static IPNetwork Network(string option, string text) =>
         IPNetwork.TryParse(text, out var network) ? network
         : IPAddress.TryParse(text, out var one) ? new IPNetwork(one, one.GetAddressBytes().Length * 8)
-        : throw new StartException($"{option}: '{text}' is no network; give one such as 10.0.0.0/24");
+        : throw new StartException($"{option}: '{text}' is not a CIDR, such as 10.0.0.0/24");
 
     /// <summary>
     /// How long a stop may take before the command line ends the process: sessions, the silo and the log end in turn, and cut short by the library's own two seconds that would look like a
@@ -185,10 +185,10 @@ sealed partial class SharedOptions
         return TimeSpan.FromSeconds(30) + TimeSpan.FromSeconds(drains ? parsed.GetValue<int>(DrainTimeoutOption) : 0);
     }
 
-    static TimeSpan Seconds(int patience) => patience > 0 ? TimeSpan.FromSeconds(patience) : throw new StartException($"--drain-timeout {patience} is no time; give a number of seconds");
+    static TimeSpan Seconds(int patience) => patience > 0 ? TimeSpan.FromSeconds(patience) : throw new StartException($"--drain-timeout {patience} must be a number of seconds");
 
     static int InRange(string option, int port, int max) =>
-        port is > 0 && port <= max ? port : throw new StartException($"{option} {port} is no port; choose one from 1 to {max}");
+        port is > 0 && port <= max ? port : throw new StartException($"{option} {port} is not a valid port; choose one from 1 to {max}");
 
     static Dictionary<string, string> LabelsFrom(string[] labels)
     {
@@ -196,9 +196,9 @@ sealed partial class SharedOptions
         foreach (var label in labels)
         {
             var equal = label.IndexOf('=');
-            if (equal <= 0) throw new StartException($"--label {label} is no label; write name=value");
-            if (!LabelName().IsMatch(label.AsSpan(0, equal))) throw new StartException($"--label {label}: \"{label[..equal]}\" is no label name; use at most 63 letters, digits, -, _ and ., with an optional domain and / in front");
-            if (!LabelValue().IsMatch(label.AsSpan(equal + 1))) throw new StartException($"--label {label}: \"{label[(equal + 1)..]}\" is no label value; use at most 63 letters, digits, -, _ and .");
+            if (equal <= 0) throw new StartException($"invalid --label {label}; use name=value");
+            if (!LabelName().IsMatch(label.AsSpan(0, equal))) throw new StartException($"--label {label}: \"{label[..equal]}\" is not a valid label name; use at most 63 letters, digits, -, _ and ., with an optional domain prefix and /");
+            if (!LabelValue().IsMatch(label.AsSpan(equal + 1))) throw new StartException($"--label {label}: \"{label[(equal + 1)..]}\" is not a valid label value; use at most 63 letters, digits, -, _ and .");
             read[label[..equal]] = label[(equal + 1)..];
         }
 
@@ -226,7 +226,7 @@ sealed partial class SharedOptions
     static IPAddress? Parsed(string text, System.CommandLine.Parsing.ArgumentResult result)
     {
         if (IPAddress.TryParse(text, out var address)) return address;
-        result.AddError($"{text} is no IP address");
+        result.AddError($"{text} is not an IP address");
         return null;
     }
 

@@ -13,7 +13,8 @@ static class StopEdgeCommand
         var shared = new SharedOptions();
         var command = new Command(
             "stop-edge",
-            "Stop the ingress and the DNS server, which keep running after orchd has stopped. Pods keep running."
+            "Stop the ingress and the DNS server, which keep running after orchd has stopped. Pods keep running.\n"
+                + "Example: orchd stop-edge"
         );
         shared.AddTo(command, joins: false);
         command.SetAction(

@@ -10,7 +10,7 @@ static class TlsSanOption
         new("--tls-san")
         {
             Description =
-                "another DNS name or IP address at which kubectl reaches this server, such as a load balancer's; may be given several times",
+                "another DNS name or IP address at which kubectl reaches this server, such as a load balancer's; repeatable",
             CustomParser = result =>
             {
                 string[] names =

@@ -79,11 +79,11 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
         await _replacing.WaitAsync(stopping);
         try
         {
-            if (ClusterAuthority.TryRenew(membership.Files, life, clock.GetUtcNow())) log.Warning("This server has signed itself a new certificate: its own was not good by the clock as it is now");
+            if (ClusterAuthority.TryRenew(membership.Files, life, clock.GetUtcNow())) log.Warning("This server issued itself a new certificate: its own was not valid at the current time");
         }
         catch (IOException full)
         {
-            log.Warning("This server's certificate is not good by the clock, and a new one can't be kept, which is tried again: {Why}", full.Message);
+            log.Warning("This server's certificate is not valid at the current time, and saving a new one failed; will retry: {Why}", full.Message);
         }
         finally
         {
@@ -114,7 +114,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
         }
 
         if (!token.IsCancellationRequested)
-            log.Warning("The certificate of this machine could not be renewed; it is good until {Until:yyyy-MM-dd HH:mm} UTC, and is tried again: {Why}", membership.Files.Current.Certificate.NotAfter.ToUniversalTime(), string.Join("; ", refusals));
+            log.Warning("Failed to renew this machine's certificate, which is valid until {Until:yyyy-MM-dd HH:mm} UTC; will retry: {Why}", membership.Files.Current.Certificate.NotAfter.ToUniversalTime(), string.Join("; ", refusals));
     }
 
     async Task RenewAsync(GrpcChannel channel, CancellationToken token)
@@ -133,7 +133,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
             _replacing.Release();
         }
 
-        log.Information("The certificate of this machine was renewed; it is good until {Until:yyyy-MM-dd HH:mm} UTC", membership.Files.Current.Certificate.NotAfter.ToUniversalTime());
+        log.Information("Renewed this machine's certificate; it is valid until {Until:yyyy-MM-dd HH:mm} UTC", membership.Files.Current.Certificate.NotAfter.ToUniversalTime());
     }
 
     async Task FollowAuthorityAsync(CancellationToken stopping)
@@ -148,7 +148,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
             }
             catch (RpcException silent) when (!stopping.IsCancellationRequested)
             {
-                log.Debug("no news of the CA from {Server}: {Why}", servers[i % servers.Length].Authority, silent.Reason());
+                log.Debug("the CA watch on {Server} disconnected: {Why}", servers[i % servers.Length].Authority, silent.Reason());
             }
             catch (RpcException)
             {
@@ -156,7 +156,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
             }
             catch (IOException full)
             {
-                log.Warning("What the cluster's CA is can't be kept, and is tried again: {Why}", full.Message);
+                log.Warning("Failed to persist the cluster's CA; will retry: {Why}", full.Message);
             }
 
             await Task.Delay(FollowPause, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -181,7 +181,7 @@ sealed class CertificateRenewal(Membership membership, TimeSpan life, ServerCert
             _replacing.Release();
         }
 
-        log.Information("The cluster's CA changes: {Count} roots are trusted now", membership.Files.Current.Roots.Count);
+        log.Information("The cluster's CA changed: {Count} roots are now trusted", membership.Files.Current.Roots.Count);
         if (news.Renew) await RenewAsync(channel, token);
         return true;
     }

@@ -72,7 +72,7 @@ static class Configuration
         foreach (var (option, value, line) in settings)
         {
             if (option is "--agent" or "--ingress" && option[2..] != own && bool.TryParse(value, out var wanted) && wanted)
-                Console.Error.WriteLine($"orchd: {file}:{line}: {option[2..]} has no effect on `orchd {own}`; only `orchd server` takes on other roles");
+                Console.Error.WriteLine($"orchd: {file}:{line}: {option[2..]} has no effect on `orchd {own}`; only `orchd server` runs additional roles");
         }
     }
 
@@ -81,7 +81,7 @@ static class Configuration
         var option = parsed.CommandResult.Command.Options.FirstOrDefault(option => option.Name == FileOption);
         if (option is null) return null;
         if ((parsed.GetResult(option) is { Implicit: false } ? parsed.GetValue<string>(FileOption) : environment[VariableOf(FileOption)] as string) is { } named)
-            return File.Exists(named) ? named : throw new StartException($"there is no file {named} (--config)");
+            return File.Exists(named) ? named : throw new StartException($"{named} does not exist (--config)");
         return File.Exists(DefaultFile) ? DefaultFile : null;
     }
 
@@ -95,13 +95,13 @@ static class Configuration
             var yaml = new YamlStream();
             yaml.Load(text);
             if (yaml.Documents.Count == 0) return (settings, mistakes);
-            if (yaml.Documents[0].RootNode is not YamlMappingNode pairs) return (settings, [new Mistake(file, 1, "write settings as `name: value`, one a line")]);
+            if (yaml.Documents[0].RootNode is not YamlMappingNode pairs) return (settings, [new Mistake(file, 1, "expected one `name: value` per line")]);
             foreach (var (key, value) in pairs.Children)
             {
                 var (name, line) = (key.ToString(), key.Start.Line);
                 if (!known.Contains($"--{name}")) mistakes.Add(new Mistake(file, line, Unknown(name, known.Select(option => option[2..]))));
                 else if (Values(value) is { } values) settings.AddRange(values.Select(each => ($"--{name}", each, line)));
-                else mistakes.Add(new Mistake(file, line, $"{name}: write one value, or a list of them"));
+                else mistakes.Add(new Mistake(file, line, $"{name}: expected a value or a list of values"));
             }
         }
         catch (YamlException broken)
@@ -126,7 +126,7 @@ static class Configuration
     };
 
     static string Unknown(string name, IEnumerable<string> known) =>
-        $"there is no setting {name}{(Spelling.Nearest(name, known) is { } near ? $"; did you mean {near}?" : "; `orchd server --help` lists them")}";
+        $"unknown setting {name}{(Spelling.Nearest(name, known) is { } near ? $"; did you mean {near}?" : "; `orchd server --help` lists them")}";
 
     static string VariableOf(string option) => Prefix + option[2..].Replace('-', '_').ToUpperInvariant();
 

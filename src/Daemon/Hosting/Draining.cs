@@ -17,7 +17,7 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
     /// <param name="patience">After so long the stop goes on with the pods that are still here; they go on, too.</param>
     public async Task RunAsync(TimeSpan patience)
     {
-        log.Information("The node is drained before this stop");
+        log.Information("Draining the node before stopping");
         var began = clock.GetTimestamp();
         IReadOnlyList<string>? left = null;
         while (true)
@@ -30,11 +30,11 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
                 return;
             }
 
-            if (now is not null && (left is null || !now.SequenceEqual(left))) log.Information("Pods that are waited for: {Pods}", string.Join(", ", now));
+            if (now is not null && (left is null || !now.SequenceEqual(left))) log.Information("Waiting for pods: {Pods}", string.Join(", ", now));
             left = now ?? left;
             if (clock.GetElapsedTime(began) > patience)
             {
-                log.Warning("The node is not drained after {Seconds} s, and orchd stops all the same; the pods run on: {Pods}", (int)patience.TotalSeconds, left is null ? "no server answers" : string.Join(", ", left));
+                log.Warning("The node is not drained after {Seconds} s; stopping anyway. These pods keep running: {Pods}", (int)patience.TotalSeconds, left is null ? "no server responds" : string.Join(", ", left));
                 return;
             }
 
@@ -56,7 +56,7 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
             }
             catch (RpcException refused)
             {
-                log.Debug("{Server} does not drain this node: {Why}", server.Authority, refused.Reason());
+                log.Debug("{Server} failed to drain this node: {Why}", server.Authority, refused.Reason());
             }
         }
 

@@ -15,7 +15,7 @@ static class HealthEndpoints
             if (!edge.IsReady) return Results.Text("the edge process (ingress and DNS) is not running; see the log\n", statusCode: StatusCodes.Status503ServiceUnavailable);
             var store = services.GetService<ClusterStore>();
             return store is not null && store.Leader is null
-                ? Results.Text("no leader is known here\n", statusCode: StatusCodes.Status503ServiceUnavailable)
+                ? Results.Text("no leader is elected\n", statusCode: StatusCodes.Status503ServiceUnavailable)
                 : Results.Text("ok\n");
         }).OnHealthPort(settings);
         app.MapPrometheusMetrics(settings).OnHealthPort(settings);

@@ -17,14 +17,14 @@ static class JoinCommands
         // systemd sets this when what is printed goes to the journal, where no secret belongs (systemd.exec(5)).
         if (Environment.GetEnvironmentVariable("JOURNAL_STREAM") is { Length: > 0 })
         {
-            Console.WriteLine("`orch token create --role server` and `--role agent` print the commands by which others join.");
+            Console.WriteLine("`orch token create --role server` and `--role agent` print the commands to join other machines.");
             return;
         }
 
         var (server, agent) = (await NewAsync(authority, Purpose.Server, token), await NewAsync(authority, Purpose.Agent, token));
         var address = settings.ApiOf(settings.Advertise).Authority;
         Console.WriteLine($"""
-            The cluster is made. Within {Life.TotalHours} hours others join it with:
+            Created the cluster. For {Life.TotalHours} hours, other machines can join it with:
               orchd server --join {address} --token {server}
               orchd agent --join {address} --token {agent}
             Later, `orch token create --role server|agent` prints such a command with a new token.

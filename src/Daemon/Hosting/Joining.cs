@@ -25,7 +25,7 @@ static class Joining
     public static async Task JoinAsync(ServerSettings settings, CredentialFiles files, KnownServers servers, TimeProvider clock, Serilog.ILogger log, CancellationToken cancel)
     {
         if (settings.Token is not { } text) throw new StartException($"--join needs a token; on a server, `orch token create --role {Role(settings)}` prints the command with one");
-        if (JoinToken.Parse(text) is not { } token) throw new StartException("the token is no token: copy it whole, from \"orch1.\" to its end");
+        if (JoinToken.Parse(text) is not { } token) throw new StartException("malformed join token: copy all of it, from \"orch1.\" to its end");
         List<string> silent = [];
         foreach (var address in settings.Join.Select(AddressOf))
         {
@@ -39,7 +39,7 @@ static class Joining
             }
             catch (RpcException refused) when (IsAnswer(refused.StatusCode))
             {
-                throw new StartException($"{address.Authority} does not let this machine join: {Reason(refused)}");
+                throw new StartException($"{address.Authority} rejected the join: {Reason(refused)}");
             }
             catch (RpcException refused)
             {
@@ -48,7 +48,7 @@ static class Joining
             }
         }
 
-        throw new NobodyAnswersException($"no server answers ({string.Join("; ", silent)}); check --join, and that the API's port is open there");
+        throw new NobodyAnswersException($"no server responds ({string.Join("; ", silent)}); check --join, and that the API port is open there");
     }
 
     /// <summary>The root that the token is of. Nothing secret is sent, so it does not matter who answers.</summary>
@@ -69,13 +69,13 @@ static class Joining
         if (roots.FirstOrDefault(root => Credential.Digest(root) == token.RootDigest) is not { } known)
         {
             var shown = roots.Count > 0 ? Credential.Digest(roots[0])[..12] : "none";
-            throw new StartException($"the server at {address.Authority} is not of the cluster that the token is for (its CA is {shown}, the token's {token.RootDigest[..12]}): nothing was sent to it; "
-                + "check --join, or make a new token if the cluster's CA was rotated");
+            throw new StartException($"the server at {address.Authority} does not belong to the token's cluster (its CA is {shown}, the token's {token.RootDigest[..12]}); the token was not sent; "
+                + "check --join, or create a new token if the cluster's CA was rotated");
         }
 
         var ahead = clock.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(authority.UnixMilliseconds);
         if (ahead.Duration() > MaxSkew)
-            throw new StartException($"the clock of this machine is {InWords(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of {address.Authority}; set it, for instance with `timedatectl set-ntp true`, and start again");
+            throw new StartException($"the clock of this machine is {InWords(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of {address.Authority}; synchronize it, for example with `timedatectl set-ntp true`, and start again");
         return known;
     }
 
@@ -127,7 +127,7 @@ static class Joining
     /// <exception cref="StartException">It is no address.</exception>
     public static Uri AddressOf(string text) => Uri.TryCreate($"https://{text}", UriKind.Absolute, out var address) && address.Host.Length > 0 && address.AbsolutePath == "/"
         ? address.IsDefaultPort && !text.EndsWith(":443", StringComparison.Ordinal) ? new UriBuilder(address) { Port = Ports.DefaultApi }.Uri : address
-        : throw new StartException($"--join {text} is no server's address; write host:port");
+        : throw new StartException($"invalid server address --join {text}; use host:port");
 
     static string Role(ServerSettings settings) => Identity.WordOf(settings.Purpose);
 
@@ -140,7 +140,7 @@ static class Joining
         for (var cause = failure.Status.DebugException; cause is not null; cause = cause.InnerException)
         {
             if (cause is SocketException refused) return refused.Message;
-            if (cause is AuthenticationException) return "it speaks no TLS 1.3, or is not who it should be";
+            if (cause is AuthenticationException) return "the TLS 1.3 handshake or the verification of its certificate failed";
         }
 
         return failure.Reason();

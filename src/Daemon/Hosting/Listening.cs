@@ -34,7 +34,7 @@ static class Listening
     }
 
     static (IPEndPoint Endpoint, string What, string Option) Ingress(IPEndPoint endpoint, bool isTls) =>
-        isTls ? (endpoint, "the ingress's TLS", "--ingress-tls-port") : (endpoint, "the ingress", "--ingress-port");
+        isTls ? (endpoint, "the ingress's HTTPS", "--ingress-tls-port") : (endpoint, "the ingress", "--ingress-port");
 
     static string? Try((IPEndPoint Endpoint, string What, string Option) port)
     {
@@ -71,9 +71,9 @@ static class Listening
 
     static string Explanation(SocketException refused, IPEndPoint endpoint, string what, string option) => refused.SocketErrorCode switch
     {
-        SocketError.AddressAlreadyInUse => $"{endpoint}, for {what}, is in use already; stop the program that has it (ss -ltnp names it) or choose another port with {option}",
-        SocketError.AddressNotAvailable => $"this machine has no address {endpoint.Address}; give --advertise one that `ip address` lists",
-        SocketError.AccessDenied => $"{endpoint}, for {what}, is open to root only; start as root or choose another port with {option}",
-        _ => $"{endpoint}, for {what}, can't be listened on: {refused.Message}",
+        SocketError.AddressAlreadyInUse => $"{endpoint}, for {what}, is already in use; stop the program that uses it (see ss -ltnp) or choose another port with {option}",
+        SocketError.AddressNotAvailable => $"this machine has no address {endpoint.Address}; set --advertise to one that `ip address` lists",
+        SocketError.AccessDenied => $"{endpoint}, for {what}, is a privileged port; start as root or choose another port with {option}",
+        _ => $"{endpoint}, for {what}: failed to listen: {refused.Message}",
     };
 }

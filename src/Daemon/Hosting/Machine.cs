@@ -50,7 +50,7 @@ static class Machine
         if (!Filesystems().Overlaps(["cgroup", "cgroup2"]))
             yield return "the kernel has no cgroups; use one built with CONFIG_CGROUPS";
         else if (NeededControllers.Where(name => !HasController(name)).ToList() is { Count: > 0 } missing)
-            yield return $"the cgroup controllers {string.Join(", ", missing)} are not to be had below {Cgroups}; mount them, or boot with `{string.Join(' ', missing.Select(name => $"cgroup_enable={name}"))}`";
+            yield return $"the cgroup controllers {string.Join(", ", missing)} are not available under {Cgroups}; mount them, or boot with `{string.Join(' ', missing.Select(name => $"cgroup_enable={name}"))}`";
     }
 
     static HashSet<string> Filesystems() => File.ReadAllLines("/proc/filesystems").Select(line => line.Split('\t')[^1]).ToHashSet(StringComparer.Ordinal);

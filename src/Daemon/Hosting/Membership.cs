@@ -32,14 +32,14 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             if (!settings.Server && IsNew(settings, files, isGood) && await TryJoinAnewAsync(settings, files, servers, isGood, clock, log, token)) return new Membership(files, servers, Founded: false);
             if (!isGood)
             {
-                throw new StartException($"the certificate of this machine is not good any more: {why.TrimEnd('.')}; is its clock right? "
-                    + (settings.Server ? "Else take it out with `orch cluster remove`, `orchd reset --keep-volumes` it, and join with a new token" : "Else start it once with --join and a new --token: its volumes stay"));
+                throw new StartException($"the certificate of this machine is no longer valid: {why.TrimEnd('.')}; is its clock correct? "
+                    + (settings.Server ? "Otherwise remove it with `orch cluster remove`, run `orchd reset --keep-volumes`, and join with a new token" : "Otherwise start it once with --join and a new --token; its volumes are kept"));
             }
 
             if (settings.Server && settings.Join.Count > 0 && servers.Count == 1 && !new Membership(files, servers, Founded: false).HasJoined && !settings.Join.Select(Joining.AddressOf).Any(servers.Contains))
-                throw new StartException($"this machine has made a cluster of its own and can't join {string.Join(", ", settings.Join)}: `orchd reset` it first, which deletes what is in that cluster, or leave --join out");
+                throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data, or omit --join");
             if (servers.Count == 0) servers.Heard(settings.Join.Select(address => Joining.AddressOf(address).AbsoluteUri));
-            if (servers.Count == 0) throw new StartException("this machine has joined a cluster and does not know any more where its servers are: start it with --join HOST:PORT of one");
+            if (servers.Count == 0) throw new StartException("this machine has joined a cluster but has lost its list of servers: start it with --join HOST:PORT");
             return new Membership(files, servers, Founded: false);
         }
 
@@ -51,7 +51,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             return new Membership(files, servers, Founded: false);
         }
 
-        if (!settings.Server) throw new StartException($"this machine has joined no cluster yet: give --join HOST:PORT and --token; on a server, `orch token create --role {Identity.WordOf(settings.Purpose)}` prints the command");
+        if (!settings.Server) throw new StartException($"this machine has not joined a cluster: use --join HOST:PORT and --token; on a server, `orch token create --role {Identity.WordOf(settings.Purpose)}` prints the command");
         files.ForgetSecret(JoinedMark);
         ClusterAuthority.Found(files, settings.Name, settings.CertificateLife, clock.GetUtcNow());
         return new Membership(files, servers, Founded: true);
@@ -76,7 +76,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         catch (StartException refused) when (isGood)
         {
             if (refused is not NobodyAnswersException) Remember(settings, files); // it is not tried again at every start
-            log.Warning("The new token is not used, and this machine stays what it is in its cluster: {Why}", refused.Message);
+            log.Warning("Ignoring the new token; this machine keeps its membership: {Why}", refused.Message);
             return false;
         }
     }
@@ -98,7 +98,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         if (others.Count == 0)
         {
             return Founded || ClusterAuthority.IsBeingMade(Files) ? options : throw new StartException(
-                $"this machine has made its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If its data are lost, `orchd server restore FILE` makes them from a backup, and `orchd reset` begins anew");
+                $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`");
         }
 
         List<string> silent = [];
@@ -133,17 +133,17 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             }
         }
 
-        throw new StartException($"the servers of the cluster can't be asked to take this one ({string.Join("; ", silent)}); start it again when they can");
+        throw new StartException($"no server of the cluster is available to add this one ({string.Join("; ", silent)}); start it again when one is");
     }
 
     static StartException Lost(ServerSettings settings, StoreOptions options, Uri server) =>
-        new($"the cluster at {server.Authority} knows this server as one that votes, but {options.DataDirectory} is empty: its data are lost, and with them what it promised. "
-            + $"Take it out with `orch cluster remove {settings.Name}`, `orchd reset --keep-volumes` it, and join with a new token");
+        new($"the cluster at {server.Authority} lists this server as a voter, but {options.DataDirectory} is empty: its Raft log and vote are lost. "
+            + $"Remove it with `orch cluster remove {settings.Name}`, run `orchd reset --keep-volumes`, and join with a new token");
 
     static void CheckSame(ServerSettings settings, Identity known)
     {
-        if (known.Name != settings.Name) throw new StartException($"this machine has joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or `orchd reset` it first");
+        if (known.Name != settings.Name) throw new StartException($"this machine joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or run `orchd reset` first");
         var wanted = settings.Purpose;
-        if (known.Purpose != wanted) throw new StartException($"this machine has joined its cluster as {Identity.WordOf(known.Purpose)}; start `orchd {Identity.WordOf(known.Purpose)}`, or `orchd reset --keep-volumes` it and join with a token of role {Identity.WordOf(wanted)}");
+        if (known.Purpose != wanted) throw new StartException($"this machine joined its cluster as {Identity.WordOf(known.Purpose)}; start `orchd {Identity.WordOf(known.Purpose)}`, or run `orchd reset --keep-volumes` and join with a token of role {Identity.WordOf(wanted)}");
     }
 }

@@ -52,7 +52,7 @@ static partial class OrchdHost
         var first = await Task.WhenAny(stopped, failed);
         if (first == failed)
         {
-            log.Fatal(await failed, "The log of the store failed: this server stops, and its data stay as they are");
+            log.Fatal(await failed, "The Raft log failed: this server stops, and its data is left unchanged");
             await app.StopAsync(CancellationToken.None);
         }
 
@@ -219,14 +219,14 @@ static partial class OrchdHost
         log.Information("orchd {Version} as {Name}, data in {Directory}", Version.Text, settings.Name, settings.DataDirectory);
         if (settings.Server)
         {
-            log.Information("listens on {Address} with mutual TLS: API {Api}, Raft {Raft}, sessions {Silo}",
+            log.Information("listening on {Address} with mutual TLS: API {Api}, Raft {Raft}, sessions {Silo}",
                 settings.Advertise, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
         }
 
-        log.Information("health and metrics, for this machine only, on {Health}", settings.Health);
+        log.Information("health and metrics on {Health}, loopback only", settings.Health);
         foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
             log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);
-        if (settings.Ingress is { } ingress) log.Information("takes requests from outside on {Ingress}", ingress);
+        if (settings.Ingress is { } ingress) log.Information("ingress listening on {Ingress}", ingress);
     }
 
     /// <summary>The command line turns signals into the cancellation of what runs; the framework's own hearing would stop it before its time.</summary>
@@ -237,6 +237,6 @@ static partial class OrchdHost
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    [LoggerMessage(100, LogLevel.Error, "{Damage} This server is being rebuilt from the others")]
+    [LoggerMessage(100, LogLevel.Error, "{Damage} Rebuilding this server from the others")]
     static partial void RebuildStarts(this Microsoft.Extensions.Logging.ILogger log, string damage);
 }

@@ -99,9 +99,9 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
     [LoggerMessage(3000, LogLevel.Information, "Routes of revision {Revision}: {Routes} routes to {Destinations} pods")]
     partial void Published(long revision, int routes, int destinations);
 
-    [LoggerMessage(3001, LogLevel.Warning, "The routes from {Server} have stopped; the last ones stay in force: {Detail}")]
+    [LoggerMessage(3001, LogLevel.Warning, "The route watch on {Server} disconnected; serving the last routes: {Detail}")]
     partial void Lost(string server, string detail);
 
-    [LoggerMessage(3002, LogLevel.Error, "The proxy refuses the routes of revision {Revision}; the last ones stay in force")]
+    [LoggerMessage(3002, LogLevel.Error, "The proxy rejected the routes of revision {Revision}; serving the last valid ones")]
     partial void Refused(long revision);
 }

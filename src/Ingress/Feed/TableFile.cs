@@ -49,6 +49,6 @@ sealed partial class TableFile(IngressOptions options, ILogger<TableFile> log)
     static bool HasSecrets(RouteTable table) => table.Certificates.Count > 0
         || table.Routes.Any(route => route.Access is not null) || table.Backends.Any(backend => backend.Tls is not null);
 
-    [LoggerMessage(3012, LogLevel.Warning, "{Path}, the last table of routes, is of no use: {Problem}")]
+    [LoggerMessage(3012, LogLevel.Warning, "Cannot read or write the route cache {Path}: {Problem}")]
     partial void Trouble(string path, string problem);
 }

@@ -67,6 +67,6 @@ sealed partial class ClientConnections(IngressOptions options, ILogger log)
         if (now >= next && Interlocked.CompareExchange(ref _nextLine, now + BetweenLines, next) == next) LogRefused(log, client, options.MostOfOneClient);
     }
 
-    [LoggerMessage(3040, LogLevel.Warning, "{Client} has {Most} open connections, and more are turned away; if it stands for many clients, have it name them by the PROXY protocol or by X-Forwarded-For")]
+    [LoggerMessage(3040, LogLevel.Warning, "{Client} has {Most} open connections, and further ones are rejected; if it is a proxy, have it send the PROXY protocol or X-Forwarded-For")]
     private static partial void LogRefused(ILogger log, IPAddress client, int most);
 }

@@ -37,8 +37,8 @@ static partial class Http3
 
     static string? Obstacle(IngressOptions options, IPEndPoint endpoint)
     {
-        if (options.Quic is null && !QuicListener.IsSupported) return "the system has no libmsquic 2 that can be loaded";
-        if (options.ProxyProtocolFrom.Count > 0) return "the PROXY protocol does not tell whom its connections are from";
+        if (options.Quic is null && !QuicListener.IsSupported) return "libmsquic 2 can't be loaded";
+        if (options.ProxyProtocolFrom.Count > 0) return "QUIC does not support the PROXY protocol";
         if (endpoint.Port == 0) return "the port is not fixed";
         // The system's library takes the port of all addresses, whichever it is asked for.
         var taken = options.Quic is null ? new IPEndPoint(IPAddress.IPv6Any, endpoint.Port) : endpoint;
@@ -51,13 +51,13 @@ static partial class Http3
         }
         catch (SocketException refused)
         {
-            return $"UDP port {taken} can't be had: {refused.Message}";
+            return $"cannot bind UDP port {taken}: {refused.Message}";
         }
     }
 
-    [LoggerMessage(3030, LogLevel.Information, "Takes HTTP/3 on UDP port {Endpoint}")]
+    [LoggerMessage(3030, LogLevel.Information, "HTTP/3 listening on UDP {Endpoint}")]
     private static partial void LogOn(ILogger log, IPEndPoint endpoint);
 
-    [LoggerMessage(3031, LogLevel.Information, "HTTP/3 is off, since {Obstacle}; HTTP/1.1 and HTTP/2 are served")]
+    [LoggerMessage(3031, LogLevel.Information, "HTTP/3 is disabled: {Obstacle}; serving HTTP/1.1 and HTTP/2")]
     private static partial void LogOff(ILogger log, string obstacle);
 }

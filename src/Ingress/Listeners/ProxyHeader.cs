@@ -26,7 +26,7 @@ readonly record struct ProxyHeader(int Bytes, IPEndPoint? Source)
     {
         if (Begins(bytes, Signature)) return bytes.Length < Fixed ? default : Binary(bytes);
         if (Begins(bytes, "PROXY "u8)) return Line(bytes);
-        throw new FormatException("the connection does not begin with a header of the PROXY protocol");
+        throw new FormatException("the connection does not begin with a PROXY protocol header");
     }
 
     static bool Begins(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> mark) => bytes[..Math.Min(bytes.Length, mark.Length)].SequenceEqual(mark[..Math.Min(bytes.Length, mark.Length)]);
@@ -34,14 +34,14 @@ readonly record struct ProxyHeader(int Bytes, IPEndPoint? Source)
     static ProxyHeader Line(ReadOnlySpan<byte> bytes)
     {
         var end = bytes[..Math.Min(bytes.Length, MostLine)].IndexOf("\r\n"u8);
-        if (end < 0) return bytes.Length < MostLine ? default : throw new FormatException("the header of the PROXY protocol has no end");
+        if (end < 0) return bytes.Length < MostLine ? default : throw new FormatException("the PROXY protocol header is not terminated");
         var words = Encoding.ASCII.GetString(bytes[..end]).Split(' ');
         return words switch
         {
             ["PROXY", "UNKNOWN", ..] => new ProxyHeader(end + 2, null),
             ["PROXY", "TCP4" or "TCP6", var source, _, var port, _] when IPAddress.TryParse(source, out var address) && ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 => new ProxyHeader(end + 2, new IPEndPoint(address, number)),
-            _ => throw new FormatException("the header of the PROXY protocol names no client"),
+            _ => throw new FormatException("the PROXY protocol header has no client address"),
         };
     }
 
@@ -49,8 +49,8 @@ readonly record struct ProxyHeader(int Bytes, IPEndPoint? Source)
     {
         var (command, family, length) = ((byte)(bytes[12] ^ Version2), bytes[13] >> 4, BinaryPrimitives.ReadUInt16BigEndian(bytes[14..]));
         var all = Fixed + length;
-        if (command > Proxied) throw new FormatException("the header of the PROXY protocol is of another version");
-        if (all > MostBytes) throw new FormatException($"the header of the PROXY protocol has {all} bytes, and at most {MostBytes} are taken");
+        if (command > Proxied) throw new FormatException("unsupported PROXY protocol version");
+        if (all > MostBytes) throw new FormatException($"the PROXY protocol header has {all} bytes; the limit is {MostBytes}");
         if (bytes.Length < all) return default;
         var rest = bytes[Fixed..all];
         return (command, family) switch
@@ -58,7 +58,7 @@ readonly record struct ProxyHeader(int Bytes, IPEndPoint? Source)
             (Local, _) => new ProxyHeader(all, null),
             (_, Inet) when length >= IPv4Bytes => new ProxyHeader(all, new IPEndPoint(new IPAddress(rest[..4]), BinaryPrimitives.ReadUInt16BigEndian(rest[8..]))),
             (_, Inet6) when length >= IPv6Bytes => new ProxyHeader(all, new IPEndPoint(new IPAddress(rest[..16]), BinaryPrimitives.ReadUInt16BigEndian(rest[32..]))),
-            (_, Inet or Inet6) => throw new FormatException("the header of the PROXY protocol is too short for its addresses"),
+            (_, Inet or Inet6) => throw new FormatException("the PROXY protocol header is too short for its addresses"),
             _ => new ProxyHeader(all, null), // of no network: the specification wants it accepted
         };
     }

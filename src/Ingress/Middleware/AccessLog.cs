@@ -124,6 +124,6 @@ sealed partial class AccessLog(string directory, TimeProvider clock, ILogger<Acc
         });
     }
 
-    [LoggerMessage(3050, LogLevel.Warning, "{Lines} lines of the access log are not written: {Problem}")]
+    [LoggerMessage(3050, LogLevel.Warning, "Dropped {Lines} lines of the access log: {Problem}")]
     partial void Unwritten(int lines, string problem);
 }

@@ -76,10 +76,10 @@ sealed partial class Sites(TimeProvider clock, ILogger<Sites> log)
         public static Table Empty { get; } = new(new Dictionary<string, Site?>(), new Dictionary<string, Site>());
     }
 
-    [LoggerMessage(3010, LogLevel.Warning, "Secret {Secret} is no certificate with its key, so that its hosts have no TLS: {Problem}")]
+    [LoggerMessage(3010, LogLevel.Warning, "Secret {Secret} is not a valid certificate and key, so its hosts have no TLS: {Problem}")]
     private static partial void LogUnusable(ILogger log, string secret, string problem);
 
-    [LoggerMessage(3011, LogLevel.Warning, "The certificate in Secret {Secret} expired at {When}; clients will refuse it")]
+    [LoggerMessage(3011, LogLevel.Warning, "The certificate in Secret {Secret} expired at {When}; clients will reject it")]
     private static partial void LogExpired(ILogger log, string secret, DateTime when);
 }
 

@@ -44,7 +44,7 @@ static class TlsHandshake
     {
         var host = HostNames.Shown(context.ClientHelloInfo.ServerName);
         // Without a name, or with one that nobody has a certificate for, there is nothing to show.
-        var site = sites.For(host) ?? throw new AuthenticationException("no site of that name");
+        var site = sites.For(host) ?? throw new AuthenticationException("no certificate for that server name");
         var client = routes.Index.WantsClientCertificate(host) ? new PresentedCertificate() : null;
         context.Connection.Features.Set(new Arrival(host, site, client));
         SslServerAuthenticationOptions options = new()

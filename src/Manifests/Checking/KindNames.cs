@@ -25,6 +25,6 @@ public static class KindNames
     public static string Unknown(string name, ResourceRegistry registry)
     {
         var near = Spelling.Nearest(name, registry.All.Where(IsUserWritten).Select(each => each.Kind).Distinct().Concat(WithoutEffect));
-        return $"there is no kind {name}{(near is null ? "" : $"; did you mean {near}?")}";
+        return $"unknown kind {name}{(near is null ? "" : $"; did you mean {near}?")}";
     }
 }

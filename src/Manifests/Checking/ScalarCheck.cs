@@ -28,15 +28,15 @@ static class ScalarCheck
 
         JsonNode? Text(ScalarNode text) => Scalars.CanBeString(text)
             ? JsonValue.Create(text.Text)
-            : Refuse($"expected a text, found {text.Described}; write \"{text.Text}\" in quotes");
+            : Refuse($"expected a string, found {text.Described}; write \"{text.Text}\" in quotes");
 
         JsonNode? Boolean(ScalarNode text) => text.Kind == ScalarKind.Boolean
             ? JsonValue.Create(Scalars.BooleanOf(text.Text))
-            : Refuse($"expected true or false, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Boolean ? "; take the quotes off" : "")}");
+            : Refuse($"expected true or false, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Boolean ? "; remove the quotes" : "")}");
 
         JsonNode? Number(ScalarNode text, long least, long most)
         {
-            if (Scalars.WholeNumberOf(text) is not { } number) return Refuse($"expected a whole number, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Integer ? "; take the quotes off" : "")}");
+            if (Scalars.WholeNumberOf(text) is not { } number) return Refuse($"expected a whole number, found {text.Described}{(text.Kind == ScalarKind.Text && Scalars.KindOf(text.Text) == ScalarKind.Integer ? "; remove the quotes" : "")}");
             return number < least || number > most ? Refuse($"expected a number from {least} to {most}, found {number}") : JsonValue.Create(number);
         }
 
@@ -53,7 +53,7 @@ static class ScalarCheck
         JsonNode? CountOrText(ScalarNode text) =>
             Scalars.WholeNumberOf(text) is { } number and >= int.MinValue and <= int.MaxValue ? JsonValue.Create(number)
             : Scalars.CanBeString(text) ? JsonValue.Create(text.Text)
-            : Refuse($"expected a whole number or a text, found {text.Described}");
+            : Refuse($"expected an integer or a string, found {text.Described}");
 
         JsonNode? Time(ScalarNode text) =>
             DateTimeOffset.TryParse(text.Text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var time)
@@ -75,7 +75,7 @@ static class ScalarCheck
         if (type == typeof(bool)) return "true or false";
         if (type == typeof(int) || type == typeof(long)) return "a whole number";
         if (type == typeof(Quantity)) return "a quantity such as 500m, 2 or 64Mi";
-        if (type == typeof(IntOrString)) return "a whole number or a text";
+        if (type == typeof(IntOrString)) return "an integer or a string";
         return type.IsEnum ? string.Join(", ", Enum.GetNames(type)[..^1]) + " or " + Enum.GetNames(type)[^1] : "a value";
     }
 }

@@ -67,7 +67,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             if (!TakesSystemFields && (property?.Said<SystemWrittenAttribute>() is not null || (schema.Type == typeof(Unstructured) && entry.Key == "status")))
             {
                 if (ZeroValues.IsEmpty(entry.Value)) continue; // as generators write `status: {}`
-                warnings.Add(new Problem(entry.Place, below, "is written by the cluster; what the manifest says of it is left out"));
+                warnings.Add(new Problem(entry.Place, below, "is set by the cluster; the manifest's value is ignored"));
                 continue;
             }
 
@@ -128,7 +128,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
             var declared = schema.Properties.Where(property => !property.IsExtensionData).ToLookup(property => property.Said<SystemWrittenAttribute>() is null, property => property.Name);
             var near = Spelling.Nearest(entry.Key, declared[true].Union(upstream.Except(declared[false])));
             if (near is not null) _meant.Add(Field.Below(path, near));
-            problems.Add(new Problem(entry.Place, below, near is null ? "there is no such field" : $"there is no such field; did you mean {near}?"));
+            problems.Add(new Problem(entry.Place, below, near is null ? "unknown field" : $"unknown field; did you mean {near}?"));
             return false;
         }
 
@@ -149,7 +149,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         if (wrong.Count == 0 && entry.Value is not MappingNode && ZeroValues.IsEmpty(entry.Value)) return true;
 
         // Released manifests may have any value in such a field.
-        var dropped = wrong.Count == 0 ? "" : $", and is left out: {wrong[0].Path}: {wrong[0].Message}";
+        var dropped = wrong.Count == 0 ? "" : $", and is dropped: {wrong[0].Path}: {wrong[0].Message}";
         warnings.Add(new Problem(entry.Place, below, $"is a Kubernetes field that has no effect here yet{dropped}"));
         return wrong.Count == 0;
     }

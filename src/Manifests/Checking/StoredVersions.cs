@@ -36,7 +36,7 @@ static class StoredVersions
                 unknown.Select(field => new Problem(
                     Places.Nearest(document, field),
                     Field.Below(path, field),
-                    $"there is no such field in {version}"
+                    $"unknown field in {version}"
                 ))
             );
             if (unknown.Count > 0)

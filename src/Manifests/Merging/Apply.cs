@@ -96,7 +96,7 @@ public static class Apply
     public static IEnumerable<(string Path, string Message)> OfClaim(Resource after, Resource live)
     {
         if (live is PersistentVolumeClaim bound && bound.IsBound() && after is PersistentVolumeClaim { Spec.VolumeName: { } other } && other != bound.Spec.VolumeName)
-            yield return ("spec.volumeName", $"can't be changed, as the claim is bound to {bound.Spec.VolumeName}; make another claim for {other}");
+            yield return ("spec.volumeName", $"can't be changed, as the claim is bound to {bound.Spec.VolumeName}; create another claim for {other}");
     }
 
     /// <summary>An object as somebody wants it to be, with what only the cluster writes as that has it: no manifest binds a claim or undoes that.</summary>
@@ -109,7 +109,7 @@ public static class Apply
     static IEnumerable<(string Path, string Message)> Sealed(Resource after, Resource live)
     {
         if (live is not (ConfigMap { Immutable: true } or Secret { Immutable: true }) || after.SameSpecAs(live)) yield break;
-        yield return ("immutable", "is set, so that nothing of the content can be changed; delete the object and apply it again, or take another name");
+        yield return ("immutable", "is set, so the content can't be changed; delete the object and apply it again, or use another name");
     }
 
     static IEnumerable<(string Path, string Message)> Fixed(JsonNode? after, JsonNode? live, JsonTypeInfo schema, string path)

@@ -36,7 +36,7 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
             if (!_anchors.TryGetValue(first.Value, out var target))
                 throw new YamlSyntaxException(
                     first,
-                    $"there is no anchor {first.Value} above this, in the same document"
+                    $"undefined anchor {first.Value}; define it earlier in the same document"
                 );
             Count(target.Size, first);
             return target.Node;
@@ -78,7 +78,7 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
             )
                 throw new YamlSyntaxException(
                     first,
-                    "a field's name must be a plain word; a template such as {{ .name }} has to be filled in first"
+                    "a field name must be a plain string; render templates such as {{ .name }} first"
                 );
             var value = Read(Next(), depth + 1);
             if (first is { Value: "<<", IsPlain: true })
@@ -105,6 +105,6 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
     {
         _nodes += nodes;
         if (_nodes > MaxNodes)
-            throw new YamlSyntaxException(at, $"has more than {MaxNodes:N0} nodes once its aliases are followed");
+            throw new YamlSyntaxException(at, $"has more than {MaxNodes:N0} nodes after expanding aliases");
     }
 }

@@ -32,7 +32,7 @@ sealed record ScalarNode(Place Place, string Text, ScalarKind Kind) : Node(Place
         ScalarKind.Null => "nothing",
         ScalarKind.Boolean => $"the boolean {Text}",
         ScalarKind.Integer or ScalarKind.Float => $"the number {Text}",
-        ScalarKind.Text => $"the text \"{(Text.Length > 40 ? Text[..40] + "..." : Text)}\"",
+        ScalarKind.Text => $"the string \"{(Text.Length > 40 ? Text[..40] + "..." : Text)}\"",
     };
 }
 

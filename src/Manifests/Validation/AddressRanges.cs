@@ -9,7 +9,7 @@ static class AddressRanges
     public static IPNetwork? Read(Findings findings, string path, string text)
     {
         var good = IPNetwork.TryParse(text, out var range) && !text.Contains('%', StringComparison.Ordinal); // a link's name is of one machine only
-        findings.Require(good, path, $"\"{text}\" must be a range of addresses, such as 10.1.0.0/16 or fd00:1::/64");
+        findings.Require(good, path, $"\"{text}\" must be a CIDR, such as 10.1.0.0/16 or fd00:1::/64");
         return good ? range : null;
     }
 }

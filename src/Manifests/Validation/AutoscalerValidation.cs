@@ -76,7 +76,7 @@ static class AutoscalerValidation
     }
 
     static void Belongs(Findings findings, string at, MetricType type, MetricType its, bool there) =>
-        findings.Require(there == (type == its), at, there ? $"does not go with type {type}" : $"is required with type {type}");
+        findings.Require(there == (type == its), at, there ? $"is not allowed with type {type}" : $"is required with type {type}");
 
     static void OfPods(Findings findings, string at, string name, MetricTarget target)
     {

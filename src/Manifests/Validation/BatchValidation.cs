@@ -29,10 +29,10 @@ static class BatchValidation
         PodValidation.Annotations(findings, $"{path}.template.metadata", spec.Template.Metadata);
         RolloutValidation.Misplaced(findings, $"{path}.template.metadata", spec.Template.Metadata);
         PodValidation.Spec(findings, $"{path}.template.spec", spec.Template.Spec);
-        findings.Require(spec.Template.Spec.RestartPolicy != RestartPolicy.Always, $"{path}.template.spec.restartPolicy", "must be OnFailure or Never, as the pods of a job come to an end");
+        findings.Require(spec.Template.Spec.RestartPolicy != RestartPolicy.Always, $"{path}.template.spec.restartPolicy", "must be OnFailure or Never for a Job");
         JobPolicyValidation.Check(findings, path, spec);
         if (spec.PodFailurePolicy is not { } policy) return;
-        findings.Require(spec.Template.Spec.RestartPolicy == RestartPolicy.Never, $"{path}.podFailurePolicy", "goes only with restartPolicy: Never");
+        findings.Require(spec.Template.Spec.RestartPolicy == RestartPolicy.Never, $"{path}.podFailurePolicy", "requires restartPolicy: Never");
         for (var i = 0; i < policy.Rules.Count; i++) Rule(findings, $"{path}.podFailurePolicy.rules[{i}]", policy.Rules[i], spec.Template.Spec);
     }
 
@@ -40,10 +40,10 @@ static class BatchValidation
     {
         findings.Require(name.Length <= MaxCronJobName, "metadata.name", $"must be at most {MaxCronJobName} characters, as the jobs' names are longer");
         if (spec.Schedule.Length == 0) findings.Add("spec.schedule", "is required, such as \"0 3 * * *\" for every day at three");
-        else if (CronSchedule.Problem(spec.Schedule) is { } wrong) findings.Add("spec.schedule", $"\"{spec.Schedule}\" is no schedule: {wrong}");
+        else if (CronSchedule.Problem(spec.Schedule) is { } wrong) findings.Add("spec.schedule", $"invalid schedule \"{spec.Schedule}\": {wrong}");
         findings.Supported(!(CronText.IntervalOf(spec.Schedule) < CronText.MinInterval), "spec.schedule",
             "runs once a minute: jobs are named by their minute");
-        if (spec.TimeZone is { } zone) findings.Require(CronSchedule.ZoneOf(zone) is not null, "spec.timeZone", $"\"{zone}\" is no time zone; write a name such as Europe/Berlin or Etc/UTC");
+        if (spec.TimeZone is { } zone) findings.Require(CronSchedule.ZoneOf(zone) is not null, "spec.timeZone", $"unknown time zone \"{zone}\"; use a name such as Europe/Berlin or Etc/UTC");
         NotNegative(findings, "spec.startingDeadlineSeconds", spec.StartingDeadlineSeconds);
         NotNegative(findings, "spec.successfulJobsHistoryLimit", spec.SuccessfulJobsHistoryLimit);
         NotNegative(findings, "spec.failedJobsHistoryLimit", spec.FailedJobsHistoryLimit);
@@ -55,7 +55,7 @@ static class BatchValidation
         findings.Require(rule.OnExitCodes is null != (rule.OnPodConditions.Count == 0), path, "needs either onExitCodes or onPodConditions, and not both");
         if (rule.OnExitCodes is not { } codes) return;
         findings.Require(codes.Values.Count > 0, $"{path}.onExitCodes.values", "needs at least one value");
-        findings.Require(codes.Operator != ExitCodeOperator.In || !codes.Values.Contains(0), $"{path}.onExitCodes.values", "must not contain 0, which is no failure");
+        findings.Require(codes.Operator != ExitCodeOperator.In || !codes.Values.Contains(0), $"{path}.onExitCodes.values", "must not contain 0, which means success");
         if (codes.ContainerName is { } name)
             findings.Require(pod.Containers.Concat(pod.InitContainers).Any(each => each.Name == name), $"{path}.onExitCodes.containerName", $"there is no container {name} in this pod");
     }

@@ -18,7 +18,7 @@ static partial class ConfigurationValidation
         Keys(findings, "data", map.Data.Keys);
         Keys(findings, "binaryData", map.BinaryData.Keys);
         foreach (var key in map.BinaryData.Keys)
-            findings.Require(!map.Data.ContainsKey(key), $"binaryData.{key}", "is in data already; keep one");
+            findings.Require(!map.Data.ContainsKey(key), $"binaryData.{key}", "duplicates a key in data");
         var bytes = map.Data.Sum(each => (long)Encoding.UTF8.GetByteCount(each.Value)) + map.BinaryData.Sum(each => Base64(findings, $"binaryData.{each.Key}", each.Value, "")?.LongLength ?? 0);
         Size(findings, "data", bytes);
     }
@@ -43,7 +43,7 @@ static partial class ConfigurationValidation
                 Needs("ssh-privatekey");
                 break;
             case SecretTypes.BasicAuth:
-                findings.Require(present.Contains("username") || present.Contains("password"), "data", $"needs username or password, as type {secret.Type} says");
+                findings.Require(present.Contains("username") || present.Contains("password"), "data", $"needs username or password for type {secret.Type}");
                 break;
             case SecretTypes.DockerConfigJson:
                 Json(SecretTypes.DockerConfigJsonKey);
@@ -52,7 +52,7 @@ static partial class ConfigurationValidation
                 Json(".dockercfg");
                 break;
             case SecretTypes.ServiceAccountToken:
-                findings.Require(secret.Metadata.Annotations.ContainsKey("kubernetes.io/service-account.name"), "metadata.annotations", $"needs kubernetes.io/service-account.name, as type {secret.Type} says");
+                findings.Require(secret.Metadata.Annotations.ContainsKey("kubernetes.io/service-account.name"), "metadata.annotations", $"needs kubernetes.io/service-account.name for type {secret.Type}");
                 break;
         }
 
@@ -61,7 +61,7 @@ static partial class ConfigurationValidation
         void Json(string key)
         {
             Needs(key);
-            if (content.TryGetValue(key, out var bytes)) findings.Require(IsJson(bytes), $"data.{key}", $"must be JSON, as type {secret.Type} says");
+            if (content.TryGetValue(key, out var bytes)) findings.Require(IsJson(bytes), $"data.{key}", $"must be JSON for type {secret.Type}");
         }
     }
 
@@ -69,7 +69,7 @@ static partial class ConfigurationValidation
     {
         foreach (var key in keys)
             findings.Require(key.Length is > 0 and <= MaxKey && KeyText().IsMatch(key) && key is not ("." or ".."), $"{path}.{key}",
-                $"\"{key}\" is no key: 1 to {MaxKey} letters, digits, -, _ and ., as it becomes the name of a file");
+                $"invalid key \"{key}\": use 1 to {MaxKey} letters, digits, -, _ and ., as it becomes a file name");
     }
 
     static byte[]? Base64(Findings findings, string path, string text, string instead)
@@ -81,7 +81,7 @@ static partial class ConfigurationValidation
     }
 
     static void Size(Findings findings, string path, long bytes) =>
-        findings.Require(bytes <= MaxBytes, path, $"has {bytes} bytes; {MaxBytes} (1 MiB) are the most, so put the rest into another object or a volume");
+        findings.Require(bytes <= MaxBytes, path, $"has {bytes} bytes; the limit is {MaxBytes} (1 MiB), so put the rest into another object or a volume");
 
     static bool IsJson(byte[] bytes)
     {

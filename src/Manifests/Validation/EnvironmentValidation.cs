@@ -12,7 +12,7 @@ static class EnvironmentValidation
         {
             var source = container.EnvFrom[i];
             PodActionValidation.OneOf(findings, $"{path}.envFrom[{i}]", ("configMapRef", source.ConfigMapRef), ("secretRef", source.SecretRef));
-            findings.Require(source.Prefix is null || !HasNoName(source.Prefix), $"{path}.envFrom[{i}].prefix", $"\"{source.Prefix}\" can't begin the name of a variable");
+            findings.Require(source.Prefix is null || !HasNoName(source.Prefix), $"{path}.envFrom[{i}].prefix", $"invalid variable prefix \"{source.Prefix}\"");
         }
     }
 
@@ -20,18 +20,18 @@ static class EnvironmentValidation
     public static void Field(Findings findings, string path, ObjectFieldSelector? field, ResourceFieldSelector? resource)
     {
         if (field is not null)
-            findings.Require(PodFields.IsKnown(field.FieldPath), $"{path}.fieldRef.fieldPath", $"there is no field {field.FieldPath} to take; there are {PodFields.Known}");
+            findings.Require(PodFields.IsKnown(field.FieldPath), $"{path}.fieldRef.fieldPath", $"unsupported field {field.FieldPath}; supported are {PodFields.Known}");
         if (resource is not null)
         {
             findings.Require(PodFields.IsKnownResource(resource.Resource), $"{path}.resourceFieldRef.resource",
-                $"\"{resource.Resource}\" is none of limits or requests, a dot, and cpu, memory or ephemeral-storage");
+                $"\"{resource.Resource}\" must be limits or requests, a dot, and cpu, memory or ephemeral-storage");
             findings.Require(resource.Divisor is null || resource.Divisor.Value.Value >= 0, $"{path}.resourceFieldRef.divisor", "must not be negative"); // 0 is unset
         }
     }
 
     static void Variable(Findings findings, string path, EnvVar variable)
     {
-        findings.Require(variable.Name.Length > 0 && !HasNoName(variable.Name), $"{path}.name", $"\"{variable.Name}\" is no name of a variable");
+        findings.Require(variable.Name.Length > 0 && !HasNoName(variable.Name), $"{path}.name", $"invalid variable name \"{variable.Name}\"");
         if (variable.ValueFrom is not { } from) return;
         findings.Require(variable.Value.Length == 0, path, "has a value and a valueFrom; keep one");
         PodActionValidation.OneOf(findings, $"{path}.valueFrom",

@@ -29,7 +29,7 @@ sealed class Findings
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < items.Count; i++)
         {
-            if (valueOf(items[i]) is { } value && !seen.Add(value)) Add(pathOf(i), $"{value} is there already; each must be different");
+            if (valueOf(items[i]) is { } value && !seen.Add(value)) Add(pathOf(i), $"{value} is a duplicate; each must be different");
         }
     }
 }

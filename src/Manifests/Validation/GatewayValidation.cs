@@ -17,8 +17,8 @@ static class GatewayValidation
             Names.Port(findings, $"{path}.port", listener.Port);
             if (listener.Hostname is { } hostname) Hostname(findings, $"{path}.hostname", hostname);
             var certificates = listener.Tls?.CertificateRefs ?? [];
-            if (listener.Protocol == GatewayProtocol.HTTPS) findings.Require(certificates.Count > 0, $"{path}.tls.certificateRefs", "needs the secret with the certificate to show");
-            else findings.Require(listener.Tls is null, $"{path}.tls", "goes with protocol HTTPS only");
+            if (listener.Protocol == GatewayProtocol.HTTPS) findings.Require(certificates.Count > 0, $"{path}.tls.certificateRefs", "needs the Secret with the certificate");
+            else findings.Require(listener.Tls is null, $"{path}.tls", "requires protocol HTTPS");
             for (var j = 0; j < certificates.Count; j++) Names.Subdomain(findings, $"{path}.tls.certificateRefs[{j}].name", certificates[j].Name);
             findings.Require(listener.AllowedRoutes?.Namespaces is not { From: RoutesFrom.Selector, Selector: null }, $"{path}.allowedRoutes.namespaces.selector", "is required with from: Selector");
         }
@@ -28,6 +28,6 @@ static class GatewayValidation
     public static void Hostname(Findings findings, string path, string hostname)
     {
         Names.Subdomain(findings, path, hostname.StartsWith("*.", StringComparison.Ordinal) ? hostname[2..] : hostname);
-        findings.Require(!System.Net.IPAddress.TryParse(hostname, out _), path, "must be a name and not an address");
+        findings.Require(!System.Net.IPAddress.TryParse(hostname, out _), path, "must be a DNS name, not an IP address");
     }
 }

@@ -44,8 +44,8 @@ static class HttpRouteValidation
             [.. rule.Filters.Select(each => $"{each.Type}{(each.Type == HttpRouteFilterType.RequestMirror ? mirrors++ : null)}")],
             type => type, i => $"{path}.filters[{i}].type");
         var redirects = rule.Filters.Any(filter => filter.Type == HttpRouteFilterType.RequestRedirect);
-        findings.Require(!redirects || rule.Filters.All(filter => filter.Type != HttpRouteFilterType.URLRewrite), $"{path}.filters", "a redirect and a rewrite do not go together");
-        if (redirects) findings.Require(rule.BackendRefs.Count == 0, $"{path}.backendRefs", "does not go with a redirect, which answers by itself");
+        findings.Require(!redirects || rule.Filters.All(filter => filter.Type != HttpRouteFilterType.URLRewrite), $"{path}.filters", "a redirect can't be combined with a rewrite");
+        if (redirects) findings.Require(rule.BackendRefs.Count == 0, $"{path}.backendRefs", "can't be combined with a redirect");
         else findings.Require(rule.BackendRefs.Count > 0, $"{path}.backendRefs", "needs a service, unless a filter redirects");
         for (var i = 0; i < rule.BackendRefs.Count; i++) Backend(findings, $"{path}.backendRefs[{i}]", rule.BackendRefs[i]);
         findings.Require(rule.BackendRefs.Count <= MaxBackends, $"{path}.backendRefs", $"has {rule.BackendRefs.Count} services; at most {MaxBackends} are allowed");
@@ -59,7 +59,7 @@ static class HttpRouteValidation
     {
         if (text is null) return null;
         var duration = GatewayDuration.Parse(text);
-        findings.Require(duration is not null, path, $"\"{text}\" is no duration; write 10s, 500ms or 1m30s");
+        findings.Require(duration is not null, path, $"invalid duration \"{text}\"; use 10s, 500ms or 1m30s");
         return duration;
     }
 
@@ -67,7 +67,7 @@ static class HttpRouteValidation
     {
         if (match.Path is { Type: HttpPathMatchType.RegularExpression } regex) Pattern(findings, $"{path}.path.value", regex.Value);
         else if (match.Path is { } wanted) Path(findings, $"{path}.path.value", wanted.Value);
-        if (match.Method is { } method) findings.Require(Methods.Contains(method), $"{path}.method", $"\"{method}\" is no method; there are {string.Join(", ", Methods)}");
+        if (match.Method is { } method) findings.Require(Methods.Contains(method), $"{path}.method", $"unknown method \"{method}\"; use one of {string.Join(", ", Methods)}");
         for (var i = 0; i < match.Headers.Count; i++)
         {
             Token(findings, $"{path}.headers[{i}].name", match.Headers[i].Name);
@@ -144,7 +144,7 @@ static class HttpRouteValidation
 
         findings.Require(change.ReplacePrefixMatch is not null, $"{path}.replacePrefixMatch", "is required with this type");
         if (change.ReplacePrefixMatch is { } prefix) Path(findings, $"{path}.replacePrefixMatch", prefix);
-        findings.Require(rule.Matches.All(match => match.Path?.Type is null or HttpPathMatchType.PathPrefix), path, "replaces a prefix, so that all matches must be of type PathPrefix");
+        findings.Require(rule.Matches.All(match => match.Path?.Type is null or HttpPathMatchType.PathPrefix), path, "replaces a prefix, so all matches must be of type PathPrefix");
     }
 
     static void Headers(Findings findings, string path, HttpHeaderModifier change)
@@ -157,17 +157,17 @@ static class HttpRouteValidation
     static void Changeable(Findings findings, string path, string name)
     {
         Token(findings, path, name);
-        findings.Require(!OfTheConnection.Contains(name), path, $"{name} is what the ingress frames and routes messages by; a host is changed by a filter of type URLRewrite");
+        findings.Require(!OfTheConnection.Contains(name), path, $"{name} is used for framing and routing, and can't be modified; change the host with a URLRewrite filter");
     }
 
     static void Header(Findings findings, string path, HttpHeader header)
     {
         Changeable(findings, $"{path}.name", header.Name);
-        findings.Require(header.Value.All(each => each is >= ' ' and <= '~' or '\t'), $"{path}.value", "must be of printable ASCII characters");
+        findings.Require(header.Value.All(each => each is >= ' ' and <= '~' or '\t'), $"{path}.value", "must be printable ASCII");
     }
 
     static void Token(Findings findings, string path, string name) =>
-        findings.Require(name.Length > 0 && !name.AsSpan().ContainsAnyExcept(TokenCharacters), path, $"\"{name}\" is no header's name");
+        findings.Require(name.Length > 0 && !name.AsSpan().ContainsAnyExcept(TokenCharacters), path, $"invalid header name \"{name}\"");
 
     static void Path(Findings findings, string path, string value)
     {

@@ -12,14 +12,14 @@ static class IssuerValidation
     {
         if (spec.Acme is not { } acme)
         {
-            findings.Add("spec.acme", "is required: certificates come by ACME");
+            findings.Add("spec.acme", "is required: only ACME issuers are supported");
             return;
         }
 
         findings.Require(Uri.TryCreate(acme.Server, UriKind.Absolute, out var server) && server.Scheme == Uri.UriSchemeHttps, "spec.acme.server",
-            $"\"{acme.Server}\" must be the https address of the authority's directory, such as https://acme-v02.api.letsencrypt.org/directory");
+            $"\"{acme.Server}\" must be the https URL of an ACME directory, such as https://acme-v02.api.letsencrypt.org/directory");
         Names.Subdomain(findings, "spec.acme.privateKeySecretRef.name", acme.PrivateKeySecretRef.Name);
-        findings.Require(acme.Email is null || (acme.Email.Contains('@') && !acme.Email.Any(char.IsWhiteSpace)), "spec.acme.email", $"\"{acme.Email}\" is no address of mail");
+        findings.Require(acme.Email is null || (acme.Email.Contains('@') && !acme.Email.Any(char.IsWhiteSpace)), "spec.acme.email", $"invalid email address \"{acme.Email}\"");
         findings.Require(acme.CaBundle is null || HoldsCertificates(acme.CaBundle), "spec.acme.caBundle", "must be certificates in PEM, as base64");
         if (acme.ExternalAccountBinding is { } binding)
         {
@@ -30,7 +30,7 @@ static class IssuerValidation
         }
 
         for (var i = 0; i < acme.Solvers.Count; i++)
-            findings.Require(acme.Solvers[i].Http01?.Ingress is not null, $"spec.acme.solvers[{i}]", "must be http01: {ingress: {}}, which may be left out as a whole; there is no other way");
+            findings.Require(acme.Solvers[i].Http01?.Ingress is not null, $"spec.acme.solvers[{i}]", "must be http01: {ingress: {}}, or omitted; other solvers are not supported");
     }
 
     static bool HoldsCertificates(string bundle)

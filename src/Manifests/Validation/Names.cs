@@ -21,7 +21,7 @@ static partial class Names
             $"\"{name}\" must have at most {MaxSubdomain} characters, none of them / or %, and must not be . or ..");
 
     public static void Port(Findings findings, string path, int port) =>
-        findings.Require(port is >= 1 and <= 65535, path, $"{port} is no port; ports go from 1 to 65535");
+        findings.Require(port is >= 1 and <= 65535, path, $"invalid port {port}; use 1 to 65535");
 
     public static void PortName(Findings findings, string path, string name) =>
         findings.Require(name.Length is > 0 and <= 15 && LabelText().IsMatch(name) && name.Any(char.IsAsciiLetter), path,
@@ -33,7 +33,7 @@ static partial class Names
         {
             LabelName(findings, $"{path}.{name}", name);
             findings.Require(value.Length == 0 || (value.Length <= MaxLabel && ValueText().IsMatch(value)), $"{path}.{name}",
-                $"\"{value}\" is no label value: at most {MaxLabel} letters, digits, -, _ and ., starting and ending with a letter or digit");
+                $"invalid label value \"{value}\": at most {MaxLabel} letters, digits, -, _ and ., starting and ending with a letter or digit");
         }
     }
 
@@ -43,7 +43,7 @@ static partial class Names
         var prefix = slash < 0 ? null : name[..slash];
         var rest = name[(slash + 1)..];
         findings.Require(rest.Length is > 0 and <= MaxLabel && ValueText().IsMatch(rest) && (prefix is null || SubdomainText().IsMatch(prefix)), path,
-            $"\"{name}\" is no label name: at most {MaxLabel} letters, digits, -, _ and ., starting and ending with a letter or digit, with an optional domain and / in front");
+            $"invalid label name \"{name}\": at most {MaxLabel} letters, digits, -, _ and ., starting and ending with a letter or digit, with an optional domain prefix and /");
     }
 
     [GeneratedRegex("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$", RegexOptions.CultureInvariant)]

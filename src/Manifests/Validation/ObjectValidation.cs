@@ -112,7 +112,7 @@ static class ObjectValidation
         else if (resource is Service or Namespace) Names.Label(findings, "metadata.name", metadata.Name);
         else if (HasFreeName(resource)) Names.PathSegment(findings, "metadata.name", metadata.Name);
         else Names.Subdomain(findings, "metadata.name", metadata.Name);
-        if (!namespaced) findings.Require(metadata.Namespace is null, "metadata.namespace", $"a {resource.Kind} is in no namespace; leave it out");
+        if (!namespaced) findings.Require(metadata.Namespace is null, "metadata.namespace", $"a {resource.Kind} is cluster-scoped; omit the namespace");
         else if (metadata.Namespace is { } name) Names.Label(findings, "metadata.namespace", name);
         Names.Labels(findings, "metadata.labels", metadata.Labels);
         findings.Require(metadata.OwnerReferences.Count(owner => owner.Controller == true) <= 1, "metadata.ownerReferences", "only one reference can have controller set to true");

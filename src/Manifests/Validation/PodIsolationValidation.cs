@@ -76,7 +76,7 @@ static partial class PodIsolationValidation
             // Kubernetes rejects a parameter of a namespace that the pod shares with the node, and leaves others to the
             // node.
             var message =
-                $"\"{sysctl.Name}\" is no parameter of the pod's own namespaces; those are "
+                $"\"{sysctl.Name}\" is not a namespaced sysctl; those are "
                 + "net.* (without hostNetwork), kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*";
             if (sysctl.IsNamespaced(new PodSpec()))
                 findings.Require(sysctl.IsNamespaced(spec), at, message);

@@ -10,7 +10,7 @@ static class PodUsersValidation
 
     public static void Check(Findings findings, string path, PodSpec spec)
     {
-        findings.Require(!spec.HostNetwork && !spec.HostPid, $"{path}.hostUsers", "false does not go with hostNetwork or hostPID: what is the node's is not for the pod's own users");
+        findings.Require(!spec.HostNetwork && !spec.HostPid, $"{path}.hostUsers", "false can't be combined with hostNetwork or hostPID");
         if (spec.SecurityContext is { } context)
         {
             Number(findings, $"{path}.securityContext.runAsUser", context.RunAsUser);
@@ -27,5 +27,5 @@ static class PodUsersValidation
     }
 
     static void Number(Findings findings, string path, long? id) =>
-        findings.Require(id is null or <= Highest, path, $"must be at most {Highest}: with hostUsers: false a pod has so many users of its own");
+        findings.Require(id is null or <= Highest, path, $"must be at most {Highest}, the size of a pod's user namespace with hostUsers: false");
 }

@@ -28,7 +28,7 @@ static class PodValidation
         Security(findings, $"{path}.securityContext", spec);
         if (spec.HostUsers == false) PodUsersValidation.Check(findings, path, spec);
         for (var i = 0; i < spec.HostAliases.Count; i++)
-            findings.Require(System.Net.IPAddress.TryParse(spec.HostAliases[i].Ip, out _), $"{path}.hostAliases[{i}].ip", $"\"{spec.HostAliases[i].Ip}\" is no address");
+            findings.Require(System.Net.IPAddress.TryParse(spec.HostAliases[i].Ip, out _), $"{path}.hostAliases[{i}].ip", $"invalid IP address \"{spec.HostAliases[i].Ip}\"");
         for (var i = 0; i < spec.Volumes.Count; i++) VolumeValidation.Volume(findings, $"{path}.volumes[{i}]", spec.Volumes[i]);
         findings.Unique(spec.Volumes, volume => volume.Name, i => $"{path}.volumes[{i}].name");
 
@@ -49,10 +49,10 @@ static class PodValidation
         for (var i = 0; i < init; i++)
         {
             var one = spec.InitContainers[i];
-            findings.Require(one.RestartPolicy is null or RestartPolicy.Always, $"{PathOf(i)}.restartPolicy", "an init container has Always, which makes it a sidecar, or none");
+            findings.Require(one.RestartPolicy is null or RestartPolicy.Always, $"{PathOf(i)}.restartPolicy", "must be Always, which makes an init container a sidecar, or be omitted");
             findings.Require(
                 one.IsSidecar() || (one.LivenessProbe is null && one.ReadinessProbe is null && one.StartupProbe is null && one.Lifecycle is null),
-                PathOf(i), "an init container runs to its end and has no probes and no lifecycle; restartPolicy: Always makes it a sidecar, which may");
+                PathOf(i), "an init container can't have probes or lifecycle hooks, unless restartPolicy: Always makes it a sidecar");
         }
     }
 
@@ -138,7 +138,7 @@ static class PodValidation
     static void Security(Findings findings, string path, PodSpec spec)
     {
         if (spec.SecurityContext is not { } context) return;
-        findings.Require(context.FsGroup is null or (>= 0 and <= int.MaxValue), $"{path}.fsGroup", "must be a group's number");
+        findings.Require(context.FsGroup is null or (>= 0 and <= int.MaxValue), $"{path}.fsGroup", "must be a numeric group ID");
         Seccomp(findings, $"{path}.seccompProfile", context.SeccompProfile);
         PodIsolationValidation.Sysctls(findings, path, spec, context.Sysctls);
         findings.Unique(context.Sysctls, sysctl => sysctl.Name, i => $"{path}.sysctls[{i}].name");

@@ -28,15 +28,15 @@ static class PolicyValidation
         for (var i = 0; i < peers.Count; i++)
         {
             var (peer, at) = (peers[i], $"{path}[{i}]");
-            findings.Require(peer.IpBlock is not null || peer.PodSelector is not null || peer.NamespaceSelector is not null, at, "needs podSelector, namespaceSelector or ipBlock; leave the whole list out to mean everyone");
+            findings.Require(peer.IpBlock is not null || peer.PodSelector is not null || peer.NamespaceSelector is not null, at, "needs podSelector, namespaceSelector or ipBlock; omit the list to match all peers");
             if (peer.IpBlock is not { } block) continue;
-            findings.Require(peer.PodSelector is null && peer.NamespaceSelector is null, $"{at}.ipBlock", "can't stand beside a selector; make it an element of its own");
+            findings.Require(peer.PodSelector is null && peer.NamespaceSelector is null, $"{at}.ipBlock", "can't be combined with a selector; use a separate list item");
             var whole = AddressRanges.Read(findings, $"{at}.ipBlock.cidr", block.Cidr);
             for (var j = 0; j < block.Except.Count; j++)
             {
                 var except = AddressRanges.Read(findings, $"{at}.ipBlock.except[{j}]", block.Except[j]);
                 if (whole is { } outer && except is { } inner)
-                    findings.Require(outer.Contains(inner.BaseAddress) && inner.PrefixLength > outer.PrefixLength, $"{at}.ipBlock.except[{j}]", $"{inner} is not a part of {outer}");
+                    findings.Require(outer.Contains(inner.BaseAddress) && inner.PrefixLength > outer.PrefixLength, $"{at}.ipBlock.except[{j}]", $"{inner} is not within {outer}");
             }
         }
     }

@@ -68,7 +68,7 @@ static class SchedulingValidation
         for (var i = 0; i < term.MatchExpressions.Count; i++) Requirement(findings, $"{path}.matchExpressions[{i}]", term.MatchExpressions[i]);
         for (var i = 0; i < term.MatchFields.Count; i++)
         {
-            findings.Require(term.MatchFields[i].Key == NodeSelectorTerm.NameField, $"{path}.matchFields[{i}].key", $"only {NodeSelectorTerm.NameField} can be chosen by");
+            findings.Require(term.MatchFields[i].Key == NodeSelectorTerm.NameField, $"{path}.matchFields[{i}].key", $"only {NodeSelectorTerm.NameField} is supported as a field selector");
             Requirement(findings, $"{path}.matchFields[{i}]", term.MatchFields[i]);
         }
     }
@@ -78,7 +78,7 @@ static class SchedulingValidation
         var message = requirement.Operator switch
         {
             NodeSelectorOperator.In or NodeSelectorOperator.NotIn => requirement.Values.Count > 0 ? null : "needs at least one value",
-            NodeSelectorOperator.Exists or NodeSelectorOperator.DoesNotExist => requirement.Values.Count == 0 ? null : $"must be left out with {requirement.Operator}",
+            NodeSelectorOperator.Exists or NodeSelectorOperator.DoesNotExist => requirement.Values.Count == 0 ? null : $"must be omitted with {requirement.Operator}",
             NodeSelectorOperator.Gt or NodeSelectorOperator.Lt => requirement.Values is [var only] && long.TryParse(only, out _) ? null : "needs exactly one whole number",
         };
         if (message is not null) findings.Add($"{path}.values", message);
@@ -109,7 +109,7 @@ static class SchedulingValidation
 
         void Keys(string at, IReadOnlyList<string> keys)
         {
-            findings.Require(keys.Count == 0 || term.LabelSelector is not null, at, "goes only with a labelSelector");
+            findings.Require(keys.Count == 0 || term.LabelSelector is not null, at, "requires a labelSelector");
             for (var i = 0; i < keys.Count; i++) Names.LabelName(findings, $"{at}[{i}]", keys[i]);
         }
     }
@@ -118,7 +118,7 @@ static class SchedulingValidation
     {
         findings.Require(constraint.MaxSkew > 0, $"{path}.maxSkew", "must be more than 0");
         Topology(findings, $"{path}.topologyKey", constraint.TopologyKey);
-        findings.Require(constraint.MatchLabelKeys.Count == 0 || constraint.LabelSelector is not null, $"{path}.matchLabelKeys", "goes only with a labelSelector");
+        findings.Require(constraint.MatchLabelKeys.Count == 0 || constraint.LabelSelector is not null, $"{path}.matchLabelKeys", "requires a labelSelector");
         for (var i = 0; i < constraint.MatchLabelKeys.Count; i++)
         {
             var key = constraint.MatchLabelKeys[i];
@@ -128,7 +128,7 @@ static class SchedulingValidation
 
         if (constraint.MinDomains is not { } least) return;
         findings.Require(least > 0, $"{path}.minDomains", "must be more than 0");
-        findings.Require(constraint.WhenUnsatisfiable == UnsatisfiableAction.DoNotSchedule, $"{path}.minDomains", "goes only with whenUnsatisfiable: DoNotSchedule");
+        findings.Require(constraint.WhenUnsatisfiable == UnsatisfiableAction.DoNotSchedule, $"{path}.minDomains", "requires whenUnsatisfiable: DoNotSchedule");
     }
 
     static void Topology(Findings findings, string path, string key)
@@ -138,7 +138,7 @@ static class SchedulingValidation
     }
 
     static void Weight(Findings findings, string path, int weight) =>
-        findings.Require(weight is >= 1 and <= MaxWeight, path, $"{weight} is no weight; weights go from 1 to {MaxWeight}");
+        findings.Require(weight is >= 1 and <= MaxWeight, path, $"invalid weight {weight}; use 1 to {MaxWeight}");
 
     static void Count(Findings findings, string path, IntOrString? count)
     {
@@ -162,7 +162,7 @@ static class SchedulingValidation
         findings.Require(item.Type != LimitType.PersistentVolumeClaim || boundsStorage, path,
             "needs min or max storage");
         if (item.Type != LimitType.Pod) return;
-        findings.Require(item.Default.Count == 0, $"{path}.default", "goes only with type: Container");
-        findings.Require(item.DefaultRequest.Count == 0, $"{path}.defaultRequest", "goes only with type: Container");
+        findings.Require(item.Default.Count == 0, $"{path}.default", "requires type: Container");
+        findings.Require(item.DefaultRequest.Count == 0, $"{path}.defaultRequest", "requires type: Container");
     }
 }

@@ -83,12 +83,12 @@ static class ServiceValidation
     {
         var (addresses, families) = (spec.ClusterIps, spec.IpFamilies);
         findings.Require(addresses.Count <= 1 || (addresses.Count == 2 && IpFamilies.Of(addresses[0]) != IpFamilies.Of(addresses[1]) && !addresses.Contains(ServiceSpec.NoAddress)), "spec.clusterIPs", "has at most one address of each family, or None alone");
-        if (addresses.Count > 0 && spec.ClusterIp is { } first) findings.Require(first == addresses[0], "spec.clusterIPs[0]", $"is {addresses[0]}, but spec.clusterIP is {first}; say the same, or leave one out");
+        if (addresses.Count > 0 && spec.ClusterIp is { } first) findings.Require(first == addresses[0], "spec.clusterIPs[0]", $"is {addresses[0]}, but spec.clusterIP is {first}; make them equal, or omit one");
         findings.Require(families.Count <= 1 || (families.Count == 2 && families[0] != families[1]), "spec.ipFamilies", "has IPv4 and IPv6 at most once each");
         for (var i = 0; i < Math.Min(addresses.Count, families.Count); i++)
-            findings.Require(addresses[i] == ServiceSpec.NoAddress || IpFamilies.Of(addresses[i]) == families[i], $"spec.clusterIPs[{i}]", $"{addresses[i]} is not of {families[i]}, as spec.ipFamilies[{i}] says");
+            findings.Require(addresses[i] == ServiceSpec.NoAddress || IpFamilies.Of(addresses[i]) == families[i], $"spec.clusterIPs[{i}]", $"{addresses[i]} does not match {families[i]} in spec.ipFamilies[{i}]");
         if (addresses.Count == 0 && families.Count > 0 && spec.HasAddress)
-            findings.Require(IpFamilies.Of(spec.ClusterIp!) == families[0], "spec.clusterIP", $"{spec.ClusterIp} is not of {families[0]}, as spec.ipFamilies[0] says"); // it has one
+            findings.Require(IpFamilies.Of(spec.ClusterIp!) == families[0], "spec.clusterIP", $"{spec.ClusterIp} does not match {families[0]} in spec.ipFamilies[0]"); // it has one
     }
 
     static void Address(Findings findings, ServiceSpec spec, string path, string address)
@@ -106,7 +106,7 @@ static class ServiceValidation
         }
 
         var inside = parsed is not null && parsed.ToString() == address && ServiceNetwork.Range.Contains(parsed) && !parsed.Equals(ServiceNetwork.Range.BaseAddress);
-        findings.Require(inside, path, $"\"{address}\" must be None or an address in {ServiceNetwork.Range}; leave it out to be given one");
+        findings.Require(inside, path, $"\"{address}\" must be None or an address in {ServiceNetwork.Range}; omit it to have one allocated");
     }
 
     static readonly AddressSpan ServiceAddresses = AddressSpan.Parse(ServiceNetwork.Range.ToString())!.Value; // a range
@@ -117,8 +117,8 @@ static class ServiceValidation
         for (var i = 0; i < spec.Addresses.Count; i++)
         {
             var (text, path) = (spec.Addresses[i], $"spec.addresses[{i}]");
-            if (AddressSpan.Parse(text) is not { } span) findings.Add(path, $"\"{text}\" is no range of addresses; write 192.168.1.240-192.168.1.250, 192.168.1.240/28 or 2001:db8::/120");
-            else findings.Require(!span.Overlaps(ServiceAddresses), path, $"{text} has addresses of {ServiceNetwork.Range}, which services have inside the cluster; take some of the nodes' own link");
+            if (AddressSpan.Parse(text) is not { } span) findings.Add(path, $"invalid address range \"{text}\"; use 192.168.1.240-192.168.1.250, 192.168.1.240/28 or 2001:db8::/120");
+            else findings.Require(!span.Overlaps(ServiceAddresses), path, $"{text} overlaps the service CIDR {ServiceNetwork.Range}; use addresses of the nodes' subnet");
         }
     }
 

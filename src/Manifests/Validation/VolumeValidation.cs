@@ -47,7 +47,7 @@ static class VolumeValidation
     public static void Claim(Findings findings, string path, PersistentVolumeClaimSpec spec)
     {
         findings.Require(spec.AccessModes.Count > 0, $"{path}.accessModes", "needs one, such as ReadWriteOnce");
-        findings.Require(spec.Resources.Requests.TryGetValue(ResourceNames.Storage, out var amount) && amount.Value > 0, $"{path}.resources.requests.storage", "says how much, such as 1Gi");
+        findings.Require(spec.Resources.Requests.TryGetValue(ResourceNames.Storage, out var amount) && amount.Value > 0, $"{path}.resources.requests.storage", "is required, such as 1Gi");
         ExternalVolumeValidation.Claim(findings, path, spec);
         if (spec.VolumeName is { } name) Names.Subdomain(findings, $"{path}.volumeName", name);
     }
@@ -56,7 +56,7 @@ static class VolumeValidation
     {
         var spec = volume.Spec;
         findings.Require(spec.AccessModes.Count > 0, "spec.accessModes", "needs one, such as ReadWriteOnce");
-        findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "says how much, such as 1Gi");
+        findings.Require(spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Value > 0, "spec.capacity.storage", "is required, such as 1Gi");
         var sources = ExternalVolumeValidation.CountSources(spec)
             + new object?[] { spec.Local, spec.HostPath }.Count(each => each is not null);
         findings.Require(sources <= 1, "spec", "has more than one source; keep one");
@@ -67,7 +67,7 @@ static class VolumeValidation
         if (spec.Local is { Path: var directory })
         {
             findings.Require(!PersistentVolume.IsProvisioned(volume.Name), "metadata.name",
-                $"begins with {PersistentVolume.ProvisionedPrefix}, as only those do that the cluster makes; take another name");
+                $"begins with {PersistentVolume.ProvisionedPrefix}, which is reserved for provisioned volumes; use another name");
             findings.Require(directory.StartsWith('/') && !directory.Split('/').Contains(".."), "spec.local.path",
                 "must be an absolute path, without ..");
             findings.Require(spec.NodeAffinity?.Required is not null, "spec.nodeAffinity", $"is required: {OneNode}");
@@ -125,7 +125,7 @@ static class VolumeValidation
             findings.Require(IsInside(files[i].Path), $"{path}.items[{i}].path", "must be a path inside the volume, without ..");
             PodActionValidation.OneOf(findings, $"{path}.items[{i}]", ("fieldRef", files[i].FieldRef), ("resourceFieldRef", files[i].ResourceFieldRef));
             EnvironmentValidation.Field(findings, $"{path}.items[{i}]", files[i].FieldRef, files[i].ResourceFieldRef);
-            findings.Require(files[i].ResourceFieldRef is null || files[i].ResourceFieldRef!.ContainerName is not null, $"{path}.items[{i}].resourceFieldRef.containerName", "a file has to name the container"); // not null just before
+            findings.Require(files[i].ResourceFieldRef is null || files[i].ResourceFieldRef!.ContainerName is not null, $"{path}.items[{i}].resourceFieldRef.containerName", "is required in a volume"); // not null just before
             if (files[i].Mode is { } mode) Mode(findings, $"{path}.items[{i}].mode", mode);
         }
 

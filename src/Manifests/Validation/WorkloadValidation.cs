@@ -13,9 +13,9 @@ static class WorkloadValidation
         Template(findings, spec.Replicas, spec.Selector, spec.Template);
         findings.Require(spec.MinReadySeconds >= 0, "spec.minReadySeconds", "must not be negative");
         findings.Require(spec.RevisionHistoryLimit is null or >= 0, "spec.revisionHistoryLimit", "must not be negative");
-        findings.Require(spec.ProgressDeadlineSeconds is null || spec.ProgressDeadlineSeconds > spec.MinReadySeconds, "spec.progressDeadlineSeconds", "must be more than minReadySeconds, else no rollout could be in time");
+        findings.Require(spec.ProgressDeadlineSeconds is null || spec.ProgressDeadlineSeconds > spec.MinReadySeconds, "spec.progressDeadlineSeconds", "must be more than minReadySeconds");
         var rolling = spec.Strategy.RollingUpdate;
-        if (spec.Strategy.Type == DeploymentStrategyType.Recreate) findings.Require(rolling is null, "spec.strategy.rollingUpdate", "means nothing when the type is Recreate; leave it out");
+        if (spec.Strategy.Type == DeploymentStrategyType.Recreate) findings.Require(rolling is null, "spec.strategy.rollingUpdate", "is not allowed when the type is Recreate");
         Count(findings, "spec.strategy.rollingUpdate.maxSurge", rolling?.MaxSurge);
         Count(findings, "spec.strategy.rollingUpdate.maxUnavailable", rolling?.MaxUnavailable);
         if (rolling is { MaxSurge: { } surge, MaxUnavailable: { } unavailable } && surge.CountOf(100, roundUp: true) == 0 && unavailable.CountOf(100, roundUp: true) == 0)
@@ -49,7 +49,7 @@ static class WorkloadValidation
         Kept(findings, spec.MinReadySeconds, spec.RevisionHistoryLimit);
         if (name.Length > 0) Names.Label(findings, "metadata.name", name); // it becomes a host name
         if (spec.ServiceName is { Length: > 0 } service) Names.Label(findings, "spec.serviceName", service);
-        findings.Require(!spec.Template.Spec.HostPid, "spec.template.spec.hostPID", "a StatefulSet's pod could run twice with it, as its other processes would outlive the first; leave it out, or take a DaemonSet or a Deployment");
+        findings.Require(!spec.Template.Spec.HostPid, "spec.template.spec.hostPID", "could make a StatefulSet's pod run twice, as its other processes would outlive the first; omit it, or use a DaemonSet or a Deployment");
         findings.Require(spec.Ordinals is null or { Start: >= 0 }, "spec.ordinals.start", "must not be negative");
         Strategy(findings, spec.UpdateStrategy.Type, spec.UpdateStrategy.RollingUpdate);
         findings.Require(spec.UpdateStrategy.RollingUpdate is null or { Partition: >= 0 }, "spec.updateStrategy.rollingUpdate.partition", "must not be negative");
@@ -67,7 +67,7 @@ static class WorkloadValidation
         if (rolling is null) return;
         var (surge, unavailable) = (rolling.MaxSurge?.CountOf(100, roundUp: true) ?? 0, rolling.MaxUnavailable?.CountOf(100, roundUp: true) ?? 1);
         if (surge == 0 && unavailable == 0) findings.Add("spec.updateStrategy.rollingUpdate.maxUnavailable", "must not be 0 when maxSurge is 0: no pod could ever be replaced");
-        if (surge > 0 && unavailable > 0) findings.Add("spec.updateStrategy.rollingUpdate.maxSurge", "goes only with maxUnavailable: 0");
+        if (surge > 0 && unavailable > 0) findings.Add("spec.updateStrategy.rollingUpdate.maxSurge", "requires maxUnavailable: 0");
     }
 
     static void Kept(Findings findings, int minReadySeconds, int? history)
@@ -78,7 +78,7 @@ static class WorkloadValidation
 
     static void Strategy(Findings findings, UpdateStrategyType type, object? rolling)
     {
-        if (type == UpdateStrategyType.OnDelete) findings.Require(rolling is null, "spec.updateStrategy.rollingUpdate", "means nothing when the type is OnDelete; leave it out");
+        if (type == UpdateStrategyType.OnDelete) findings.Require(rolling is null, "spec.updateStrategy.rollingUpdate", "is not allowed when the type is OnDelete");
     }
 
     static void Template(Findings findings, int? replicas, LabelSelector selector, PodTemplate template)
@@ -86,8 +86,8 @@ static class WorkloadValidation
         findings.Require(replicas is null or >= 0, "spec.replicas", "must not be negative");
         Names.Labels(findings, "spec.template.metadata.labels", template.Metadata.Labels);
         Selector(findings, "spec.selector", selector);
-        if (selector.IsEmpty) findings.Add("spec.selector", "must choose the template's labels, for example matchLabels: {app: web}");
-        else if (!selector.Matches(template.Metadata.Labels)) findings.Add("spec.selector", "does not match spec.template.metadata.labels, so that the pods would not be found again");
+        if (selector.IsEmpty) findings.Add("spec.selector", "must select the template's labels, for example matchLabels: {app: web}");
+        else if (!selector.Matches(template.Metadata.Labels)) findings.Add("spec.selector", "does not match spec.template.metadata.labels");
         PodValidation.Annotations(findings, "spec.template.metadata", template.Metadata);
         RolloutValidation.Misplaced(findings, "spec.template.metadata", template.Metadata);
         PodValidation.Spec(findings, "spec.template.spec", template.Spec);

@@ -8,7 +8,7 @@ namespace Orchestrator.Model.History;
 public sealed record PointInTime(long? Revision, DateTimeOffset? Time)
 {
     /// <summary>The forms that <see cref="TryParse"/> takes, for help and error texts.</summary>
-    public const string Forms = "a revision (1234), so long ago (90s, 10m, 1h30m, 2d), a time of day (14:05) or a date and time (2026-03-01T14:05)";
+    public const string Forms = "a revision (1234), an age (90s, 10m, 1h30m, 2d), a time of day (14:05) or a date and time (2026-03-01T14:05)";
 
     static readonly string[] TimesOfDay = ["H:mm", "H:mm:ss"];
     static readonly string[] Dates = ["yyyy-MM-dd", "yyyy-MM-ddTH:mm", "yyyy-MM-ddTH:mm:ss", "yyyy-MM-dd H:mm", "yyyy-MM-dd H:mm:ss"];

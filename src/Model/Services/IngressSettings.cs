@@ -38,15 +38,15 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
             if (!key.StartsWith(Prefix, StringComparison.Ordinal)) continue;
             settings = key switch
             {
-                AffinityKey => value == Cookie ? settings with { KeepsPod = true } : Wrong($"is \"{value}\", but only {Cookie} is known"),
+                AffinityKey => value == Cookie ? settings with { KeepsPod = true } : Wrong($"is \"{value}\", but only {Cookie} is supported"),
                 BodyLimitKey => Quantity.TryParse(value, out var bytes) && bytes.Value is >= 1 and <= long.MaxValue ? settings with { BodyLimit = (long)bytes.Value } : Wrong($"is \"{value}\", but must be a number of bytes, such as 10Mi"),
-                RateLimitKey => Whole(value, MostRequests) is { } rate ? settings with { RateLimit = rate } : Wrong($"is \"{value}\", but must be a number of requests a second between 1 and {MostRequests}"),
+                RateLimitKey => Whole(value, MostRequests) is { } rate ? settings with { RateLimit = rate } : Wrong($"is \"{value}\", but must be requests per second between 1 and {MostRequests}"),
                 TimeoutKey => Whole(value, MostSeconds) is { } seconds ? settings with { TimeoutSeconds = seconds } : Wrong($"is \"{value}\", but must be a number of seconds between 1 and {MostSeconds}"),
-                ConcurrencyKey => Whole(value, MostRequests) is { } many ? settings with { ConcurrencyLimit = many } : Wrong($"is \"{value}\", but must be a number of requests at one time between 1 and {MostRequests}"),
+                ConcurrencyKey => Whole(value, MostRequests) is { } many ? settings with { ConcurrencyLimit = many } : Wrong($"is \"{value}\", but must be a number of concurrent requests between 1 and {MostRequests}"),
                 HealthKey => IsPath(value) ? settings with { HealthPath = value } : Wrong($"is \"{value}\", but must be a path, such as /healthz"),
                 TlsRedirectKey => value is "true" or "false" ? settings with { RedirectsToTls = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
                 CompressionKey => value is "true" or "false" ? settings with { Compresses = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
-                _ => Wrong($"is not known: there are {AffinityKey}, {BodyLimitKey}, {CompressionKey}, {ConcurrencyKey}, {HealthKey}, {RateLimitKey}, {TlsRedirectKey} and {TimeoutKey}"),
+                _ => Wrong($"is unknown; supported are {AffinityKey}, {BodyLimitKey}, {CompressionKey}, {ConcurrencyKey}, {HealthKey}, {RateLimitKey}, {TlsRedirectKey} and {TimeoutKey}"),
             };
 
             IngressSettings Wrong(string what)

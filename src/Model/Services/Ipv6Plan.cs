@@ -21,7 +21,7 @@ public sealed record Ipv6Plan
     /// <param name="pods">The range of all pods' IPv4 addresses.</param>
     public Ipv6Plan(IPNetwork prefix, IPNetwork pods)
     {
-        if (!IsPrefix(prefix)) throw new ArgumentException($"{prefix} is no IPv6 prefix of length {PrefixLength}", nameof(prefix));
+        if (!IsPrefix(prefix)) throw new ArgumentException($"{prefix} is not an IPv6 prefix of length {PrefixLength}", nameof(prefix));
         (Prefix, _pods) = (prefix, pods);
         Services = new IPNetwork(At(ServiceSubnet, 0), ServicePrefixLength);
     }

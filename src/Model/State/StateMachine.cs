@@ -61,13 +61,13 @@ public static class StateMachine
     static Fenced? FencedOff(ClusterState state, Fence? fence)
     {
         if (fence?.LeaderEpoch is { } epoch && epoch != state.LeaderEpoch)
-            return new Fenced($"written by the leader of epoch {epoch}, but {state.Leader} leads since {state.LeaderEpoch}");
+            return new Fenced($"written by the leader of epoch {epoch}, but {state.Leader} is the leader since {state.LeaderEpoch}");
         if (fence?.Session is not { } session) return null;
         var node = state.Find<Node>(Node.KindName, "", session.Node);
         if (node is null) return new Fenced($"node {session.Node} is not part of the cluster");
         return node.Status.SessionEpoch == session.Epoch
             ? null
-            : new Fenced($"written in session {session.Epoch} of node {session.Node}, whose present session is {node.Status.SessionEpoch}");
+            : new Fenced($"written in session {session.Epoch} of node {session.Node}, whose current session is {node.Status.SessionEpoch}");
     }
 
     static Step Created(ClusterState state, Create create, Command command, Version version)
@@ -75,7 +75,7 @@ public static class StateMachine
         var resource = create.Resource;
         if (state.Find(resource.Key) is not null) return Step.Refuse(new AlreadyExists(resource.Key));
         if (resource.Namespace.Length > 0 && state.Find<Namespace>(Namespace.KindName, "", resource.Namespace) is { } home && home.IsBeingDeleted())
-            return Step.Refuse(new Conflict(resource.Key, 0, 0, $"namespace {resource.Namespace} is being deleted, and nothing new is taken into it"));
+            return Step.Refuse(new Conflict(resource.Key, 0, 0, $"namespace {resource.Namespace} is terminating and accepts no new objects"));
         if (resource is Service service && state.Claims.HeldByAnother(service) is { } holder) return Step.Refuse(Taken(resource.Key, holder));
         return Stored(state, resource with
         {
@@ -111,7 +111,7 @@ public static class StateMachine
     static bool SameOtherFields(Resource next, Resource stored) =>
         next is Unstructured || ReferenceEquals(next.OtherFields, stored.OtherFields) || ModelJson.Same(next.OtherFields, stored.OtherFields);
 
-    static Conflict Taken(ResourceKey key, ResourceKey holder) => new(key, 0, 0, $"its address or one of its ports of the nodes belongs to {holder} already");
+    static Conflict Taken(ResourceKey key, ResourceKey holder) => new(key, 0, 0, $"its cluster IP or one of its nodePorts is already allocated to {holder}");
 
     static Step StatusUpdated(ClusterState state, UpdateStatus update, Version version)
     {
@@ -142,9 +142,9 @@ public static class StateMachine
         var current = state.Find(expect.Key)?.Metadata.Revision() ?? 0;
         return current == expect.Revision ? Step.To(state) : Step.Refuse(new Conflict(expect.Key, expect.Revision, current, (expect.Revision, current) switch
         {
-            (0, _) => $"there is one already, of revision {current}",
-            (_, 0) => $"there is none, but revision {expect.Revision} was expected",
-            _ => $"it is of revision {current}, not {expect.Revision}",
+            (0, _) => $"it already exists, at revision {current}",
+            (_, 0) => $"it does not exist, but revision {expect.Revision} was expected",
+            _ => $"it is at revision {current}, not {expect.Revision}",
         }));
     }
 
@@ -154,9 +154,9 @@ public static class StateMachine
         var node = new ResourceKey(Node.KindName, "", bind.Node);
         if (state.Find(node) is null) return Step.Refuse(new NotFound(node));
         if (pod.Spec.NodeName is { } present)
-            return Step.Refuse(new Conflict(bind.Pod, 0, pod.Metadata.Revision(), $"it is bound to {present} already"));
+            return Step.Refuse(new Conflict(bind.Pod, 0, pod.Metadata.Revision(), $"it is already bound to {present}"));
         if (pod.IsBeingDeleted()) return Step.Refuse(new Conflict(bind.Pod, 0, pod.Metadata.Revision(), "it is being deleted"));
-        if (bind.Seen is { } seen && seen != pod.Metadata.Revision()) return Step.Refuse(new Conflict(bind.Pod, seen, pod.Metadata.Revision(), "it was changed meanwhile"));
+        if (bind.Seen is { } seen && seen != pod.Metadata.Revision()) return Step.Refuse(new Conflict(bind.Pod, seen, pod.Metadata.Revision(), "it was modified concurrently"));
         var scheduled = new Condition { Type = PodConditions.PodScheduled, Status = ConditionStatus.True, LastTransitionTime = command.Time };
         return Stored(state, pod with
         {
@@ -206,7 +206,7 @@ public static class StateMachine
         if (stored is null || (resource.Metadata.Uid is { } uid && uid != stored.Metadata.Uid)) return new NotFound(resource.Key);
         var seen = resource.Metadata.Revision();
         return seen != 0 && seen != stored.Metadata.Revision()
-            ? new Conflict(resource.Key, seen, stored.Metadata.Revision(), "it was changed meanwhile; read it again and repeat the change")
+            ? new Conflict(resource.Key, seen, stored.Metadata.Revision(), "it was modified concurrently; read it again and repeat the change")
             : null;
     }
 

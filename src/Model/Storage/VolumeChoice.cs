@@ -43,9 +43,9 @@ public static class VolumeChoice
     /// </summary>
     public static string? Refusal(ClusterState state, PersistentVolumeClaim claim, string name)
     {
-        if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"there is no volume {name}";
+        if (state.Find<PersistentVolume>(PersistentVolume.KindName, "", name) is not { } volume) return $"volume {name} not found";
         if (!IsSupported(volume))
-            return $"volume {name} is no hostPath, csi, nfs or iscsi volume, nor a local volume of one node";
+            return $"volume {name} is not a hostPath, csi, nfs or iscsi volume, nor a local volume of one node";
         if (volume.IsBoundTo(claim)) return null;
         if (claim.Spec.IsBlock() != volume.Spec.IsBlock()) return $"volume {name} has another volumeMode";
         if (!HasAttributesOf(volume, claim)) return $"volume {name} has another volumeAttributesClassName";
@@ -54,8 +54,8 @@ public static class VolumeChoice
             { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
             { } other when PhaseOf(state, volume) == VolumePhase.Bound => $"volume {name} is bound to {other.Namespace}/{other.Name}",
             _ when volume.IsBeingDeleted() || IsReclaimed(volume) => $"volume {name} is being deleted",
-            { } other when other.Namespace != claim.Namespace => $"volume {name} has files of namespace {other.Namespace}; take its claimRef away to hand them over",
-            _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim asks, or lacks one of its accessModes",
+            { } other when other.Namespace != claim.Namespace => $"volume {name} has data of namespace {other.Namespace}; remove its claimRef to release it",
+            _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim's request, or lacks one of its accessModes",
         };
     }
 

@@ -41,7 +41,7 @@ sealed class IntOrStringConverter : JsonConverter<IntOrString>
     {
         JsonTokenType.Number when reader.TryGetInt32(out var number) => new IntOrString(number),
         JsonTokenType.String => new IntOrString(reader.GetString()!), // a String token has a value
-        _ => throw new JsonException("expected a whole number or a text"),
+        _ => throw new JsonException("expected an integer or a string"),
     };
 
     public override void Write(Utf8JsonWriter writer, IntOrString value, JsonSerializerOptions options)

@@ -30,7 +30,7 @@ public static class LabelSelectorText
         {
             if (Requirement(part.Trim()) is not { } requirement)
             {
-                problem = $"\"{part.Trim()}\" is no label requirement; write name=value, name!=value, name in (a,b), name notin (a,b), name or !name";
+                problem = $"invalid label selector \"{part.Trim()}\"; use name=value, name!=value, name in (a,b), name notin (a,b), name or !name";
                 return false;
             }
 

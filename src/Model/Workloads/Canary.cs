@@ -48,11 +48,11 @@ public static class Canary
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))
         {
             if (part.Split(':', StringSplitOptions.TrimEntries) is not [[.. var share, '%'], var length] || !int.TryParse(share, NumberStyles.None, CultureInfo.InvariantCulture, out var percent) || percent is < 1 or > 99)
-                problem = $"\"{part}\" is no step; write steps such as 5%:1m, 25%:5m, 50%:hold with 1 to 99 percent";
+                problem = $"invalid step \"{part}\"; use steps such as 5%:1m, 25%:5m, 50%:hold with 1 to 99 percent";
             else if (length != Hold && LengthOf(length) is null)
                 problem = $"\"{length}\" in \"{part}\" is neither {Hold} nor a time such as 30s, 5m or 1h";
             else if (read.Count > 0 && read[^1].Percent >= percent)
-                problem = $"\"{part}\" gives the new revision no more than the step before it";
+                problem = $"\"{part}\" must have a higher percentage than the previous step";
             else
                 read.Add(new CanaryStep(percent, LengthOf(length)));
             if (problem.Length > 0) return false;

@@ -26,7 +26,7 @@ static class ContainerProcess
             : container.Command.Count > 0 ? []
             : image.Cmd ?? [];
         List<string> all = [.. entrypoint, .. arguments];
-        return all.Count > 0 ? all : throw new InvalidOperationException($"image {place.Image.Name} names no program, and the container gives no command");
+        return all.Count > 0 ? all : throw new InvalidOperationException($"no command: image {place.Image.Name} has no entrypoint, and the container sets no command");
     }
 
     /// <summary>All its variables, and those of them that $(NAME) can refer to.</summary>

@@ -29,7 +29,7 @@ static class ContainerUser
         if ((own?.RunAsNonRoot ?? pods?.RunAsNonRoot) == true && user.Uid == 0)
             throw new ContainerConfigException(
                 "runAsNonRoot is set, but the container would run as root: "
-                    + "name another user in runAsUser or in the image"
+                    + "set another user in runAsUser or in the image"
             );
         // A file may deny its group what it allows others. A process that could drop its own group by a set-gid program would then
         // count as one of the others, so the group stands among the supplementary ones as well (CVE-2022-36109).

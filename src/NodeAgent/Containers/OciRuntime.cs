@@ -20,7 +20,7 @@ sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>
     {
         var result = await ExternalProgram.RunAsync([program, "--root", Root, "shim", "--dir", podDirectory], ShimTimeout, cancel);
         if (result.ExitCode != 0)
-            throw new IOException($"the pod's shim can't be started: {program} ended with {result.ExitCode}: {result.Output}");
+            throw new IOException($"failed to start the pod's shim: {program} exited with {result.ExitCode}: {result.Output}");
     }
 
     /// <summary>Whether there is anything of a container in the runtime's own state.</summary>

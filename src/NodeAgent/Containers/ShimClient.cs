@@ -23,7 +23,7 @@ sealed class ShimClient(string podDirectory)
 
     /// <summary>Makes a container from its bundle; its program is not started. Hands back the pid of its first process.</summary>
     public async Task<int> CreateAsync(ShimRequest create, CancellationToken cancel) =>
-        (await CallAsync(create, cancel)).Pid ?? throw new ShimException($"the shim made {create.Id} but told no pid");
+        (await CallAsync(create, cancel)).Pid ?? throw new ShimException($"the shim created {create.Id} but returned no pid");
 
     public Task StartAsync(string id, CancellationToken cancel) => CallAsync(new ShimRequest("start") { Id = id }, cancel);
 
@@ -74,7 +74,7 @@ sealed class ShimClient(string podDirectory)
             killed = true;
         }
 
-        throw new ShimException($"the shim went away while {id} was being ended");
+        throw new ShimException($"the shim disconnected while stopping {id}");
     }
 
     /// <summary>Whether it can give a container a terminal: one of an older release, which outlives its agent, can't.</summary>
@@ -101,7 +101,7 @@ sealed class ShimClient(string podDirectory)
         {
             await SendAsync(stream, new ShimRequest("attach") { Id = id, Stdin = endsInput }, cancel);
             var answer = Read(await LineAsync(stream, cancel));
-            return answer.Ok ? new AttachedStreams(stream) : throw new ShimException(answer.Error ?? "the shim refuses to attach without a word");
+            return answer.Ok ? new AttachedStreams(stream) : throw new ShimException(answer.Error ?? "the shim rejected attach without a reason");
         }
         catch
         {
@@ -122,7 +122,7 @@ sealed class ShimClient(string podDirectory)
             line.Add(one[0]);
         }
 
-        throw new ShimException("the shim went away during attach");
+        throw new ShimException("the shim disconnected during attach");
     }
 
     /// <summary>Ends the shim. It refuses while a container runs.</summary>
@@ -143,7 +143,7 @@ sealed class ShimClient(string podDirectory)
             else if (answer.Exit is { } exit)
                 yield return [exit with { Status = ShimContainer.Stopped }];
             else if (!answer.Ok)
-                throw new ShimException(answer.Error ?? "the shim refuses to be watched");
+                throw new ShimException(answer.Error ?? "the shim rejected the watch");
         }
     }
 
@@ -173,17 +173,17 @@ sealed class ShimClient(string podDirectory)
             await using NetworkStream stream = new(socket);
             using StreamReader lines = new(stream);
             await SendAsync(stream, request, limit.Token);
-            var line = await lines.ReadLineAsync(limit.Token) ?? throw new ShimException($"the shim went away during {request.Op}");
+            var line = await lines.ReadLineAsync(limit.Token) ?? throw new ShimException($"the shim disconnected during {request.Op}");
             var answer = Read(line);
-            return answer.Ok ? answer : throw new ShimException(answer.Error ?? $"the shim refuses {request.Op} without a word");
+            return answer.Ok ? answer : throw new ShimException(answer.Error ?? $"the shim rejected {request.Op} without a reason");
         }
         catch (IOException e)
         {
-            throw new ShimException($"the shim went away during {request.Op}: {e.Message}", e);
+            throw new ShimException($"the shim disconnected during {request.Op}: {e.Message}", e);
         }
         catch (OperationCanceledException e) when (!cancel.IsCancellationRequested)
         {
-            throw new ShimException($"the shim did not answer {request.Op} in {AnswerTimeout.TotalSeconds} s", e);
+            throw new ShimException($"the shim did not respond to {request.Op} within {AnswerTimeout.TotalSeconds} s", e);
         }
     }
 
@@ -200,7 +200,7 @@ sealed class ShimClient(string podDirectory)
         catch (Exception e) when (e is SocketException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             socket.Dispose();
-            throw new ShimException($"no shim answers at {_socket}: {e.Message}", e);
+            throw new ShimException($"cannot connect to the shim at {_socket}: {e.Message}", e);
         }
     }
 
@@ -213,14 +213,14 @@ sealed class ShimClient(string podDirectory)
     static ShimAnswer Read(string line)
     {
         if (line.Length > LineBytes)
-            throw new ShimException("the shim's answer is too long");
+            throw new ShimException("the shim's response is too long");
         try
         {
             return JsonSerializer.Deserialize(line, ShimJson.Default.ShimAnswer) ?? throw new JsonException("null");
         }
         catch (JsonException e)
         {
-            throw new ShimException($"the shim's answer is not readable: {e.Message}", e);
+            throw new ShimException($"the shim's response is malformed: {e.Message}", e);
         }
     }
 }

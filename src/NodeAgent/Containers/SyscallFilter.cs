@@ -62,12 +62,12 @@ static class SyscallFilter
     static JsonObject OwnProfile(string? directory, string? name)
     {
         if (directory is null || name is null || !Directory.Exists(directory))
-            throw new IOException($"seccomp profile \"{name}\" is not there: this node has no directory {directory}");
+            throw new IOException($"seccomp profile \"{name}\" not found: this node has no directory {directory}");
         using RootedTree profiles = new(directory);
         var text = profiles.TryRead(name, LargestProfile) ?? throw new IOException($"seccomp profile \"{name}\" is not in {directory} on this node");
         try
         {
-            return JsonNode.Parse(text) as JsonObject ?? throw new IOException($"seccomp profile \"{name}\" is no JSON object");
+            return JsonNode.Parse(text) as JsonObject ?? throw new IOException($"seccomp profile \"{name}\" is not a JSON object");
         }
         catch (System.Text.Json.JsonException e)
         {

@@ -65,9 +65,9 @@ sealed partial class ImageGarbage(ImageStore images, Func<ImagesInUse> used, Fun
     [LoggerMessage(200, LogLevel.Information, "removed images that no pod uses: {Images}; the disk is {Percent} % full now")]
     private static partial void LogGone(ILogger log, string images, int percent);
 
-    [LoggerMessage(201, LogLevel.Warning, "the disk of the images is {Percent} % full, and no more image can be removed: all are in use, were used just now, or were imported")]
+    [LoggerMessage(201, LogLevel.Warning, "the image disk is {Percent} % full, and garbage collection found nothing to remove: all images are in use, recently used, or imported")]
     private static partial void LogFull(ILogger log, int percent);
 
-    [LoggerMessage(202, LogLevel.Error, "unused images can't be removed, which is tried again: {Problem}")]
+    [LoggerMessage(202, LogLevel.Error, "image garbage collection failed; will retry: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

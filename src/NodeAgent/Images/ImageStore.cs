@@ -107,7 +107,7 @@ public sealed partial class ImageStore : IDisposable
         }
     }
 
-    static ImageException Gone(ImageName name, Digest manifest) => new(ImageFault.NotFound, $"image {name} is gone from this node, or a part of it: {manifest}");
+    static ImageException Gone(ImageName name, Digest manifest) => new(ImageFault.NotFound, $"image {name} is missing or incomplete on this node: {manifest}");
 
     /// <summary>Takes in an OCI layout (directory or tar) or a docker archive. Hands back the names it set.</summary>
     /// <param name="path">The directory or tar file on this machine.</param>
@@ -151,7 +151,7 @@ public sealed partial class ImageStore : IDisposable
         {
             // The layers of a container that runs must never go: what can't be read can't be spared.
             if (used.Manifests.Where(manifest => !_blobs.Contains(manifest)).Select(manifest => (Digest?)manifest).FirstOrDefault() is { } lost)
-                throw new ImageException(ImageFault.NotFound, $"node {_node}: the manifest {lost} of a container is gone, so it is not known which layers it needs");
+                throw new ImageException(ImageFault.NotFound, $"node {_node}: the manifest {lost} of a container is missing, so its layers are unknown");
             var images = _names.All().Select(image => (Name: ImageName.Parse(image.Name), Manifest: Digest.Parse(image.ManifestDigest), image.Imported)).ToList();
             foreach (var (name, _, _) in images.Where(image => used.Contains(image.Name, image.Manifest))) _names.Touch(name, _time.GetUtcNow());
             var unused = images.Where(image => !image.Imported && !used.Contains(image.Name, image.Manifest) && _names.LastUsed(image.Name) < before).OrderBy(image => _names.LastUsed(image.Name)).ToList();

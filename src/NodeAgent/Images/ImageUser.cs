@@ -34,7 +34,7 @@ static class ImageUser
 
         var entry = passwd.Select(line => line.Split(':')).FirstOrDefault(fields => fields.Length >= 4 && Matches(fields, parts[0]));
         var uid = Id(parts[0]) ?? (entry is not null ? Id(entry[2]) : null) ?? throw Bad($"user \"{parts[0]}\" is not in its /etc/passwd");
-        var gid = parts.Length == 2 ? Group(parts[1], groups) : entry is not null ? Id(entry[3]) ?? throw Bad($"user \"{parts[0]}\" has a group that is no number") : 0;
+        var gid = parts.Length == 2 ? Group(parts[1], groups) : entry is not null ? Id(entry[3]) ?? throw Bad($"user \"{parts[0]}\" has a non-numeric group") : 0;
         // A group given by hand is the only one; else those the image's group file lists for the name.
         IReadOnlyList<uint> more = parts.Length == 2 || entry is null ? [] : Memberships(entry[0], gid, groups);
         return new ProcessUser(uid, gid, more);

@@ -51,7 +51,7 @@ sealed class LayerExtractor : IDisposable
             catch (SyscallException e) when (e.Errno is Errno.Enotdir or Errno.Eexist or Errno.Enoent or 36 or Errno.Eloop)
             {
                 // A file where a directory is needed, a loop of links, a name too long: the archive's fault, not the disk's.
-                throw Bad($"entry \"{entry.Path}\" can't be placed: {e.Message}", e);
+                throw Bad($"cannot extract entry \"{entry.Path}\": {e.Message}", e);
             }
         }
 
@@ -140,7 +140,7 @@ sealed class LayerExtractor : IDisposable
                 break;
             case TarKind.SymbolicLink:
                 if (entry.LinkTarget.Length == 0)
-                    throw Bad($"link \"{path}\" points nowhere");
+                    throw Bad($"link \"{path}\" has no target");
                 SyscallException.Check(Libc.SymlinkAt(entry.LinkTarget, parent, name), "symlinkat", path);
                 SetLinkOwner(parent, path, name, entry);
                 break;
@@ -184,7 +184,7 @@ sealed class LayerExtractor : IDisposable
             _ => Libc.SIfifo,
         };
         if (entry.Kind == TarKind.CharacterDevice && device == 0)
-            throw Bad($"device \"{path}\" is overlayfs's own mark for a removed file");
+            throw Bad($"device \"{path}\" is an overlayfs whiteout");
         SyscallException.Check(Libc.MknodAt(parent, name, type | (entry.Mode & 0x1B6), type == Libc.SIfifo ? 0 : device), "mknodat", path);
         SetLinkOwner(parent, path, name, entry);
     }
@@ -262,7 +262,7 @@ sealed class LayerExtractor : IDisposable
     {
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (parts.Contains(".."))
-            throw Bad($"\"{path}\" leaves its directory");
+            throw Bad($"\"{path}\" escapes its directory");
         return string.Join('/', parts.Where(part => part != "."));
     }
 

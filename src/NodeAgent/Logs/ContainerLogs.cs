@@ -21,7 +21,7 @@ sealed class ContainerLogs(PodPlaces places, TimeProvider time)
         if (instance < 0)
         {
             throw new FileNotFoundException(request.Previous
-                ? $"container {container} of pod {runner.Pod.Name} was not started before"
+                ? $"container {container} of pod {runner.Pod.Name} has no previous instance"
                 : $"container {container} of pod {runner.Pod.Name} has not been started: {AskedContainer.WhyNot(runner, container)}");
         }
 

@@ -90,7 +90,7 @@ sealed class AddressPool(string directory)
                     return address;
             }
 
-            throw new InvalidOperationException($"all {usable} pod addresses of {range} are taken");
+            throw new InvalidOperationException($"all {usable} pod addresses of {range} are allocated");
         }
     }
 

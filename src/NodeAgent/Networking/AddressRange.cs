@@ -73,7 +73,7 @@ public sealed record AddressRange
 
     /// <exception cref="FormatException">It is no range.</exception>
     public static AddressRange Parse(string text) =>
-        TryParse(text, out var range) ? range : throw new FormatException($"\"{text}\" is no range of addresses such as 10.244.1.0/24");
+        TryParse(text, out var range) ? range : throw new FormatException($"\"{text}\" is not a CIDR such as 10.244.1.0/24");
 
     /// <inheritdoc/>
     public override string ToString() => $"{First}/{PrefixLength}";

@@ -54,7 +54,7 @@ sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, str
         using NetlinkSocket socket = new();
         Links links = new(socket);
         if (links.IndexAt(nodeAddress) is not { } index)
-            throw new IOException($"no interface has this node's address {nodeAddress}, so that nobody could be told of those of services");
+            throw new IOException($"no interface has this node's address {nodeAddress}, so load balancer addresses can't be announced");
         foreach (var gone in _told.Keys.Where(address => !wanted.Contains(address)).ToList())
         {
             links.TakeAddress(index, gone);
@@ -75,12 +75,12 @@ sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, str
         }
     }
 
-    [LoggerMessage(190, LogLevel.Information, "answers for {Address} on the link")]
+    [LoggerMessage(190, LogLevel.Information, "announcing {Address} (ARP/NDP)")]
     private static partial void LogTaken(ILogger log, IPAddress address);
 
-    [LoggerMessage(191, LogLevel.Information, "no longer answers for {Address}")]
+    [LoggerMessage(191, LogLevel.Information, "stopped announcing {Address}")]
     private static partial void LogGone(ILogger log, IPAddress address);
 
-    [LoggerMessage(192, LogLevel.Error, "addresses of services can't be announced: {Problem}")]
+    [LoggerMessage(192, LogLevel.Error, "failed to announce load balancer addresses: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

@@ -22,6 +22,6 @@ static class Nft
     {
         string[] command = home.Path is null ? ["nft", .. arguments] : ["nsenter", $"--net={home.Path}", "nft", .. arguments];
         var result = await ExternalProgram.RunAsync(command, Timeout, cancel, input, ListBytes);
-        return result.ExitCode == 0 ? result.Output : throw new IOException($"nft refuses the rules: {result.Output}");
+        return result.ExitCode == 0 ? result.Output : throw new IOException($"nft rejected the rules: {result.Output}");
     }
 }

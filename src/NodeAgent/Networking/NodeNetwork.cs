@@ -65,7 +65,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         List<string> problems = [];
         if (network.Ipv6 is not null && !Ipv6.IsThere)
         {
-            problems.Add("this machine's kernel has no IPv6, so that its pods have IPv4 addresses alone");
+            problems.Add("this machine's kernel has no IPv6, so its pods have only IPv4 addresses");
             network = network with { Ipv6 = null };
         }
 
@@ -107,7 +107,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             }
             catch (IOException e)
             {
-                problems.Add($"pods of this node reach each other past its policies, by their links: {e.Message}");
+                problems.Add($"pods of this node can bypass network policies at layer 2: {e.Message}");
             }
 
             await Masquerade.SetAsync(home, network, bridgeName, cancel); // last, because it tells whether both stand

@@ -21,7 +21,7 @@ static class UserNamespace
         try
         {
             if (holder.StandardOutput.ReadLine() is null)
-                throw new IOException($"the pod's user namespace can't be made: {holder.StandardError.ReadToEnd().Trim()}");
+                throw new IOException($"failed to create the pod's user namespace: {holder.StandardError.ReadToEnd().Trim()}");
             var map = string.Create(CultureInfo.InvariantCulture, $"0 {firstUser} {PodUsers.Count}");
             File.WriteAllText($"/proc/{holder.Id}/uid_map", map);
             File.WriteAllText($"/proc/{holder.Id}/gid_map", map);

@@ -26,7 +26,7 @@ static class DiskUse
             string[] quiet = ["/bin/sh", "-c", "exec du --summarize --total --one-file-system \"$@\" 2>/dev/null", "du"];
             var result = await ExternalProgram.RunAsync([.. quiet, unit, "--", .. directories], Patience, cancel);
             var total = result.Output[(result.Output.LastIndexOf('\n') + 1)..].Split('\t')[0];
-            return long.TryParse(total, NumberStyles.None, CultureInfo.InvariantCulture, out var sum) ? sum : throw new IOException($"du ended with {result.ExitCode} and without a sum");
+            return long.TryParse(total, NumberStyles.None, CultureInfo.InvariantCulture, out var sum) ? sum : throw new IOException($"du exited with {result.ExitCode} and printed no total");
         }
         catch (TimeoutException e)
         {

@@ -140,6 +140,6 @@ sealed partial class DiskWatch(
             ],
         };
 
-    [LoggerMessage(184, LogLevel.Warning, "the disk can't be checked, and is tried again: {Problem}")]
+    [LoggerMessage(184, LogLevel.Warning, "failed to check the disk; will retry: {Problem}")]
     private static partial void LogFailed(ILogger log, string problem);
 }

@@ -24,7 +24,7 @@ public static class EvictionThresholds
     {
         var parts = text.Split('<', StringSplitOptions.TrimEntries);
         if (parts is not [var name, var least] || Names.All(each => each.Name != name))
-            throw new FormatException($"\"{text}\" is no threshold; write one of {string.Join(", ", Names.Select(each => each.Name))}, then < and an amount or a percentage, such as memory.available<100Mi");
+            throw new FormatException($"invalid threshold \"{text}\"; use one of {string.Join(", ", Names.Select(each => each.Name))}, then < and an amount or a percentage, such as memory.available<100Mi");
         var signal = Names.First(each => each.Name == name).Signal;
         if (least.EndsWith('%') && int.TryParse(least.AsSpan(0, least.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var percent) && percent <= 100)
             return new Threshold(signal, null, percent);

@@ -182,9 +182,9 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     [LoggerMessage(180, LogLevel.Warning, "pod {Namespace}/{Pod} is evicted: {Message}")]
     private static partial void LogEvicted(ILogger log, string @namespace, string pod, string message);
 
-    [LoggerMessage(182, LogLevel.Warning, "what pod {Namespace}/{Pod} has on the disk can't be measured: {Problem}")]
+    [LoggerMessage(182, LogLevel.Warning, "failed to measure the disk usage of pod {Namespace}/{Pod}: {Problem}")]
     private static partial void LogUnmeasured(ILogger log, string @namespace, string pod, string problem);
 
-    [LoggerMessage(181, LogLevel.Error, "what the machine has left can't be told, which is tried again: {Problem}")]
+    [LoggerMessage(181, LogLevel.Error, "failed to read the node's available resources; will retry: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

@@ -46,7 +46,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
             { TcpSocket: { } tcp } => TcpAsync(tcp, container, podAddress, limit),
             { Exec: { } exec } => ExecAsync(ContainerProcess.ProbeCommand(exec.Command, container), containerId, timeout, cancel),
             { Grpc: { } grpc } => GrpcAsync(grpc, podAddress, limit),
-            _ => Task.FromResult(ProbeResult.Failure("the probe says nothing to do")),
+            _ => Task.FromResult(ProbeResult.Failure("the probe has no handler")),
         }, cancel);
     }
 
@@ -59,7 +59,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
             { TcpSocket: { } tcp } => TcpAsync(tcp, container, podAddress, limit),
             { Exec: { } exec } => ExecAsync(exec.Command, containerId, timeout, cancel),
             { Sleep: { } sleep } => SleepAsync(sleep, limit),
-            _ => Task.FromResult(ProbeResult.Failure("the hook says nothing to do")),
+            _ => Task.FromResult(ProbeResult.Failure("the hook has no handler")),
         }, cancel);
 
     static async Task<ProbeResult> WithinAsync(TimeSpan timeout, Func<CancellationToken, Task<ProbeResult>> action, CancellationToken cancel)
@@ -72,7 +72,7 @@ sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return ProbeResult.Failure($"no answer in {timeout.TotalSeconds:0} s");
+            return ProbeResult.Failure($"timed out after {timeout.TotalSeconds:0} s");
         }
         catch (Exception e) when (e is IOException or SocketException or HttpRequestException or TimeoutException or UriFormatException or RpcException)
         {

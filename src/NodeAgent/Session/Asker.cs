@@ -56,7 +56,7 @@ sealed class Asker : IDisposable
             // A token given to MoveNext would cancel the call, not the wait.
             while (await _stream.ResponseStream.MoveNext(CancellationToken.None))
                 await TakeAsync(_stream.ResponseStream.Current);
-            _received.Writer.TryComplete(new IOException("the other side has gone before it had finished"));
+            _received.Writer.TryComplete(new IOException("the peer disconnected before finishing"));
         }
         catch (Exception e) when (e is RpcException or IOException or ObjectDisposedException or InvalidOperationException)
         {

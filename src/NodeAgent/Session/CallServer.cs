@@ -55,7 +55,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         try
         {
             if (Interlocked.Increment(ref _underWay) > MaxCalls)
-                return $"node {options.NodeName} answers {MaxCalls} calls already";
+                return $"node {options.NodeName} has reached its limit of {MaxCalls} concurrent calls";
             await ServeAsync(asker, call, cancel);
             return "";
         }
@@ -79,7 +79,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
         Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
-        Call.RequestOneofCase.None => throw new NotSupportedException("this version does not know what is asked"),
+        Call.RequestOneofCase.None => throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
     };
 
     PodRunner Find(string @namespace, string pod) => pods.Find(@namespace, pod) ?? throw new FileNotFoundException($"pod {@namespace}/{pod} is not on this node");
@@ -174,6 +174,6 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         }
     }
 
-    [LoggerMessage(140, LogLevel.Information, "call {Id} broke off: {Why}")]
+    [LoggerMessage(140, LogLevel.Information, "call {Id} was interrupted: {Why}")]
     private static partial void LogCallBroken(ILogger log, string id, string why);
 }

@@ -52,7 +52,7 @@ sealed partial class ControlPlaneSession(
             }
             catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled })
             {
-                LogSessionEnded(log, server, cancel.IsCancellationRequested ? "this agent stops" : "the server did not answer in time");
+                LogSessionEnded(log, server, cancel.IsCancellationRequested ? "this agent is stopping" : "the server did not respond in time");
                 _patience.RanOut();
             }
             catch (Exception e)
@@ -76,7 +76,7 @@ sealed partial class ControlPlaneSession(
         hello.KnowsExternalVolumes = true;
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
-            throw new IOException("the server did not welcome this node");
+            throw new IOException("the server did not accept this node");
         _welcomed = true;
         _patience.Heard(call.ResponseStream.Current);
         LogWelcome(log, welcome.Server, welcome.SessionEpoch);
@@ -271,15 +271,15 @@ sealed partial class ControlPlaneSession(
     [LoggerMessage(131, LogLevel.Warning, "session with {Server} ended: {Why}")]
     private static partial void LogSessionEnded(ILogger log, Uri server, string why);
 
-    [LoggerMessage(132, LogLevel.Error, "a route can't be set: {Problem}")]
+    [LoggerMessage(132, LogLevel.Error, "failed to set a route: {Problem}")]
     private static partial void LogRoute(ILogger log, string problem);
 
-    [LoggerMessage(134, LogLevel.Error, "ConfigMaps and Secrets can't be kept for a time without a server: {Problem}")]
+    [LoggerMessage(134, LogLevel.Error, "failed to cache ConfigMaps and Secrets on disk: {Problem}")]
     private static partial void LogContents(ILogger log, string problem);
 
-    [LoggerMessage(135, LogLevel.Error, "where the cluster's servers are can't be noted on the disk: {Problem}")]
+    [LoggerMessage(135, LogLevel.Error, "failed to persist the list of servers: {Problem}")]
     private static partial void LogServers(ILogger log, string problem);
 
-    [LoggerMessage(133, LogLevel.Error, "the pod network can't be set: {Problem}")]
+    [LoggerMessage(133, LogLevel.Error, "failed to configure the pod network: {Problem}")]
     private static partial void LogNetwork(ILogger log, string problem);
 }

@@ -15,7 +15,7 @@ public static partial class JoinTaints
     {
         var match = Text().Match(text);
         if (!match.Success || !Enum.TryParse<TaintEffect>(match.Groups["effect"].Value, out var effect))
-            throw new FormatException($"\"{text}\" is no taint; write key=value:effect or key:effect with one of {string.Join(", ", Enum.GetNames<TaintEffect>())}");
+            throw new FormatException($"invalid taint \"{text}\"; use key=value:effect or key:effect with one of {string.Join(", ", Enum.GetNames<TaintEffect>())}");
         return new Taint { Key = match.Groups["key"].Value, Value = match.Groups["value"] is { Success: true } value ? value.Value : null, Effect = effect };
     }
 

@@ -198,9 +198,9 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
         }
     }
 
-    [LoggerMessage(141, LogLevel.Error, "the services can't be followed, and are tried again: {Problem}")]
+    [LoggerMessage(141, LogLevel.Error, "failed to sync services; will retry: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 
-    [LoggerMessage(142, LogLevel.Warning, "the news of the services has stopped; the last ones stay in force: {Why}")]
+    [LoggerMessage(142, LogLevel.Warning, "the service watch disconnected; keeping the last rules: {Why}")]
     private static partial void LogBrokenOff(ILogger log, string why);
 }

@@ -42,8 +42,8 @@ public static class SystemReserve
         foreach (var part in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             if (part.Split('=', StringSplitOptions.TrimEntries) is not [var name, var amount] || !Names.Contains(name))
-                throw new FormatException($"\"{part}\" is no reserve; write one of {string.Join(", ", Names)}, then = and an amount, such as memory=512Mi");
-            reserved[name] = Quantity.TryParse(amount, out var quantity) && quantity.Value >= 0 ? quantity : throw new FormatException($"\"{amount}\" in \"{part}\" is no amount, such as 200m or 512Mi");
+                throw new FormatException($"invalid reservation \"{part}\"; use one of {string.Join(", ", Names)}, then = and an amount, such as memory=512Mi");
+            reserved[name] = Quantity.TryParse(amount, out var quantity) && quantity.Value >= 0 ? quantity : throw new FormatException($"\"{amount}\" in \"{part}\" is not a quantity, such as 200m or 512Mi");
         }
 
         return reserved;

@@ -87,6 +87,6 @@ sealed partial class Withdrawals(NodeNetwork network, TimeProvider time, ILogger
         }
     }
 
-    [LoggerMessage(145, LogLevel.Warning, "pod {Uid} is asked to stop although it is not known that nobody sends to it any more")]
+    [LoggerMessage(145, LogLevel.Warning, "stopping pod {Uid} although its endpoint removal is unconfirmed")]
     private static partial void LogNotKnown(ILogger log, string uid);
 }

@@ -53,7 +53,7 @@ sealed class AttachedContainer(AttachedStreams streams, bool once) : RunningComm
         }
         catch (Exception e)
         {
-            _exit.TrySetException(e is EndOfStreamException ? new IOException("the container's streams broke off", e) : e);
+            _exit.TrySetException(e is EndOfStreamException ? new IOException("the container's streams were interrupted", e) : e);
         }
     }
 

@@ -32,7 +32,7 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
         {
             command.HangUp();
             await over.CancelAsync();
-            throw new OperationCanceledException("nobody looks on any more");
+            throw new OperationCanceledException("the client disconnected");
         }
 
         // While something is on its way to somebody who takes it slowly, the rest waits: that is no silence.
@@ -64,11 +64,11 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
     async Task<RunningCommand> BeginAsync(PodRunner runner, ExecStart start, CancellationToken cancel)
     {
         if (start.Command.Count == 0 && !start.Attach)
-            throw new ArgumentException("no command is named");
+            throw new ArgumentException("a command is required");
         var container = AskedContainer.Of(runner.Pod, start.Container);
         var facts = runner.Facts.Of(container);
         if (facts.Stage != ContainerStage.Running)
-            throw new InvalidOperationException($"container {container} of pod {runner.Pod.Name} does not run: {AskedContainer.WhyNot(runner, container)}");
+            throw new InvalidOperationException($"container {container} of pod {runner.Pod.Name} is not running: {AskedContainer.WhyNot(runner, container)}");
         var id = PodPlaces.IdOf(runner.Uid, container, facts.Instances - 1);
         if (start.Attach)
         {

@@ -22,7 +22,7 @@ sealed class PodForward(NetworkNamespace home, PodPlaces places)
     public async Task ServeAsync(Asker asker, PodRunner runner, ForwardStart start, CancellationToken cancel)
     {
         if (start.Port is 0 or > ushort.MaxValue)
-            throw new ArgumentException($"{start.Port} is no port");
+            throw new ArgumentException($"invalid port {start.Port}");
         var address = start.ToPodIp && runner.Facts.PodIp is { } podIp ? IPAddress.Parse(podIp) : IPAddress.Loopback;
         using var socket = await ConnectAsync(runner, address, (int)start.Port, cancel);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -76,7 +76,7 @@ sealed class PodForward(NetworkNamespace home, PodPlaces places)
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancel.IsCancellationRequested))
         {
             socket.Dispose();
-            throw new IOException($"nothing in pod {runner.Pod.Name} answers at port {port}: {(e is SocketException refused ? refused.Message : "no answer in 5 s")}", e);
+            throw new IOException($"cannot connect to pod {runner.Pod.Name} on port {port}: {(e is SocketException refused ? refused.Message : "timed out after 5 s")}", e);
         }
     }
 }

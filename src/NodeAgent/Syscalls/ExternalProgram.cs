@@ -44,7 +44,7 @@ static class ExternalProgram
             process.Kill(entireProcessTree: true);
             if (cancel.IsCancellationRequested)
                 throw;
-            throw new TimeoutException($"{command[0]} did not end in {timeout.TotalSeconds} s");
+            throw new TimeoutException($"{command[0]} timed out after {timeout.TotalSeconds} s");
         }
     }
 

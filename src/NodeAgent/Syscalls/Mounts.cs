@@ -28,7 +28,7 @@ static class Mounts
         using (SafeFileHandle users = new(SyscallException.Check(Libc.Open(userNamespace, Libc.ORdonly | Libc.OCloexec, 0), "open", userNamespace), ownsHandle: true))
         {
             Libc.MountAttributes attributes = new() { Set = Libc.MountAttrIdmap, UserNamespace = (ulong)users.DangerousGetHandle() };
-            Check(Libc.MountSetattr(Libc.SysMountSetattr, tree, "", Libc.AtEmptyPath, attributes, (nuint)Marshal.SizeOf<Libc.MountAttributes>()), "mount_setattr", $"{source} with mapped users");
+            Check(Libc.MountSetattr(Libc.SysMountSetattr, tree, "", Libc.AtEmptyPath, attributes, (nuint)Marshal.SizeOf<Libc.MountAttributes>()), "mount_setattr", $"{source} as an idmapped mount");
         }
 
         Check(Libc.MoveMount(Libc.SysMoveMount, tree, "", Libc.AtFdCwd, target, Libc.MoveMountFromEmptyPath), "move_mount", target);

@@ -60,7 +60,7 @@ sealed class RootedTree : IDisposable
         }
 
         return TryOpen(path, Libc.OPath | Libc.ODirectory)
-            ?? throw new SyscallException("openat2", Errno.Enoent, $"{_root}/{path} (a symbolic link to nothing)");
+            ?? throw new SyscallException("openat2", Errno.Enoent, $"{_root}/{path} (a dangling symbolic link)");
     }
 
     void MakeLikeTop(SafeFileHandle parent, string name)

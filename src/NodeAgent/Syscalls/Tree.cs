@@ -57,7 +57,7 @@ static class Tree
             Mounts.Detach(mount);
     }
 
-    static IOException Mounted(string path) => new($"{path} is not removed: something is mounted there");
+    static IOException Mounted(string path) => new($"{path} is not removed: it is a mount point");
 
     readonly struct Removal(string path, SafeFileHandle top, long until)
     {
@@ -69,7 +69,7 @@ static class Tree
             while (SyscallException.Check((int)Libc.GetDents64(directory, buffer, BufferBytes), "getdents64", path) is > 0 and var read)
             {
                 if (Environment.TickCount64 > until)
-                    throw new IOException($"{path} is not removed yet: there is very much in it, or somebody writes there");
+                    throw new IOException($"{path} is not removed yet: it is very large, or still being written to");
                 for (var at = 0; at < read; at += BinaryPrimitives.ReadUInt16LittleEndian(buffer.AsSpan(at + LengthAt)))
                 {
                     var name = buffer.AsSpan(at + NameAt);

@@ -27,7 +27,7 @@ static class HostPaths
                 break;
             case "Directory":
                 if (!Directory.Exists(host.Path))
-                    throw Missing(host, volume, "no directory is there");
+                    throw Missing(host, volume, "not a directory");
                 break;
             case "FileOrCreate":
                 if (!File.Exists(host.Path))
@@ -35,15 +35,15 @@ static class HostPaths
                 break;
             case "File" or "Socket":
                 if (!File.Exists(host.Path))
-                    throw Missing(host, volume, "no file is there");
+                    throw Missing(host, volume, "not a file");
                 break;
             case "CharDevice":
                 if (DeviceNode.At(host.Path) is not { IsBlock: false })
-                    throw Missing(host, volume, "no character device is there");
+                    throw Missing(host, volume, "not a character device");
                 break;
             case "BlockDevice":
                 if (DeviceNode.At(host.Path) is not { IsBlock: true })
-                    throw Missing(host, volume, "no block device is there");
+                    throw Missing(host, volume, "not a block device");
                 break;
             case var other:
                 throw new IOException($"volume {volume}: hostPath type \"{other}\" is not supported");

@@ -38,7 +38,7 @@ static partial class SubPathNames
         foreach (Match variable in Variable().Matches(text))
         {
             if (variable.Groups["name"] is { Success: true, Value: var name } && !scope.Known.ContainsKey(name))
-                throw new MissingContentException($"subPathExpr \"{text}\": there is no variable {name}");
+                throw new MissingContentException($"subPathExpr \"{text}\": undefined variable {name}");
             if (scope.AsKubelet && scope.Known.GetValueOrDefault(variable.Groups["name"].Value) == "")
                 throw new MissingContentException(
                     $"subPathExpr \"{text}\": missing value for {variable.Groups["name"]}"
@@ -50,7 +50,7 @@ static partial class SubPathNames
         return part.Length > 0 && !part.StartsWith('/') && !part.Split('/').Contains("..")
             ? part
             : throw new ContainerConfigException(
-                $"subPathExpr \"{text}\" comes to \"{part}\", which is no path inside the volume"
+                $"subPathExpr \"{text}\" expands to \"{part}\", which is not a path inside the volume"
             );
     }
 

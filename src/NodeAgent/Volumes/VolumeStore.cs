@@ -142,7 +142,7 @@ sealed class VolumeStore(string directory, string claims)
     public void Discard(string volume)
     {
         if (!PodPlaces.IsSafe(volume))
-            throw new ArgumentException($"\"{volume}\" is no volume's name");
+            throw new ArgumentException($"invalid volume name \"{volume}\"");
         var path = Path.Combine(_claims, volume);
         Tree.Delete(path);
     }

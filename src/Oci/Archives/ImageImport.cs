@@ -20,7 +20,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         foreach (var (named, manifest) in found)
             RequirePlatform(name ?? named, manifest);
         if (name is null)
-            return [.. found.Select(image => (image.Item1 ?? throw new ImageException(ImageFault.BadName, $"image {image.Item2} has no name in the archive: give one"), image.Item2))];
+            return [.. found.Select(image => (image.Item1 ?? throw new ImageException(ImageFault.BadName, $"image {image.Item2} has no name in the archive: specify one"), image.Item2))];
         return found.Select(image => image.Item2).Distinct().ToList() switch
         {
             [var only] => [(name, only)],

@@ -36,12 +36,12 @@ public static class Autoscaler
         {
             var target = autoscaler.Target();
             if (Scale.Of(state, target) is not { } scale)
-                return Told(null, 0, 0, new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.False, Reason = "FailedGetScale", Message = state.Find(target) is null ? $"{target} is not there" : $"{target} has no scale subresource" });
+                return Told(null, 0, 0, new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.False, Reason = "FailedGetScale", Message = state.Find(target) is null ? $"{target} does not exist" : $"{target} has no scale subresource" });
             var present = scale.Replicas;
             var able = new Condition { Type = AutoscalerConditions.AbleToScale, Status = ConditionStatus.True, Reason = "SucceededGetScale", Message = $"{target} keeps {present}" };
             var (least, most) = (_spec.MinReplicas ?? 1, _spec.MaxReplicas);
             if (present == 0 && least > 0)
-                return Told(scale, 0, 0, able, Active(ConditionStatus.False, "ScalingDisabled", "it was set to no replicas, which is left as it is; scale it up to have it scaled again"));
+                return Told(scale, 0, 0, able, Active(ConditionStatus.False, "ScalingDisabled", "scaling is disabled at zero replicas; scale it up to resume"));
             if (present > most) return Told(scale, present, most, able, Limited(ConditionStatus.True, "TooManyReplicas", $"maxReplicas is {most}"));
             if (present < least) return Told(scale, present, least, able, Limited(ConditionStatus.True, "TooFewReplicas", $"minReplicas is {least}"));
 
@@ -62,7 +62,7 @@ public static class Autoscaler
             if (isUnclear) return Told(scale, present, present, able, Active(ConditionStatus.False, "FailedGetMetric", problem ?? ""));
             var (next, heldBack) = ScalingPace.Next(_spec, memory, present, wanted!.Value, now); // clear only when it is there
             memory = memory with { Recommended = memory.Recommended.Add((now, wanted.Value)) };
-            return Told(scale, present, next, able, Active(ConditionStatus.True, "ValidMetricFound", $"the metrics ask for {wanted}"),
+            return Told(scale, present, next, able, Active(ConditionStatus.True, "ValidMetricFound", $"the metrics recommend {wanted}"),
                 heldBack is null ? Limited(ConditionStatus.False, "DesiredWithinRange", "") : Limited(ConditionStatus.True, "HeldBack", heldBack));
         }
 
@@ -97,7 +97,7 @@ public static class Autoscaler
                 memory = memory with { Told = now };
             }
 
-            var because = next == present ? "" : $"{scale?.Owner.Key} goes from {present} to {next}: {string.Join(", ", conditions.Skip(1).Select(condition => condition.Message).Where(message => message is { Length: > 0 }))}";
+            var because = next == present ? "" : $"{scale?.Owner.Key} scales from {present} to {next}: {string.Join(", ", conditions.Skip(1).Select(condition => condition.Message).Where(message => message is { Length: > 0 }))}";
             return (operations.Count == 0 ? Plan.Nothing : new Plan(operations, because), memory);
         }
 

@@ -24,7 +24,7 @@ public static class Awakening
         var asleep = BackendIds.ServicesOf(backend).SelectMany(service => Behind(state, sleepers, service.Namespace, service.Name)).Where(scale => scale.Replicas == 0).DistinctBy(scale => scale.Owner.Key).ToList();
         return asleep.Count == 0
             ? Plan.Nothing
-            : new Plan([.. asleep.Select(scale => new Update(scale.To(1)))], $"{string.Join(", ", asleep.Select(scale => scale.Owner.Key))} wakes: requests wait for {backend}");
+            : new Plan([.. asleep.Select(scale => new Update(scale.To(1)))], $"{string.Join(", ", asleep.Select(scale => scale.Owner.Key))} scales up from zero: requests are waiting for {backend}");
     }
 
     static IEnumerable<Scale> Behind(ClusterState state, IReadOnlyList<HorizontalPodAutoscaler> sleepers, string @namespace, string name)

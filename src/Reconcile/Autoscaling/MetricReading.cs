@@ -47,7 +47,7 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
             ({ Type: MetricType.Object, Object: { } of }, _) => usage.Requests is { } rates
                 ? OfTotal(metric, of.Target, rates.GetValueOrDefault(of.Described(scale.Owner.Namespace)),
                     present, ready)
-                : Unknown(metric, "no ingress says how many requests there are"),
+                : Unknown(metric, "no ingress reports request metrics"),
             _ => throw new System.Diagnostics.UnreachableException("a metric has what its type names"),
         };
     }
@@ -87,13 +87,13 @@ sealed record MetricReading(int? Replicas, MetricStatus Status, string? Problem 
     {
         if (target.Type == MetricTargetType.Utilization
             && pods.Find(pod => RequestOf(pod, resource, container) is null) is { } pod)
-            return new(null, StatusOf(metric, new()), $"pod {pod.Name} requests no {resource}{(container is null ? " in all of its containers" : $" in container {container}")}, so that there is nothing to be a percentage of");
+            return new(null, StatusOf(metric, new()), $"pod {pod.Name} requests no {resource}{(container is null ? " in all of its containers" : $" in container {container}")}, so its utilization is undefined");
         var samples = pods.ConvertAll(each => new Sample(
             IsSettled(each, resource, now),
             UsedBy(each, resource, container, usage),
             RequestOf(each, resource, container) ?? 0));
         var measured = Measured(samples);
-        if (measured.Count == 0) return Unknown(metric, $"no pod that is ready tells its {resource}");
+        if (measured.Count == 0) return Unknown(metric, $"no ready pod reports its {resource} usage");
         var wanted = target.Type == MetricTargetType.Utilization ? target.AverageUtilization!.Value / 100m : Of(target.AverageValue!.Value, resource); // checked when it was applied
         return new(ReplicasFor(samples, target, wanted, present),
             StatusOf(metric, Current(measured, resource, target)));

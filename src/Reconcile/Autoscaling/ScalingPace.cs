@@ -33,17 +33,17 @@ static class ScalingPace
         {
             var limit = Math.Max(present, UpTo(Rules(up, Up), memory, present, now));
             var allowed = Math.Min(steady, Math.Min(limit, most));
-            return (allowed, allowed == steady ? null : limit < most ? "the policies of scaleUp allow no more at a time" : $"maxReplicas is {most}");
+            return (allowed, allowed == steady ? null : limit < most ? "limited by the scaleUp policies" : $"maxReplicas is {most}");
         }
 
         if (steady < present)
         {
             var limit = Math.Min(present, DownTo(Rules(down, Down), memory, present, now));
             var allowed = Math.Max(steady, Math.Max(limit, least));
-            return (allowed, allowed == steady ? null : limit > least ? "the policies of scaleDown allow no more at a time" : $"minReplicas is {least}");
+            return (allowed, allowed == steady ? null : limit > least ? "limited by the scaleDown policies" : $"minReplicas is {least}");
         }
 
-        return (present, wanted == present ? null : "recent load asked for as many as there are");
+        return (present, wanted == present ? null : "held by the stabilization window");
     }
 
     /// <summary>What may still count at the next look.</summary>

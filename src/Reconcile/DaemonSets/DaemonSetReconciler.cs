@@ -31,14 +31,14 @@ public static class DaemonSetReconciler
         {
             if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now) checks.Add(due);
             else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
-            else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it is not meant for");
+            else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it should not run on");
             else if (set.FollowsKubernetes() && byNode[on].Any(other => Precedes(other, pod)))
                 Remove(pod, "is a second pod of its revision on its node");
         }
 
         var rollout = new DaemonRollout(set, revisions.Update.Name, nodes, byNode, now);
         foreach (var pod in rollout.Old().Where(pod => !operations.Contains(new Delete(pod.Key, pod.Metadata.Uid))))
-            Remove(pod, "makes room for the present revision");
+            Remove(pod, "is replaced by the current revision");
         foreach (var node in rollout.Bare())
         {
             if (refusal is null) operations.Add(new Create(New(node)));

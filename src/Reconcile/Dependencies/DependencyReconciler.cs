@@ -23,7 +23,7 @@ public static class DependencyReconciler
                 if (revision is not null && !met && noted.Add(revision.Key))
                     operations.Add(new Update(revision with { Metadata = revision.Metadata with { Annotations = new Dictionary<string, string>(revision.Metadata.Annotations) { [Model.Pods.Dependencies.Met] = "true" } } }));
                 operations.Add(new Update(pod with { Spec = pod.Spec with { SchedulingGates = [.. pod.Spec.SchedulingGates.Where(gate => gate.Name != Model.Pods.Dependencies.Gate)] } }));
-                because.Add($"{pod.Name} need not wait any more");
+                because.Add($"the dependencies of {pod.Name} are met");
                 continue;
             }
 

@@ -59,10 +59,10 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
         var said = $"{counted.UpdatedReplicas} of {deployment.Spec.Replicas ?? 1} replicas have the newest template";
         var (status, reason, message) = 0 switch
         {
-            _ when deployment.Spec.Paused => (ConditionStatus.Unknown, DeploymentConditions.Paused, "the rollout waits until it is resumed"),
+            _ when deployment.Spec.Paused => (ConditionStatus.Unknown, DeploymentConditions.Paused, "the rollout is paused"),
             _ when complete => (ConditionStatus.True, DeploymentConditions.Complete, $"{revisions.Newest!.Name} has all its replicas"), // complete only with a newest set
             _ when revisions.Newest is null => (ConditionStatus.True, DeploymentConditions.Created, $"revision {revisions.Number} is new"),
-            _ when revisions.Begins => (ConditionStatus.True, DeploymentConditions.Found, $"{revisions.Newest.Name} is asked for again, as revision {revisions.Number}"),
+            _ when revisions.Begins => (ConditionStatus.True, DeploymentConditions.Found, $"{revisions.Newest.Name} is reused as revision {revisions.Number}"),
             _ when Revisions.IsSettled(deployment, revisions.Newest, revisions.Others) => (ConditionStatus.True, DeploymentConditions.Complete, $"{revisions.Newest.Name} has all its replicas"),
             _ when revisions.IsRolledBack => (ConditionStatus.False, FailureReason(deployment, revisions), RolledBack(deployment, revisions)),
             _ when trial?.Serves is true => (ConditionStatus.True, DeploymentConditions.CanaryStep, trial.Message(revisions.Newest.Name)),
@@ -96,8 +96,8 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
 
     static string RolledBack(Deployment deployment, Revisions revisions)
     {
-        var cause = revisions.Failure == DeploymentConditions.PodsCrash ? "its pods crash again and again" : $"it made no progress for {deployment.Spec.ProgressDeadlineSeconds ?? DefaultDeadlineSeconds} s";
-        return $"rolled back: {revisions.Newest!.Name} (revision {revisions.Number}) has failed, as {cause}; {revisions.Target!.Name} (revision {RolloutAnnotations.RevisionOf(revisions.Target)}) has its place until the template changes"; // a rollback has both
+        var cause = revisions.Failure == DeploymentConditions.PodsCrash ? "its pods keep crashing" : $"it made no progress for {deployment.Spec.ProgressDeadlineSeconds ?? DefaultDeadlineSeconds} s";
+        return $"rolled back: {revisions.Newest!.Name} (revision {revisions.Number}) has failed, as {cause}; {revisions.Target!.Name} (revision {RolloutAnnotations.RevisionOf(revisions.Target)}) replaces it until the template changes"; // a rollback has both
     }
 
     static IReadOnlyList<Condition> WithFailureOf(ReplicaSet? set, IReadOnlyList<Condition> conditions) =>

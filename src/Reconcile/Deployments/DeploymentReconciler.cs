@@ -50,7 +50,7 @@ public static class DeploymentReconciler
             if (observed.IsComplete && IsForgotten(deployment, revisions, set))
             {
                 operations.Add(new Delete(set.Key, set.Metadata.Uid));
-                because.Add($"{set.Name} is older than the history that is kept");
+                because.Add($"{set.Name} exceeds the revision history limit");
                 continue;
             }
 
@@ -59,7 +59,7 @@ public static class DeploymentReconciler
             if (set == revisions.Newest && trial is not null && Canary.StepOf(set) != trial.Step) because.Add($"canary {set.Name}: {trial.Percent} % of the requests, step {trial.Step} of {trial.Steps}");
             if (set.Spec.Replicas != replicas) because.Add($"{set.Name}: {set.Spec.Replicas ?? 1} -> {replicas} replicas");
             if (next.Metadata.Annotations.ContainsKey(RolloutAnnotations.Failed) && !set.Metadata.Annotations.ContainsKey(RolloutAnnotations.Failed))
-                because.Add($"{set.Name} has failed ({revisions.Failure}), {revisions.Target!.Name} takes its place"); // a set is marked only when there is one
+                because.Add($"{set.Name} has failed ({revisions.Failure}), {revisions.Target!.Name} replaces it"); // a set is marked only when there is one
         }
 
         if (!RolloutAnnotations.RollsOnConfigChange(deployment)) operations.AddRange(sets.SelectMany(set => KeptConfigMaps.Unpinned(state, set)));

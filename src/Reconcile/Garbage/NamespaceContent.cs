@@ -21,7 +21,7 @@ public sealed record NamespaceContent(string Name) : GarbageTask
             return Plan.Nothing;
         var home = state.Find<Namespace>(Namespace.KindName, "", Name);
         if (!state.IsInUse(Name) && home?.Spec.HasForeignFinalizers() != true)
-            return home is null || home.AwaitsFinalizers() ? Plan.Nothing : Deleting(home, "nothing is left in it");
+            return home is null || home.AwaitsFinalizers() ? Plan.Nothing : Deleting(home, "it is empty");
 
         // Pods go first, so that none runs without its network policies (KEP-5080).
         var content = state.Objects.Keys.SelectMany(kind => state.In<Resource>(kind, Name));

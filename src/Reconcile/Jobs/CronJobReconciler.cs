@@ -29,8 +29,8 @@ public static class CronJobReconciler
         {
             var late = cron.Spec.StartingDeadlineSeconds is { } deadline && due.AddSeconds(deadline) < now;
             var name = NameOf(cron, due);
-            if (late) Skip($"misses {due:HH:mm:ss}, more than {cron.Spec.StartingDeadlineSeconds} s ago");
-            else if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Forbid && running.Count > 0) because.Add($"{running[0].Name} still runs, and concurrencyPolicy is Forbid");
+            if (late) Skip($"missed {due:HH:mm:ss}, more than {cron.Spec.StartingDeadlineSeconds} s ago");
+            else if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Forbid && running.Count > 0) because.Add($"{running[0].Name} is still running, and concurrencyPolicy is Forbid");
             else if (jobs.Exists(job => job.Name == name)) status = status with { LastScheduleTime = due };
             else Start(due, name);
         }

@@ -71,7 +71,7 @@ sealed record JobEnding(bool IsSuccess, string Reason, string Message)
         var isComplete = job.Spec.Completions is { } wanted
             ? count.Succeeded >= wanted
             : count.Succeeded > 0 && active.Count == 0;
-        return isComplete ? new(true, "CompletionsReached", $"{count.Succeeded} pods have ended well") : null;
+        return isComplete ? new(true, "CompletionsReached", $"{count.Succeeded} pods have succeeded") : null;
     }
 
     static bool IsMet(SuccessRule rule, SortedSet<int> completed, int completions)

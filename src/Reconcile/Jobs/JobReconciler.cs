@@ -92,7 +92,7 @@ public static class JobReconciler
                     JobConditions.Suspended,
                     job.Spec.Suspend,
                     job.Spec.Suspend ? "JobSuspended" : "JobResumed",
-                    job.Spec.Suspend ? "the job's pods are stopped" : "the job goes on"
+                    job.Spec.Suspend ? "the job is suspended" : "the job is resumed"
                 );
 
             var expired = Expired();

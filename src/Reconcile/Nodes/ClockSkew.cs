@@ -37,8 +37,8 @@ public sealed class ClockSkew
             Status = skewed ? ConditionStatus.True : ConditionStatus.False,
             Reason = skewed ? "ClockIsOff" : "ClockIsRight",
             Message = skewed
-                ? $"the node's clock is {ahead.Duration().TotalSeconds.ToString("0.#", CultureInfo.InvariantCulture)} s {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the servers'; set it, for instance with `timedatectl set-ntp true`"
-                : "the node's clock is the servers'",
+                ? $"the node's clock is {ahead.Duration().TotalSeconds.ToString("0.#", CultureInfo.InvariantCulture)} s {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the servers'; synchronize it, for example with `timedatectl set-ntp true`"
+                : "the node's clock is in sync with the servers'",
             LastTransitionTime = now,
         };
         return node with { Status = node.Status with { Conditions = node.Status.Conditions.With(condition) } };

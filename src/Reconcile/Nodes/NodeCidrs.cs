@@ -29,7 +29,7 @@ public static class NodeCidrs
 
             if (!untaken.MoveNext())
             {
-                because.Add($"no range is left in {cluster} for node {node.Name}");
+                because.Add($"no pod CIDR is left in {cluster} for node {node.Name}");
                 continue;
             }
 

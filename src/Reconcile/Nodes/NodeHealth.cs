@@ -36,7 +36,7 @@ public static class NodeHealth
         var (status, reason, message) = (lease.Expired, awaited) switch
         {
             (false, _) => (ConditionStatus.True, "AgentReady", "the node's agent renews its lease"),
-            (true, true) => (ConditionStatus.Unknown, NodeConditions.AgentSilent, "the node's agent has stopped renewing its lease, but its machine answers: its pods stay for the time of a restart"),
+            (true, true) => (ConditionStatus.Unknown, NodeConditions.AgentSilent, "the node's agent has stopped renewing its lease, but its machine is reachable: its pods are kept for the restart grace period"),
             (true, false) => (ConditionStatus.Unknown, Lost, "the node's agent has stopped renewing its lease"),
         };
         var condition = new Condition { Type = NodeConditions.Ready, Status = status, Reason = reason, Message = message, LastTransitionTime = now };

@@ -84,12 +84,12 @@ public static class NodePressure
     {
         var (reason, message) = (type, holds) switch
         {
-            (NodeConditions.MemoryPressure, true) => ("NodeHasInsufficientMemory", "the node is short of memory"),
-            (NodeConditions.MemoryPressure, false) => ("NodeHasSufficientMemory", "the node has memory enough"),
+            (NodeConditions.MemoryPressure, true) => ("NodeHasInsufficientMemory", "the node has insufficient memory"),
+            (NodeConditions.MemoryPressure, false) => ("NodeHasSufficientMemory", "the node has sufficient memory"),
             (NodeConditions.DiskPressure, true) => ("NodeHasDiskPressure", "the node's disk is nearly full"),
-            (NodeConditions.DiskPressure, false) => ("NodeHasNoDiskPressure", "the node's disk has room enough"),
-            (_, true) => ("NodeHasInsufficientPID", "the node can have few more processes"),
-            (_, false) => ("NodeHasSufficientPID", "the node can have processes enough"),
+            (NodeConditions.DiskPressure, false) => ("NodeHasNoDiskPressure", "the node has sufficient disk space"),
+            (_, true) => ("NodeHasInsufficientPID", "the node has insufficient PIDs"),
+            (_, false) => ("NodeHasSufficientPID", "the node has sufficient PIDs"),
         };
         return new Condition { Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = message, LastTransitionTime = now };
     }

@@ -33,7 +33,7 @@ public static class ReplicaSetReconciler
         foreach (var pod in controlled[true])
         {
             operations.Add(new Update(pod.WithoutOwner(owner)));
-            because.Add($"{pod.Name} is let go: its labels are others now");
+            because.Add($"{pod.Name} is released: its labels no longer match");
         }
 
         // Pods that are asked to leave are replaced before they go, by Evictions.

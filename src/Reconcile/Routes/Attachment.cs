@@ -20,18 +20,18 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
     {
         if (!ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)) return null;
         var @namespace = parent.Namespace ?? route.Namespace;
-        if (state.Find<Gateway>(Gateway.KindName, @namespace, parent.Name) is not { } gateway) return Refused("NoMatchingParent", $"there is no gateway {@namespace}/{parent.Name}");
+        if (state.Find<Gateway>(Gateway.KindName, @namespace, parent.Name) is not { } gateway) return Refused("NoMatchingParent", $"gateway {@namespace}/{parent.Name} not found");
         if (!gateway.IsOurs) return null;
         var named = gateway.Spec.Listeners.Where(listener => parent.SectionName is null || listener.Name == parent.SectionName).ToList();
         if (named.Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no listener {parent.SectionName}");
         if (PortOf(state, route, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");
         var open = named.Where(listener => Allows(state, gateway, listener, route)).ToList();
-        if (open.Count == 0) return Refused("NotAllowedByListeners", $"gateway {gateway.Namespace}/{gateway.Name} takes no routes of namespace {route.Namespace}: its listeners' allowedRoutes say so");
+        if (open.Count == 0) return Refused("NotAllowedByListeners", $"gateway {gateway.Namespace}/{gateway.Name} does not allow routes from namespace {route.Namespace}; see its listeners' allowedRoutes");
         if ((open = open.FindAll(listener => TakesKind(listener, route))).Count == 0)
             return Refused("NotAllowedByListeners", $"the allowedRoutes of gateway {gateway.Namespace}/{gateway.Name} have no kind {route.Kind}");
         var attached = open.Select(listener => new AttachedListener(listener, Hosts(listener.Hostname, route.Spec.Hostnames))).Where(each => each.Hosts.Count > 0).ToList();
         return attached.Count == 0
-            ? Refused("NoMatchingListenerHostname", $"no listener of gateway {gateway.Name} is for {string.Join(", ", route.Spec.Hostnames)}")
+            ? Refused("NoMatchingListenerHostname", $"no listener of gateway {gateway.Name} matches {string.Join(", ", route.Spec.Hostnames)}")
             : new Attachment(parent, attached, "Accepted", null);
 
         Attachment Refused(string reason, string problem) => new(parent, [], reason, problem);

@@ -51,7 +51,7 @@ public static class BlockWarnings
             return
             [
                 $"{(ingress.Spec.IngressClassName is null ? $"metadata.annotations.{Ingress.ClassAnnotation}" : "spec.ingressClassName")}: "
-                    + $"the ingresses here do not serve class {ingress.ClassName()}; leave it out, or say {Ingress.OwnClass}, "
+                    + $"the ingress does not serve class {ingress.ClassName()}; omit it, or use {Ingress.OwnClass}, "
                     + $"or create an IngressClass of that name with the controller {IngressClasses.Controller}",
             ];
         // The manifest's own check passes over classes that it can't know to be ours.

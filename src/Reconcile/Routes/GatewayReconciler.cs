@@ -71,7 +71,7 @@ public static class GatewayReconciler
     // Where the ingresses listen is said to them, and may be such a port.
     static string? OtherPorts(Gateway gateway) =>
         gateway.Spec.Listeners.Where(static listener => listener.Port != (listener.Protocol == GatewayProtocol.HTTPS ? 443 : 80)).Select(static listener => listener.Name).ToList() is { Count: > 0 } other
-            ? $"{string.Join(", ", other)} is served at the ports where the ingresses listen, whatever port it names"
+            ? $"{string.Join(", ", other)} is served on the ingress's ports, regardless of the port it specifies"
             : null;
 
     static HttpRouteStatus Status(ClusterState state, HttpRoute route, string blocked, DateTimeOffset now)

@@ -70,7 +70,7 @@ public static class IngressReconciler
         {
             var place = $"{(host.Length > 0 ? host : "*")}{path}";
             if (!taken.TryAdd((host, path, exact), ingress) && taken[(host, path, exact)] is var older && older != ingress) yield return $"{place} belongs to the older ingress {older.Namespace}/{older.Name}";
-            else if (!own.TryAdd((host, path, exact), backend) && own[(host, path, exact)] != backend) yield return $"{place} stands there twice, and the first one has it";
+            else if (!own.TryAdd((host, path, exact), backend) && own[(host, path, exact)] != backend) yield return $"{place} is listed twice, and the first rule applies";
         }
     }
 

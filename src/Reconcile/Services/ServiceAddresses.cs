@@ -10,7 +10,7 @@ namespace Orchestrator.Reconcile.Services;
 /// </summary>
 static class ServiceAddresses
 {
-    const string Missing = "but this cluster has no IPv6 addresses; its servers get them by --ipv6-prefix";
+    const string Missing = "but this cluster has no IPv6; enable it with --ipv6-prefix on the servers";
 
     static readonly uint Usable = (1u << (32 - ServiceNetwork.Range.PrefixLength)) - 2;
 
@@ -44,7 +44,7 @@ static class ServiceAddresses
             if (policy == IpFamilyPolicy.RequireDualStack) problems.Add(("spec.ipFamilyPolicy", $"is RequireDualStack, {Missing}"));
         }
 
-        if (stored is { HasAddress: true } && stored.Families[0] != first) problems.Add(("spec.ipFamilies[0]", $"is {stored.Families[0]} for the life of the service; delete the service first"));
+        if (stored is { HasAddress: true } && stored.Families[0] != first) problems.Add(("spec.ipFamilies[0]", $"is {stored.Families[0]} and immutable; delete the service first"));
         return (policy is null or IpFamilyPolicy.SingleStack || ipv6 is null ? [first] : [first, first == IpFamily.IPv4 ? IpFamily.IPv6 : IpFamily.IPv4], policy);
     }
 
@@ -58,9 +58,9 @@ static class ServiceAddresses
             if ((place >= 0 ? asked[place] : kept) is not { } address) continue;
             given[family] = address;
             var path = place > 0 ? $"spec.clusterIPs[{place}]" : "spec.clusterIP";
-            if (kept is not null && kept != address) problems.Add((path, $"is {kept} for the life of the service; leave it out, or delete the service first"));
-            else if (claims.HolderOf(address) is { } holder && holder != wanted.Key) problems.Add((path, $"{address} belongs to service {holder.Namespace}/{holder.Name}"));
-            else if (family == IpFamily.IPv6 && !ipv6!.Services.Contains(IPAddress.Parse(address))) problems.Add((path, $"{address} is not in {ipv6.Services}; leave it out to be given one")); // families has it only with a plan; it was checked
+            if (kept is not null && kept != address) problems.Add((path, $"is {kept} and immutable; omit it, or delete the service first"));
+            else if (claims.HolderOf(address) is { } holder && holder != wanted.Key) problems.Add((path, $"{address} is already allocated to service {holder.Namespace}/{holder.Name}"));
+            else if (family == IpFamily.IPv6 && !ipv6!.Services.Contains(IPAddress.Parse(address))) problems.Add((path, $"{address} is not in {ipv6.Services}; omit it to have one allocated")); // families has it only with a plan; it was checked
         }
 
         var missing = families.Where(family => !given.ContainsKey(family)).ToList();

@@ -43,13 +43,13 @@ public static class ServiceNumbers
 
             var before = stored?.Spec.Ports.FirstOrDefault(old => old.Port == port.Port && old.Protocol == port.Protocol)?.NodePort;
             if (port.NodePort is { } asked && HolderBeside(asked) is { } holder)
-                problems.Add(($"spec.ports[{i}].nodePort", $"{asked} belongs to service {holder.Namespace}/{holder.Name}"));
+                problems.Add(($"spec.ports[{i}].nodePort", $"{asked} is already allocated to service {holder.Namespace}/{holder.Name}"));
             if (port.NodePort is { } chosen && chosen != before && healthChecks.Contains(chosen))
                 problems.Add(($"spec.ports[{i}].nodePort", $"{chosen} is the healthCheckNodePort of another service"));
             var number = port.NodePort ?? before ?? Enumerable.Range(ServiceNetwork.FirstNodePort, ServiceNetwork.LastNodePort - ServiceNetwork.FirstNodePort + 1)
                 .Where(each => HolderBeside(each) is null && !own.Contains(each)).Cast<int?>().FirstOrDefault();
             if (number is { } given) own.Add(given);
-            else problems.Add(($"spec.ports[{i}].nodePort", "no port of the nodes is left"));
+            else problems.Add(($"spec.ports[{i}].nodePort", "no nodePort is left"));
             ports.Add(port with { NodePort = number });
         }
 

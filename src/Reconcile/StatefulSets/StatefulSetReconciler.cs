@@ -95,7 +95,7 @@ public static class StatefulSetReconciler
             {
                 if (_ordered && set.FollowsKubernetes() && AwaitsPredecessor(pod)) return;
                 Operations.AddRange(claims.ScaledAway(pod.Name));
-                Remove(pod, "is one too many");
+                Remove(pod, "exceeds the replica count");
                 if (_ordered) return;
             }
 
@@ -133,7 +133,7 @@ public static class StatefulSetReconciler
             if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (Eviction.IsAsked(pod) || pod.IsAvailable(set.Spec.MinReadySeconds, now)) return true;
             else if (set.Spec.UpdateStrategy.Type == UpdateStrategyType.RollingUpdate && !pod.IsReady() && TemplateRevisions.NameOn(pod) is var revision && revision != RevisionFor(ordinal) && IsHopeless(pod, revision))
-                Remove(pod, "is of another revision and not ready: it is not waited for");
+                Remove(pod, "is of another revision and not ready: it is replaced without waiting");
             return false;
         }
 
@@ -155,7 +155,7 @@ public static class StatefulSetReconciler
                 if (!pods.TryGetValue($"{set.Name}-{ordinal}", out var pod)) return;
                 if (TemplateRevisions.NameOn(pod) != revisions.Update.Name)
                 {
-                    if (!pod.IsBeingDeleted()) Remove(pod, $"becomes of revision {revisions.Update.Revision}");
+                    if (!pod.IsBeingDeleted()) Remove(pod, $"is updated to revision {revisions.Update.Revision}");
                     return;
                 }
 

@@ -13,7 +13,7 @@ public static class ClaimReconciler
 {
     public static Plan Reconcile(ClusterState state, PersistentVolumeClaim claim)
     {
-        if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "goes, as no pod uses it any more");
+        if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "is deleted, as no pod uses it any more");
         if (claim.Spec.VolumeName is { } name) return Named(state, claim, name);
         var offered = VolumeChoice.Offered(state, claim);
         if (offered is [{ Spec.HostPath: not null } first, ..]
@@ -33,7 +33,7 @@ public static class ClaimReconciler
     public static Plan Phases(ClusterState state)
     {
         if (state.All<PersistentVolume>(PersistentVolume.KindName).FirstOrDefault(IsOver) is { } over)
-            return new Plan([new Expect(over.Key, over.Metadata.Revision()), new Delete(over.Key)], $"{over.Name} goes, as no claim has it any more");
+            return new Plan([new Expect(over.Key, over.Metadata.Revision()), new Delete(over.Key)], $"{over.Name} is deleted, as no claim uses it any more");
 
         List<PersistentVolume> changed =
         [

@@ -50,7 +50,7 @@ static class CgroupEnd
     {
         for (var round = 0; cgroups.Processes().Count > 0; round++)
         {
-            if (round == MostRounds) throw new CgroupException($"{cgroups.Directories[0].Path}: processes did not end");
+            if (round == MostRounds) throw new CgroupException($"{cgroups.Directories[0].Path}: processes did not exit");
             if (round % RoundsPerKill == 0) Signal(cgroups, Kill);
             Kernel.Poll([], RoundMilliseconds);
         }

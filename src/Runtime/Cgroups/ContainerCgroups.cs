@@ -56,7 +56,7 @@ sealed record ContainerCgroups(IReadOnlyList<CgroupDirectory> Directories, IRead
                 var directory = new CgroupDirectory(hierarchy.Unified, hierarchy.Controllers, $"{hierarchy.MountPoint}/{path}");
                 // What runs in a cgroup ends with its container: it must not be somebody else's.
                 if (unit is null && (made.Count == 0 || made[^1] != directory.Path) && directory.Processes().Count > 0)
-                    throw new CgroupException($"container's cgroup is not empty: {directory.Path} is in use by processes of others");
+                    throw new CgroupException($"container's cgroup is not empty: {directory.Path} is in use by other processes");
                 directories.Add(directory);
             }
 

@@ -20,7 +20,7 @@ static class CreateCommand
     }
 
     public static LaunchOptions Read(Options options) =>
-        new(options.Single("one container id"), Bundle(options), options.Value("pid-file"), options.Value("console-socket"), options.Has("no-pivot"), Preserved(options))
+        new(options.Single("exactly one container id"), Bundle(options), options.Value("pid-file"), options.Value("console-socket"), options.Has("no-pivot"), Preserved(options))
         {
             PidfdSocket = options.Value("pidfd-socket"), KeepsKeyring = options.Has("no-new-keyring"), ListenDescriptors = ListenDescriptors.Count(), TellsManager = true,
         };

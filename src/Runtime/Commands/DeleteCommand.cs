@@ -12,7 +12,7 @@ static class DeleteCommand
     public static int Run(string[] arguments, Surroundings around)
     {
         var options = Options.Parse(arguments, ["force,f", "regex"], interleaved: true);
-        var named = options.Single("one container id");
+        var named = options.Single("exactly one container id");
         Kernel.ReleaseSignals();
         foreach (var id in options.Has("regex") ? Matching(named, around) : [named]) Delete(id, options.Has("force"), around);
         return 0;

@@ -19,7 +19,7 @@ static class EventsCommand
     {
         var options = Options.Parse(arguments, ["stats", "interval="], interleaved: true);
         Kernel.ReleaseSignals(); // it is ended by one
-        var state = around.States.Load(options.Single("one container id"));
+        var state = around.States.Load(options.Single("exactly one container id"));
         if (around.States.Status(state) == ContainerStatus.Stopped) throw new ContainerException($"container not running: {state.Id}");
         if (!options.Has("stats")) return Follow(state, options.Value("interval") is { } text ? Milliseconds(text) : DefaultMilliseconds);
         Print(state);

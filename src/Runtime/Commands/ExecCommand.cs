@@ -23,7 +23,7 @@ static class ExecCommand
     public static int Run(string[] arguments, Surroundings around)
     {
         var options = Options.Parse(arguments, Flags);
-        if (options.Operands.Length == 0) throw new UsageException("exec wants a container id and a command");
+        if (options.Operands.Length == 0) throw new UsageException("exec requires a container id and a command");
         var said = options.Value("process") is { } file ? Kernel.ReadFile(file) : null; // which may be one of those that are closed now: /dev/fd/63
         InheritedDescriptors.Close(CreateCommand.Preserved(options), around.Log.ErrorDescriptor);
         using var terminal = options.Has("detach") ? null : new Terminal();
@@ -64,7 +64,7 @@ static class ExecCommand
         var score = OomScore.Take(spec.OomScoreAdj);
         List<(Fd, CloneFlags)> entered = ContainerNamespaces.HasOwnPids(state.Pid) ? [(init, CloneFlags.NEWPID)] : [];
         // Its number may be a process of the host by now, whose namespaces were compared instead.
-        if (!ProcessClock.IsAlive(state)) throw new ContainerException($"the container has stopped meanwhile: {state.Id}");
+        if (!ProcessClock.IsAlive(state)) throw new ContainerException($"the container has stopped: {state.Id}");
         var process = StartIn(cgroups, options.Values("cgroup").Count == 0 ? state.Pid : null, cgroup => Launched.Start(plan, given, cgroup, entered));
         try
         {
@@ -113,7 +113,7 @@ static class ExecCommand
     static ProcessSpec Process(Options options, ProcessSpec? said, ContainerConfig config, Surroundings around)
     {
         var command = options.Operands[1..];
-        if (command.Length == 0 && said is null) throw new UsageException("exec wants a command");
+        if (command.Length == 0 && said is null) throw new UsageException("exec requires a command");
         var basis = said ?? config.Process ?? throw new ConfigException("process", "is missing");
         var user = options.Value("user") is { } text ? User(text, basis.User) : basis.User;
         var groups = options.Values("additional-gids").SelectMany(list => list.Split(',')).Select(group => Id("additional-gids", group));
@@ -138,7 +138,7 @@ static class ExecCommand
         foreach (var name in options.Values("cap"))
         {
             var number = CapabilityNames.Number(name);
-            if (number < 0) around.Log.Warn($"--cap: unknown capability {name} is left out");
+            if (number < 0) around.Log.Warn($"--cap: ignoring unknown capability {name}");
             else more |= 1UL << number;
         }
 

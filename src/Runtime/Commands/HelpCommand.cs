@@ -14,13 +14,13 @@ static class HelpCommand
            {Program} [global options] COMMAND [command options] [arguments...]
 
         GLOBAL OPTIONS:
-          --root DIR             where container states are kept (default: /run/orun)
+          --root DIR             the directory of container state (default: /run/orun)
           --log FILE             where the log goes (default: stderr)
           --log-format FORMAT    text (default) or json
-          --debug                log more
-          --systemd-cgroup       have systemd make the cgroups, as scopes
+          --debug                enable debug logging
+          --systemd-cgroup       use systemd scopes for cgroups
           --criu FILE, --rootless auto|false
-                                 taken for the sake of callers, and without effect
+                                 accepted for compatibility, and ignored
           -h, --help; -v, --version
 
         COMMANDS:
@@ -31,7 +31,7 @@ static class HelpCommand
             -b, --bundle DIR       the bundle (default: the current directory)
             -f, --config FILE      the configuration (default: the bundle's config.json)
             --console-socket PATH  the unix socket that gets the terminal's master
-            --pid-file FILE        where the process's number is written
+            --pid-file FILE        write the process ID to this file
             --no-pivot             change root without pivot_root, for a root on the initial ram disk
             --no-new-keyring       keep the caller's session keyring
             --preserve-fds N       descriptors above 2 (and above those of LISTEN_FDS) that the program keeps
@@ -43,38 +43,38 @@ static class HelpCommand
     [
         ("create", "ID", "create a container; its process waits for start", Launch + "\n"),
         ("start", "ID", "execute the program of a created container", ""),
-        ("run", "ID", "create and start a container, and wait for its end", Launch + """
+        ("run", "ID", "create and start a container, and wait for it to exit", Launch + """
 
                 -d, --detach           do not wait
-                --keep                 do not delete the container after its end
-                --no-subreaper         taken, and without effect
+                --keep                 do not delete the container after it exits
+                --no-subreaper         accepted for compatibility, and ignored
 
             """),
-        ("exec", "ID COMMAND [ARGUMENT ...]", "execute a further process in a running container", """
-                -p, --process FILE     a process.json in the place of the command
-                -d, --detach           do not wait for its end
+        ("exec", "ID COMMAND [ARGUMENT ...]", "execute a new process in a running container", """
+                -p, --process FILE     a process.json instead of a command
+                -d, --detach           do not wait for it to exit
                 -t, --tty              allocate a terminal
                 --console-socket PATH  the unix socket that gets the terminal's master
                 --cwd DIR              the working directory
-                -e, --env NAME=VALUE   more of the environment
-                -u, --user UID[:GID]   who it runs as
+                -e, --env NAME=VALUE   add an environment variable
+                -u, --user UID[:GID]   the user to run as
                 -g, --additional-gids GID
-                -c, --cap CAPABILITY   a capability more
+                -c, --cap CAPABILITY   add a capability
                 --no-new-privs         set no_new_privs
                 --apparmor PROFILE, --process-label LABEL
                 --cgroup [CONTROLLERS:]PATH
                                        an existing cgroup below the container's
-                --pid-file FILE        where the process's number is written
+                --pid-file FILE        write the process ID to this file
                 --preserve-fds N       descriptors above 2 that the program keeps
                 --ignore-paused        also when the container is paused
 
             """),
         ("state", "ID", "print the container's state as JSON", ""),
         ("kill", "ID [SIGNAL]", "send a signal (default: SIGTERM) to the container's first process", "    -a, --all              to all its processes\n"),
-        ("delete", "ID", "remove a stopped container", "    -f, --force            kill it first; one that is not there is no error\n    --regex                all whose id the regular expression fits\n"),
-        ("pause", "ID", "stop all processes of a container", ""),
-        ("resume", "ID", "let them go on", ""),
-        ("update", "ID", "change limits of a container", """
+        ("delete", "ID", "remove a stopped container", "    -f, --force            kill it first; ignore a missing container\n    --regex                all whose id matches the regular expression\n"),
+        ("pause", "ID", "suspend all processes of a container", ""),
+        ("resume", "ID", "resume all processes of a container", ""),
+        ("update", "ID", "update a container's resource limits", """
                 -r, --resources FILE   linux.resources as JSON, or - for stdin
                 --memory BYTES, --memory-reservation BYTES, --memory-swap BYTES
                 --cpu-share N, --cpu-quota USECS, --cpu-period USECS, --cpu-burst USECS, --cpu-idle 0|1
@@ -83,14 +83,14 @@ static class HelpCommand
 
             """),
         ("ps", "ID [OPTIONS OF PS]", "list the container's processes", Format),
-        ("events", "ID", "print what the container uses and when it runs out of memory, as JSON", """
-                --stats                once
+        ("events", "ID", "print resource usage and OOM events, as JSON", """
+                --stats                print once and exit
                 --interval DURATION    how often (default: 5s)
 
             """),
         ("list", "", "list containers", Format + "    -q, --quiet            ids only\n"),
-        ("plan", "ID", "print what create would do, and do nothing", Launch + "\n"),
-        ("spec", "", "write an example config.json", "    -b, --bundle DIR       where\n"),
+        ("plan", "ID", "print what create would do, without doing it", Launch + "\n"),
+        ("spec", "", "write an example config.json", "    -b, --bundle DIR       the directory to write it to\n"),
         ("features", "", "print what this runtime supports, as JSON", ""),
         ("shim", "", "start the parent of a pod's containers", "    --dir DIR              where its socket is\n    --cgroup PATH          its cgroup\n"),
         ("reap", "", "be process 1 of a PID namespace that containers share", ""),
@@ -104,7 +104,7 @@ static class HelpCommand
     {
         if (arguments.Length == 0)
         {
-            Log.Print(Head + string.Concat(Commands.Select(each => $"  {each.Name,-9} {each.What}\n")) + "\n`orun help COMMAND` says more.\n");
+            Log.Print(Head + string.Concat(Commands.Select(each => $"  {each.Name,-9} {each.What}\n")) + "\nRun `orun help COMMAND` for details.\n");
             return 0;
         }
 

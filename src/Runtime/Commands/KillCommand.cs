@@ -10,7 +10,7 @@ static class KillCommand
     public static int Run(string[] arguments, Surroundings around)
     {
         var options = Options.Parse(arguments, ["all,a"], interleaved: true);
-        if (options.Operands.Length is < 1 or > 2) throw new UsageException("kill wants a container id and perhaps a signal");
+        if (options.Operands.Length is < 1 or > 2) throw new UsageException("kill requires a container id and optionally a signal");
         var signal = options.Operands.Length == 2 ? Signals.Parse(options.Operands[1]) : Signals.Terminate;
         var state = around.States.Load(options.Operands[0]);
         // Without a pid namespace of its own, its other processes outlive the first.

@@ -24,7 +24,7 @@ static class PauseCommand
 
     static (ContainerState State, ContainerStatus Status) Read(string[] arguments, Surroundings around)
     {
-        var state = around.States.Load(Options.Parse(arguments, []).Single("one container id"));
+        var state = around.States.Load(Options.Parse(arguments, []).Single("exactly one container id"));
         return (state, around.States.Status(state));
     }
 }

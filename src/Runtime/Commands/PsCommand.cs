@@ -13,7 +13,7 @@ static class PsCommand
     public static int Run(string[] arguments, Surroundings around)
     {
         var options = Options.Parse(arguments, ["format,f="]);
-        if (options.Operands.Length == 0) throw new UsageException("ps wants a container id");
+        if (options.Operands.Length == 0) throw new UsageException("ps requires a container id");
         // Flags after the id are ps(1)'s, but for our own.
         var own = Options.Parse([.. options.Operands.Skip(1).TakeWhile(word => word is "--format" or "-f" or "json" or "table")], ["format,f="], interleaved: true);
         var format = own.Value("format") ?? options.Value("format");

@@ -10,7 +10,7 @@ static class StartCommand
 {
     public static int Run(string[] arguments, Surroundings around)
     {
-        var id = Options.Parse(arguments, []).Single("one container id");
+        var id = Options.Parse(arguments, []).Single("exactly one container id");
         Kernel.ReleaseSignals();
         var states = around.States;
         var state = states.Load(id);

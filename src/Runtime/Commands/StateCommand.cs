@@ -7,7 +7,7 @@ static class StateCommand
 {
     public static int Run(string[] arguments, Surroundings around)
     {
-        var state = around.States.Load(Options.Parse(arguments, []).Single("one container id"));
+        var state = around.States.Load(Options.Parse(arguments, []).Single("exactly one container id"));
         Log.Print(Encoding.UTF8.GetString(state.WriteOci(around.States.Status(state))) + "\n");
         return 0;
     }

@@ -24,7 +24,7 @@ static class UpdateCommand
     public static int Run(string[] arguments, Surroundings around)
     {
         var options = Options.Parse(arguments, Flags, interleaved: true);
-        var state = around.States.Load(options.Single("one container id"));
+        var state = around.States.Load(options.Single("exactly one container id"));
         if (around.States.Status(state) == ContainerStatus.Stopped) throw new ContainerException($"container not running: {state.Id}");
         var resources = state.Cgroups.Complete(options.Value("resources") is { } file ? FromFile(file, around) : FromFlags(options, around));
         state.Cgroups.Check(resources);

@@ -207,7 +207,7 @@ sealed class ContainerLaunch(StateDirectory states, Action<string> warn, bool sy
         }
 
         if (waitsForStart && milestone != Milestone.Parked)
-            throw new ContainerException($"the container's process ended while it was set up (out of memory, or killed)");
+            throw new ContainerException($"the container's process exited during setup (out of memory, or killed)");
         PidfdSocket.Tell(options.PidfdSocket, process.PidFd);
         states.Save(state);
         if (options.PidFile is not null)

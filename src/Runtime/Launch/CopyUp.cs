@@ -46,7 +46,7 @@ static class CopyUp
 
     static void Copy(Fd source, Fd target, int depth)
     {
-        if (depth > MostDepth) throw new ConfigException("mounts", $"{What}: more than {MostDepth} directories in each other");
+        if (depth > MostDepth) throw new ConfigException("mounts", $"{What}: directories are nested more than {MostDepth} deep");
         foreach (var path in Directory.EnumerateFileSystemEntries($"/proc/self/fd/{source.Number}"))
         {
             var name = Path.GetFileName(path);

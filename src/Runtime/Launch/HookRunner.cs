@@ -86,7 +86,7 @@ static class HookRunner
             if (left != 0) continue;
             Kernel.Signal(process.PidFd, Kill);
             Kernel.Wait(process.Pid, block: true, out _);
-            throw new HookException($"{hook}: not done after {hook.TimeoutSeconds} s");
+            throw new HookException($"{hook}: timed out after {hook.TimeoutSeconds} s");
         }
 
         Kernel.Wait(process.Pid, block: true, out var status);

@@ -71,7 +71,7 @@ static class HostSteps
         if (path.StartsWith("net/", StringComparison.Ordinal)) Require(config, CloneFlags.NEWNET, field, "network");
         else if (IpcSettings.Contains(path) || path.StartsWith("fs/mqueue/", StringComparison.Ordinal)) Require(config, CloneFlags.NEWIPC, field, "ipc");
         else if (path is "kernel/hostname" or "kernel/domainname") Require(config, CloneFlags.NEWUTS, field, "uts");
-        else throw new ConfigException(field, "is a setting of the whole host, not of a container");
+        else throw new ConfigException(field, "is a host-wide sysctl, not a namespaced one");
     }
 
     // A namespace that is joined counts: whoever made it gave it to this container. The host's own does not.

@@ -75,7 +75,7 @@ static class IdentitySteps
         if (asked is null) return new CapabilitySpec(0, 0, 0, 0, 0);
         var all = asked.Bounding | asked.Permitted | asked.Effective | asked.Inheritable | asked.Ambient;
         if ((all & ~host.Capabilities) is var lacking and not 0)
-            ops.Warn($"process.capabilities: not available here, left out: {CapabilityNames.InWords(lacking)}");
+            ops.Warn($"process.capabilities: ignoring unavailable capabilities: {CapabilityNames.InWords(lacking)}");
         return new CapabilitySpec(asked.Bounding & host.Capabilities, asked.Effective & host.Capabilities,
             asked.Permitted & host.Capabilities, asked.Inheritable & host.Capabilities, asked.Ambient & host.Capabilities);
     }

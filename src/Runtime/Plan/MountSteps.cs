@@ -160,7 +160,7 @@ static class MountSteps
         var elsewhere = new Mark();
         ops.Add(what, Call.fstatfs, Slots.Target, Landed);
         ops.Add(what, Call.expect, Landed, -1, LabelSteps.ProcMagic, (int)Errno.EINVAL).Tolerate(Errno.EINVAL, to: elsewhere);
-        ops.Add($"{what}: the image leads it into /proc", Call.expect, Landed, 0, 1, (int)Errno.EPERM); // never met
+        ops.Add($"{what}: a symbolic link in the image resolves into /proc", Call.expect, Landed, 0, 1, (int)Errno.EPERM); // never met
         ops.Place(elsewhere);
     }
 

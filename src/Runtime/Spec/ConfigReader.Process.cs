@@ -138,7 +138,7 @@ static partial class ConfigReader
             var name = walk.String();
             var number = CapabilityNames.Number(name);
             // What can't be granted is a warning, not an error (config.md, "capabilities").
-            if (number < 0) walk.Warn($"unknown capability {name} is left out");
+            if (number < 0) walk.Warn($"ignoring unknown capability {name}");
             else mask |= 1UL << number;
         }
 

@@ -3,7 +3,7 @@ namespace Orchestrator.Runtime.Spec;
 static partial class ConfigReader
 {
     /// <summary>Why a limit of memory for the kernel alone is passed over.</summary>
-    public const string NoKernelMemory = "ignored: kernel memory limits are gone from the kernel";
+    public const string NoKernelMemory = "ignored: the kernel no longer has kernel memory limits";
 
     /// <summary>Reads what linux.resources holds, as `update --resources` takes it.</summary>
     /// <exception cref="ConfigException">The text can't be applied as it stands.</exception>

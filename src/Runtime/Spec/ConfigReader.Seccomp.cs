@@ -68,10 +68,10 @@ static partial class ConfigReader
     static SeccompSpec Held(SeccompSpec spec)
     {
         if (spec.DefaultAction.Value == Orchestrator.Runtime.Spec.SeccompAction.Notify)
-            throw new ConfigException("linux.seccomp.defaultAction", "SCMP_ACT_NOTIFY can't be the default: the process could not even say that it is there");
+            throw new ConfigException("linux.seccomp.defaultAction", "SCMP_ACT_NOTIFY can't be the default action: it would block the container's setup");
         var notifying = spec.Rules.Where(rule => rule.Action.Value == Orchestrator.Runtime.Spec.SeccompAction.Notify).ToList();
         if (notifying.Any(rule => rule.Names.Contains("write")))
-            throw new ConfigException("linux.seccomp.syscalls", "SCMP_ACT_NOTIFY cannot be used for the write syscall: the process has to say with it that it is there");
+            throw new ConfigException("linux.seccomp.syscalls", "SCMP_ACT_NOTIFY cannot be used for the write syscall: it would block the container's setup");
         if (notifying.Count > 0 && !spec.Notifies) throw new ConfigException("linux.seccomp.listenerPath", "is missing: a rule has SCMP_ACT_NOTIFY");
         if (notifying.Count == 0) spec = spec with { ListenerPath = "", ListenerMetadata = "" };
         if (spec.Notifies && !spec.ListenerPath.StartsWith('/')) throw new ConfigException("linux.seccomp.listenerPath", "must be an absolute path");

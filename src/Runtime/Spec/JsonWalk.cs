@@ -104,7 +104,7 @@ ref struct JsonWalk
         }
         catch (InvalidOperationException)
         {
-            throw Problem("holds bytes or escapes that are no Unicode text");
+            throw Problem("contains invalid Unicode");
         }
     }
 
@@ -235,7 +235,7 @@ ref struct JsonWalk
     {
         try
         {
-            if (!_json.Read()) throw Problem("the text ends too early");
+            if (!_json.Read()) throw Problem("unexpected end of JSON");
         }
         catch (JsonException e)
         {

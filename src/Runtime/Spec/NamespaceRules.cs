@@ -20,7 +20,7 @@ static class NamespaceRules
             HoldNew(linux.Ids.Uids, "linux.uidMappings");
             HoldNew(linux.Ids.Gids, "linux.gidMappings");
             if (linux.Namespaces.FirstOrDefault(ns => ns.Path.Length > 0 && (ns.Kind & OnlyByTheChild) != 0) is { } joined)
-                throw new ConfigException("linux.namespaces", $"a new user namespace and a {joined.Name} namespace that is joined do not go together");
+                throw new ConfigException("linux.namespaces", $"a new user namespace can't be combined with a joined {joined.Name} namespace");
         }
 
         if (linux.TimeOffsets.Count > 0 && linux.Namespace(CloneFlags.NEWTIME) is not { Path.Length: 0 })
@@ -38,9 +38,9 @@ static class NamespaceRules
     static void Hold(MountSpec mount, NamespaceSpec? user)
     {
         if (mount.Ids.Any && mount.Ids.Uids.Count * mount.Ids.Gids.Count == 0)
-            throw new ConfigException(mount.Field, "uidMappings and gidMappings go together");
+            throw new ConfigException(mount.Field, "uidMappings and gidMappings must be set together");
         if (!mount.IsIdMapped) return;
-        if (!mount.Options.IsBind) throw new ConfigException(mount.Field, "ids are mapped for binds only");
+        if (!mount.Options.IsBind) throw new ConfigException(mount.Field, "id mappings are supported only for bind mounts");
         if (!mount.Ids.Any && user is null)
             throw new ConfigException(mount.Field, "idmap needs uidMappings and gidMappings, or a user namespace in linux.namespaces");
     }

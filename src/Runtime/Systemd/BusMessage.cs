@@ -42,10 +42,10 @@ sealed record BusMessage(BusMessageKind Kind, uint ReplyTo, string Member, strin
     /// <exception cref="BusException">It is not a message that we can read.</exception>
     public static int LengthOf(ReadOnlySpan<byte> beginning)
     {
-        if (beginning[0] != LittleEndian || beginning[3] != Version) throw new BusException("a message in another order of bytes or of another version came");
+        if (beginning[0] != LittleEndian || beginning[3] != Version) throw new BusException("received a message of an unsupported byte order or version");
         ulong body = BinaryPrimitives.ReadUInt32LittleEndian(beginning[4..]), fields = BinaryPrimitives.ReadUInt32LittleEndian(beginning[12..]);
         var length = (FixedBytes + fields + Struct - 1) / Struct * Struct + body;
-        return length <= MostBytes ? (int)length : throw new BusException($"a message of {length} bytes came");
+        return length <= MostBytes ? (int)length : throw new BusException($"received a message of {length} bytes");
     }
 
     public static BusMessage Parse(ReadOnlySpan<byte> whole)
@@ -67,7 +67,7 @@ sealed record BusMessage(BusMessageKind Kind, uint ReplyTo, string Member, strin
                 case "u" when reader.UInt32() is var number:
                     if (field == ReplySerial) message = message with { ReplyTo = number };
                     break;
-                case var other: throw new BusException($"a header field of type {other} came");
+                case var other: throw new BusException($"received a header field of type {other}");
             }
         }
 
@@ -105,7 +105,7 @@ ref struct BusReader(ReadOnlySpan<byte> bytes, int position = 0)
 
     ReadOnlySpan<byte> Take(uint count)
     {
-        if (count > _bytes.Length - Position) throw new BusException("a message ends too early");
+        if (count > _bytes.Length - Position) throw new BusException("received a truncated message");
         Position += (int)count;
         return _bytes.Slice(Position - (int)count, (int)count);
     }

@@ -26,7 +26,7 @@ sealed class Scope : IDisposable
     /// <exception cref="CgroupException">There is no systemd.</exception>
     public static void Require()
     {
-        if (!Directory.Exists(Booted)) throw new CgroupException("systemd not running on this host, cannot use systemd cgroups manager: leave --systemd-cgroup out");
+        if (!Directory.Exists(Booted)) throw new CgroupException("systemd not running on this host, cannot use systemd cgroups manager: omit --systemd-cgroup");
     }
 
     /// <summary>Has systemd make the scope, with what the configuration asks for.</summary>

@@ -95,10 +95,10 @@ sealed class SystemBus : IDisposable
         while (bytes.Length > 0)
         {
             var left = Patience - (int)clock.ElapsedMilliseconds;
-            if (left <= 0) throw new BusException($"nothing was heard for {Patience / 1000} s while waiting for {what}");
+            if (left <= 0) throw new BusException($"timed out after {Patience / 1000} s waiting for {what}");
             if (Kernel.Poll([new PollFd(_socket.Number, PollFd.In)], left) == 0) continue;
             var count = Kernel.Read(_socket.Number, bytes, Socket);
-            if (count == 0) throw new BusException($"{Socket} has hung up");
+            if (count == 0) throw new BusException($"{Socket} closed the connection");
             bytes = bytes[count..];
         }
     }

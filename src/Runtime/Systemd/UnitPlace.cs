@@ -18,7 +18,7 @@ sealed record UnitPlace(string Slice, string Name)
         slice = slice.Length == 0 ? DefaultSlice : slice;
         foreach (var part in (string[])[slice, prefix, name])
             if (!part.All(c => char.IsAsciiLetterOrDigit(c) || c is ':' or '-' or '_' or '.' or '\\' or '@'))
-                throw new ConfigException("linux.cgroupsPath", $"'{part}' is no part of a unit's name");
+                throw new ConfigException("linux.cgroupsPath", $"'{part}' is not a valid part of a unit's name");
         Parents(slice);
         return new UnitPlace(slice, prefix.Length == 0 ? $"{name}.scope" : $"{prefix}-{name}.scope");
     }

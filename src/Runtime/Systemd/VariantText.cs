@@ -36,7 +36,7 @@ ref struct VariantText
     {
         var reader = new VariantText(text);
         var value = reader.Value(null);
-        return reader.Next() == End ? value : throw new FormatException($"'{text}' goes on after its value");
+        return reader.Next() == End ? value : throw new FormatException($"'{text}' has trailing text");
     }
 
     /// <param name="type">What it is to be; null: what it looks like.</param>
@@ -71,12 +71,12 @@ ref struct VariantText
         for (_at++; Next() != ']'; values.Add(Value(element)))
         {
             if (values.Count > 0 && Take() != ',') throw Wrong(_text);
-            if (Next() == '[') throw new FormatException("arrays of arrays are not read");
+            if (Next() == '[') throw new FormatException("nested arrays are not supported");
             element ??= values.FirstOrDefault()?.Type;
         }
 
         _at++;
-        element ??= values.FirstOrDefault()?.Type ?? throw new FormatException("an empty array does not tell its type, as @as [] does");
+        element ??= values.FirstOrDefault()?.Type ?? throw new FormatException("an empty array needs a type, such as @as []");
         if (!Simple.Contains(element, StringComparison.Ordinal) || values.Exists(value => value.Type != element)) throw Wrong(_text);
         return new("a" + element, value => value.Array(Alignment(element), array => values.ForEach(each => each.Write(array))));
     }
@@ -169,5 +169,5 @@ ref struct VariantText
         return _text[start.._at];
     }
 
-    static FormatException Wrong(string what) => new($"'{what}' is no value of its type");
+    static FormatException Wrong(string what) => new($"'{what}' is not a value of its type");
 }

@@ -48,16 +48,16 @@ static class Changes
             case Rule.NodeSelector:
                 var (name, wanted, actual) = shape.Constraint.Mismatch(node)!.Value; // the rule refused for it
                 yield return new Change($"label {node.Name} {name}={wanted}", Label, With(Labelled(node, name, wanted)));
-                yield return new Change($"take {name}={wanted} out of the pod's node selector", Constraint, With(pod with { Spec = pod.Spec with { NodeSelector = pod.Spec.NodeSelector.Where(each => each.Key != name).ToDictionary() } }));
+                yield return new Change($"remove {name}={wanted} from the pod's node selector", Constraint, With(pod with { Spec = pod.Spec with { NodeSelector = pod.Spec.NodeSelector.Where(each => each.Key != name).ToDictionary() } }));
                 break;
             case Rule.NodeAffinity:
-                yield return new Change("take the required node affinity out of the pod", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { NodeAffinity = null } } })); // refused for it
+                yield return new Change("remove the pod's required node affinity", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { NodeAffinity = null } } })); // refused for it
                 break;
             case Rule.InterPodAntiAffinity:
-                yield return new Change("take the required pod anti-affinity out of the pod", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { PodAntiAffinity = null } } })); // refused for it
+                yield return new Change("remove the pod's required pod anti-affinity", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { PodAntiAffinity = null } } })); // refused for it
                 break;
             case Rule.InterPodAffinity:
-                yield return new Change("take the required pod affinity out of the pod", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { PodAffinity = null } } })); // refused for it
+                yield return new Change("remove the pod's required pod affinity", Constraint, With(pod with { Spec = pod.Spec with { Affinity = pod.Spec.Affinity! with { PodAffinity = null } } })); // refused for it
                 break;
             case Rule.PodTopologySpread:
                 var looser = pod.Spec.TopologySpreadConstraints.Select(each => each with { WhenUnsatisfiable = UnsatisfiableAction.ScheduleAnyway, MinDomains = null }).ToList();

@@ -31,7 +31,7 @@ public static class Why
         return decision switch
         {
             Placed placed => new Explanation(pod, null, $"it will be placed on {placed.Node}", [], []),
-            Preempting preempting => new Explanation(pod, null, $"it will be placed on {preempting.Node} when {Names(preempting.Victims)} made way", [], []),
+            Preempting preempting => new Explanation(pod, null, $"it will be placed on {preempting.Node} after preempting {Names(preempting.Victims)}", [], []),
             Unplaced unplaced => new Explanation(pod, null, unplaced.Summary(), unplaced.Refusals, unplaced.Refusals.Count == 0 ? [] : RemediesOf(state, pod)),
             _ => throw new System.Diagnostics.UnreachableException($"no rule for {decision.GetType().Name}"),
         };

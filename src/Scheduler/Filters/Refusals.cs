@@ -94,7 +94,7 @@ static class Refusals
         var failed = shape.Constraint.Required!.NodeSelectorTerms // the rule refused for it
             .Select(term => term.MatchExpressions.FirstOrDefault(each => !each.Holds(labels.GetValueOrDefault(each.Key)))
                 ?? term.MatchFields.FirstOrDefault(each => !each.Holds(each.Key == NodeSelectorTerm.NameField ? fleet.Nodes[node].Name : null)))
-            .Select(each => each is null ? "an empty term chooses nothing" : $"{each} does not hold, it is {labels.GetValueOrDefault(each.Key) ?? (each.Key == NodeSelectorTerm.NameField ? fleet.Nodes[node].Name : "not set")}");
+            .Select(each => each is null ? "an empty term matches no node" : $"{each} does not match, it is {labels.GetValueOrDefault(each.Key) ?? (each.Key == NodeSelectorTerm.NameField ? fleet.Nodes[node].Name : "not set")}");
         return string.Join("; ", failed);
     }
 
@@ -108,14 +108,14 @@ static class Refusals
         if (column == Amounts.Pods) return $"it takes {fleet.Allocatable[at]}";
         var asked = Amounts.Text(column, shape.Ask.Values[column]);
         var free = Amounts.Text(column, Math.Max(0, fleet.Free[at]));
-        return $"asks for {asked} and {free} of {Amounts.Text(column, fleet.Allocatable[at])} is free";
+        return $"requests {asked} and {free} of {Amounts.Text(column, fleet.Allocatable[at])} is free";
     }
 
     static string Devices(Fleet fleet, Shape shape, int node)
     {
         var ask = shape.Ask;
-        if (ask.Devices > fleet.WholeDevices[node]) return $"asks for {ask.Devices} whole devices and {fleet.WholeDevices[node]} of {fleet.DevicesOf(node).Length} are";
-        return $"asks for {ask.Share}/1000 of a device and the largest free part is {(ask.Devices > 0 ? 0 : fleet.LargestShare[node])}/1000";
+        if (ask.Devices > fleet.WholeDevices[node]) return $"requests {ask.Devices} whole devices and {fleet.WholeDevices[node]} of {fleet.DevicesOf(node).Length} are free";
+        return $"requests {ask.Share}/1000 of a device and the largest free share is {(ask.Devices > 0 ? 0 : fleet.LargestShare[node])}/1000";
     }
 
     static string Near(Shape shape, int node)
@@ -134,7 +134,7 @@ static class Refusals
     static string Unwelcome(Fleet fleet, Shape shape, int node)
     {
         var term = shape.Identity.Matched(fleet).First(each => !Filter.IsWelcome(each, each.Places.Of[node]));
-        return $"{Number(term.Refusing[term.Places.Of[node]])} in {PlaceOf(term, node)} keep pods with {Pods(term)} away";
+        return $"{Number(term.Refusing[term.Places.Of[node]])} in {PlaceOf(term, node)} have anti-affinity to pods with {Pods(term)}";
     }
 
     static Spread Broken(Shape shape, int node) =>

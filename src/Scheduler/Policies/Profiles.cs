@@ -17,6 +17,6 @@ public static class Profiles
     {
         BinPack => new BinPack(),
         Spread => new EvenLoad(),
-        _ => throw new UnreachableException($"no policy is called {name}"),
+        _ => throw new UnreachableException($"unknown policy {name}"),
     };
 }

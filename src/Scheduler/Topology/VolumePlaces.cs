@@ -51,7 +51,7 @@ sealed class VolumePlaces(ClusterState state)
         var explained = _external.Rules(pod).ToList();
         foreach (var key in ClaimsOf(pod))
         {
-            if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"there is no claim {key.Name}");
+            if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"claim {key.Name} not found");
             if (!pod.Uses(claim)) return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
             var users = _users.GetValueOrDefault(key) ?? [];
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
@@ -88,7 +88,7 @@ sealed class VolumePlaces(ClusterState state)
                where allowed.TrueForAll(allows => allows(node)) && HasOneForEach(node, choosing)
                select node,
         ];
-        if (nodes.Count == 0) return new([], "no one node has volumes for all its claims");
+        if (nodes.Count == 0) return new([], "no single node has volumes for all its claims");
         foreach (var (allows, otherwise) in explained)
             if ((nodes = [.. nodes.Where(allows)]).Count == 0) return new([], otherwise);
         return new([.. nodes.Select(node => node.Name)]);
@@ -110,7 +110,7 @@ sealed class VolumePlaces(ClusterState state)
     string? Obstacle(PersistentVolumeClaim claim, string? other)
     {
         if (claim.IsBeingDeleted()) return "is being deleted";
-        if (other is not null && claim.Spec.AccessModes.Contains(AccessMode.ReadWriteOncePod)) return $"is ReadWriteOncePod, and pod {other} has it";
+        if (other is not null && claim.Spec.AccessModes.Contains(AccessMode.ReadWriteOncePod)) return $"is ReadWriteOncePod, and pod {other} uses it";
         return claim.NodeName() is null && claim.Spec.VolumeName is { } name && VolumeChoice.Refusal(state, claim, name) is { } refusal ? $"is not bound: {refusal}" : null;
     }
 

@@ -85,7 +85,7 @@ sealed partial class RaftLog : IAsyncDisposable
             // entry's term is over, and the log would go backwards.
             if (entry.Term != Vote.Current.Term) throw new StaleTermException();
             if (OnDisk(() => MakeRoom(entry.Content.Length, leading: true)) is { } full)
-                throw new DiskFullException($"The leader's disk has no room for its log ({full.Message}): nothing is written until there is room. Reads go on.");
+                throw new DiskFullException($"The leader's disk has no space for its log ({full.Message}): writes fail until space is freed. Reads still work.");
             Failpoints.Reach(Failpoint.Appending);
             var index = OnDisk(() => _entries.Append(entry));
             _unflushed.Set();
@@ -221,4 +221,4 @@ sealed partial class RaftLog : IAsyncDisposable
 }
 
 /// <summary>An entry was made under a term that is over. It is in no log.</summary>
-sealed class StaleTermException() : InvalidOperationException("The term of this entry is over.");
+sealed class StaleTermException() : InvalidOperationException("The term of this entry has ended.");

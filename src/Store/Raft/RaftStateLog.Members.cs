@@ -13,8 +13,8 @@ public sealed partial class RaftStateLog
 
     /// <inheritdoc/>
     public Task AddMemberAsync(IPEndPoint member, CancellationToken token) => ChangeMembersAsync(
-        Members.Contains(member) ? $"{member} is a member that votes already." : null,
-        async () => await _cluster.AddMemberAsync(member, token) ? null : $"{member} did not catch up: it does not answer, or is too far behind.");
+        Members.Contains(member) ? $"{member} is already a voter." : null,
+        async () => await _cluster.AddMemberAsync(member, token) ? null : $"{member} did not catch up: it does not respond, or is too far behind.");
 
     /// <inheritdoc/>
     public async Task RemoveMemberAsync(IPEndPoint member, CancellationToken token)
@@ -27,9 +27,9 @@ public sealed partial class RaftStateLog
         }
 
         await ChangeMembersAsync(
-            !Members.Contains(member) ? $"{member} is no member that votes."
-                : Members.Count == 1 ? "The last member can't be removed: the cluster would be gone." : null,
-            async () => await _cluster.RemoveMemberAsync(member, token) ? null : $"{member} was removed by somebody else meanwhile.");
+            !Members.Contains(member) ? $"{member} is not a voter."
+                : Members.Count == 1 ? "The last member can't be removed." : null,
+            async () => await _cluster.RemoveMemberAsync(member, token) ? null : $"{member} was removed concurrently.");
     }
 
     /// <summary>
@@ -73,7 +73,7 @@ public sealed partial class RaftStateLog
         }
         catch (RaftCluster<RaftClusterMember>.ConcurrentMembershipModificationException)
         {
-            throw new MembershipException("Another change of the members is under way; try again when it is done.");
+            throw new MembershipException("Another membership change is in progress; retry when it is done.");
         }
     }
 }

@@ -186,7 +186,7 @@ public sealed partial class RaftStateLog : IStateLog
             await _cluster.ReplicateAsync(new BinaryLogEntry { Content = framed, Term = Interlocked.Read(ref _ledTerm) }, token);
             return applied.IsCompletedSuccessfully
                 ? applied.Result
-                : throw new OutcomeUnknownException("another leader's entry took its place, or a snapshot included it.");
+                : throw new OutcomeUnknownException("another leader's entry replaced it, or a snapshot included it.");
         }
         catch (Exception) when (applied.IsCompletedSuccessfully)
         {
@@ -207,7 +207,7 @@ public sealed partial class RaftStateLog : IStateLog
         catch (Exception cause) when (cause is LibraryNotLeader or OperationCanceledException or ObjectDisposedException)
         {
             throw new OutcomeUnknownException(
-                cause is OperationCanceledException ? "no majority answered in time." : "the leadership was lost meanwhile.", cause);
+                cause is OperationCanceledException ? "no quorum responded in time." : "leadership was lost.", cause);
         }
         finally
         {

@@ -75,7 +75,7 @@ static class SnapshotFile
         Span<byte> head = stackalloc byte[HeadBytes];
         file.ReadExactly(head);
         var first = head[..8].SequenceEqual(FirstMagic);
-        if (!first && !head[..8].SequenceEqual(Magic)) throw new CorruptSnapshotException(path, "it does not begin as a snapshot does, at offset 0");
+        if (!first && !head[..8].SequenceEqual(Magic)) throw new CorruptSnapshotException(path, "invalid snapshot header at offset 0");
 
         var hash = new XxHash128();
         hash.Append(head);
@@ -85,7 +85,7 @@ static class SnapshotFile
             var read = file.Read(buffer.AsSpan(0, (int)long.Min(rest, buffer.Length)));
             if (read == 0)
             {
-                throw new CorruptSnapshotException(path, "it became shorter while it was read");
+                throw new CorruptSnapshotException(path, "it was truncated while being read");
             }
 
             hash.Append(buffer.AsSpan(0, read));
@@ -134,7 +134,7 @@ static class SnapshotFile
 
     static string WhereDamaged(FileStream file)
     {
-        const string Foot = "its checksums themselves do not match";
+        const string Foot = "its checksum table is corrupt";
         var end = StateEnd(file);
         if (end < HeadBytes || end != long.Min(end, file.Length)) return Foot;
         var blocks = new BlockHashes(BlockBytes);

@@ -44,7 +44,7 @@ abstract class WatchedStream : Stream
         Watch(null);
 
         // The library takes the end of a connection for the end of the entry that it reads, and waits without end in one that it skips.
-        if (read == 0 && limit is not null && !buffer.IsEmpty) throw new EndOfStreamException("The other member has closed the connection in the middle of a message.");
+        if (read == 0 && limit is not null && !buffer.IsEmpty) throw new EndOfStreamException("The peer closed the connection in the middle of a message.");
         if (read > 0) AfterRead(buffer.Span[0]);
         return read;
     }

@@ -177,7 +177,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         var page = await _api.List(new ListRequest { Kind = "ns", Limit = 1 }, new DirectCall());
         for (var i = 0; i < 101; i++) await PutAsync($"other-{i}");
         var refused = await Assert.ThrowsAsync<RpcException>(() => _api.List(new ListRequest { Kind = "ns", Limit = 1, Continue = page.Continue }, new DirectCall()));
-        Assert.Equal((StatusCode.OutOfRange, "Revision 1 is no longer kept; the oldest that can be read is 2."), (refused.StatusCode, refused.Status.Detail));
+        Assert.Equal((StatusCode.OutOfRange, "Revision 1 has been compacted; the oldest that can be read is 2."), (refused.StatusCode, refused.Status.Detail));
     }
 
     [Fact]
@@ -290,7 +290,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     {
         for (var i = 0; i < 102; i++) await PutAsync($"n{i}");
         var refused = await Assert.ThrowsAsync<RpcException>(() => _api.Watch(new WatchRequest { Kind = "ns", AfterRevision = 1 }, new Answers<WatchReply>(), new DirectCall()));
-        Assert.Equal((StatusCode.OutOfRange, "The changes after revision 1 are no longer kept here; the oldest kept is revision 3."), (refused.StatusCode, refused.Status.Detail));
+        Assert.Equal((StatusCode.OutOfRange, "The changes after revision 1 have been compacted; the oldest retained is revision 3."), (refused.StatusCode, refused.Status.Detail));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class CommonWordsTests
     {
         var command = Creating(hostNetwork: true);
         var refused = Assert.Throws<NotUnderstoodException>(() => _words.Fit(Mixed, command));
-        Assert.Equal("Server s2 (0.0.2) is of a release that does not know operations[0].resource.spec.hostNetwork; nothing was written. Upgrade it first.", refused.Message);
+        Assert.Equal("Server s2 (0.0.2) runs a release that does not support operations[0].resource.spec.hostNetwork; nothing was written. Upgrade it first.", refused.Message);
         Assert.Same(command, _words.Fit(Upgraded, command));
     }
 

@@ -59,7 +59,7 @@ public sealed class BackupTests
         Assert.False(Directory.Exists(cluster.DirectoryOf(0)));
         await OfflineStore.RestoreAsync(cluster["backup"], cluster.OptionsOf(0), CancellationToken.None);
         var refused = await Assert.ThrowsAsync<IOException>(() => OfflineStore.RestoreAsync(cluster["backup"], cluster.OptionsOf(0), CancellationToken.None));
-        Assert.Contains("there are data", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("already contains data", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class DamageTests
         Bit.Flip(file, 5000);
 
         await damaged.StartAsync();
-        await SaysAsync(damaged, @"The log is damaged: entry \d+, in .*/log/wal/segment-0+1 at offset \d+, is not what was written");
+        await SaysAsync(damaged, @"The log is damaged: entry \d+, in .*/log/wal/segment-0+1 at offset \d+, is corrupt");
         Assert.NotNull(await cluster.AgreedHashAsync());
         await WriteAsync(damaged, "after");
     }
@@ -62,7 +62,7 @@ public sealed class DamageTests
         await cluster.All[0].KillAsync();
         Bit.Flip(cluster.SnapshotsOf(0)[^1], 30);
         var refused = await Assert.ThrowsAsync<IOException>(() => cluster.All[0].StartAsync());
-        Assert.Contains("come back from a backup", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("must be restored from a backup", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -87,9 +87,9 @@ public sealed class PagedLogTests : IDisposable
     public async Task A_downgrade_that_found_no_leader_to_be_rebuilt_from_can_be_taken_back()
     {
         await using var log = new LoneLog(Data);
-        DamagedData.Write(log.Options, Mark, "is not what was written");
+        DamagedData.Write(log.Options, Mark, "is corrupt");
         Assert.Null(DamagedData.Of(log.Options));
-        DamagedData.Write(log.Options, new LogDirectory(Root).Entries, "is not what was written");
+        DamagedData.Write(log.Options, new LogDirectory(Root).Entries, "is corrupt");
         Assert.NotNull(DamagedData.Of(log.Options));
     }
 

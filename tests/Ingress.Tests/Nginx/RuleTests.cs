@@ -103,7 +103,7 @@ public sealed class RuleTests
         await site.ExpectAsync(("/", expected));
         Assert.Equal(
             expected == "404",
-            site.Warnings.Any(each => each.Contains("do not serve class", StringComparison.Ordinal))
+            site.Warnings.Any(each => each.Contains("does not serve class", StringComparison.Ordinal))
         );
     }
 

@@ -65,7 +65,7 @@ public sealed class EvictionTests
     [Theory]
     [InlineData("memory.available<100Mi, nodefs.available<10%", null)]
     [InlineData("", null)]
-    [InlineData("memory<100Mi", "\"memory<100Mi\" is no threshold")]
+    [InlineData("memory<100Mi", "invalid threshold \"memory<100Mi\"")]
     [InlineData("memory.available<200%", "neither an amount")]
     [InlineData("pid.available<", "neither an amount")]
     public void Thresholds_are_written_as_for_the_kubelet(string text, string? problem)

@@ -37,7 +37,7 @@ public sealed class GrpcProbeTests : IAsyncLifetime
     [InlineData("orders", true, "")]
     [InlineData("billing", false, "health status NotServing")]
     [InlineData("nobody", false, "there is no such service")]
-    [InlineData("slow", false, "no answer in 1 s")]
+    [InlineData("slow", false, "timed out after 1 s")]
     public async Task A_server_says_whether_it_or_one_of_its_services_serves(string? service, bool succeeds, string message)
     {
         var result = await ProbeAsync(new Uri(_app.Urls.First()).Port, service);

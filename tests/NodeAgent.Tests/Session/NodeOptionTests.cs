@@ -20,10 +20,10 @@ public sealed class NodeOptionTests
         Assert.Equal(("4", "7Gi", "90Gi"), Allocatable("memory=512Mi", eviction: "memory.available<512Mi,nodefs.available<10%,pid.available<2%"));
 
     [Theory]
-    [InlineData("disk=1Gi", "\"disk=1Gi\" is no reserve; write one of cpu, memory, ephemeral-storage")]
-    [InlineData("memory", "\"memory\" is no reserve")]
-    [InlineData("memory=512Mb", "\"512Mb\" in \"memory=512Mb\" is no amount")]
-    [InlineData("cpu=-1", "\"-1\" in \"cpu=-1\" is no amount")]
+    [InlineData("disk=1Gi", "invalid reservation \"disk=1Gi\"; use one of cpu, memory, ephemeral-storage")]
+    [InlineData("memory", "invalid reservation \"memory\"")]
+    [InlineData("memory=512Mb", "\"512Mb\" in \"memory=512Mb\" is not a quantity")]
+    [InlineData("cpu=-1", "\"-1\" in \"cpu=-1\" is not a quantity")]
     public void A_reserve_that_can_t_be_read_is_named(string reserved, string said) => Assert.StartsWith(said, SystemReserve.ProblemOf(reserved));
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class NodeOptionTests
     [InlineData("dedicated=db:3")]
     [InlineData("=db:NoSchedule")]
     [InlineData("a b:NoSchedule")]
-    public void A_taint_that_is_none_is_named(string text) => Assert.StartsWith($"\"{text}\" is no taint; write key=value:effect", JoinTaints.ProblemOf(text));
+    public void A_taint_that_is_none_is_named(string text) => Assert.StartsWith($"invalid taint \"{text}\"; use key=value:effect", JoinTaints.ProblemOf(text));
 
     static (string, string, string) Allocatable(string reserved, string eviction)
     {

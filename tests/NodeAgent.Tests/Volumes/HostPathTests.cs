@@ -25,9 +25,9 @@ public sealed class HostPathTests : IDisposable
 
     [Theory]
     [InlineData("/dev/null", "CharDevice", null)]
-    [InlineData("/dev/null", "BlockDevice", "no block device is there")]
-    [InlineData("/etc", "CharDevice", "no character device is there")]
-    [InlineData("/dev/nothing", "CharDevice", "no character device is there")]
+    [InlineData("/dev/null", "BlockDevice", "not a block device")]
+    [InlineData("/etc", "CharDevice", "not a character device")]
+    [InlineData("/dev/nothing", "CharDevice", "not a character device")]
     public void A_device_is_one_of_the_right_kind(string path, string type, string? problem)
     {
         var thrown = Record.Exception(() => HostPaths.Check(new HostPathVolume { Path = path, Type = type }, "host"));

@@ -141,7 +141,7 @@ public sealed class AutoscalerTests
     {
         var state = State(pods.Length, [.. pods.Select(each => each.Pod)]);
         var told = Told(state, Measured(pods)).Find(AutoscalerConditions.ScalingActive)!.Message!; // always told
-        return int.Parse(told["the metrics ask for ".Length..], System.Globalization.CultureInfo.InvariantCulture);
+        return int.Parse(told["the metrics recommend ".Length..], System.Globalization.CultureInfo.InvariantCulture);
     }
 
     static IReadOnlyList<Condition> Told(ClusterState state, Usage usage) =>

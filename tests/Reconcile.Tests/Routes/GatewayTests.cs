@@ -44,9 +44,9 @@ public sealed class GatewayTests
     [Fact]
     public void A_route_that_no_listener_takes_is_told_why()
     {
-        Assert.Equal(("NoMatchingListenerHostname", "no listener of gateway outer is for a.other"), Told(State(Gateway("*.example"), Route("shop", "a.other"))));
-        Assert.Equal(("NoMatchingParent", "there is no gateway shop/outer"), Told(State(Route("shop", "a.other"))));
-        Assert.Equal(("NotAllowedByListeners", "gateway shop/outer takes no routes of namespace bank: its listeners' allowedRoutes say so"), Told(State(Gateway(null), Route("bank", "a.example", gatewayIn: "shop"))));
+        Assert.Equal(("NoMatchingListenerHostname", "no listener of gateway outer matches a.other"), Told(State(Gateway("*.example"), Route("shop", "a.other"))));
+        Assert.Equal(("NoMatchingParent", "gateway shop/outer not found"), Told(State(Route("shop", "a.other"))));
+        Assert.Equal(("NotAllowedByListeners", "gateway shop/outer does not allow routes from namespace bank; see its listeners' allowedRoutes"), Told(State(Gateway(null), Route("bank", "a.example", gatewayIn: "shop"))));
         Assert.Equal(("Accepted", null), Told(State(Gateway(null, RoutesFrom.All), Route("bank", "a.example", gatewayIn: "shop"))));
         Assert.Equal(("Accepted", null), Told(State(Gateway(null, RoutesFrom.Selector), Home("bank", "open"), Route("bank", "a.example", gatewayIn: "shop"))));
         var byName = Gateway(null, RoutesFrom.Selector);

@@ -52,8 +52,8 @@ public sealed class BothFamiliesTests
         Assert.Equal(["10.96.0.7", "fd6a:52c1:90e7:ffff::7"], both.Spec.ClusterIps);
         Assert.Equal(both.Spec.ClusterIps, Given(new ServiceSpec(), both).ClusterIps); // what a manifest leaves out stays
         Assert.Equal(["10.96.0.7"], Given(both.Spec with { IpFamilyPolicy = IpFamilyPolicy.SingleStack }, both).ClusterIps);
-        Assert.Equal([("spec.ipFamilies[0]", "is IPv4 for the life of the service; delete the service first")], Problems(new ServiceSpec { IpFamilies = [IpFamily.IPv6] }, first));
-        Assert.Equal([("spec.clusterIPs[1]", "is fd6a:52c1:90e7:ffff::7 for the life of the service; leave it out, or delete the service first")], Problems(new ServiceSpec { ClusterIps = ["10.96.0.7", "fd6a:52c1:90e7:ffff::8"] }, both));
+        Assert.Equal([("spec.ipFamilies[0]", "is IPv4 and immutable; delete the service first")], Problems(new ServiceSpec { IpFamilies = [IpFamily.IPv6] }, first));
+        Assert.Equal([("spec.clusterIPs[1]", "is fd6a:52c1:90e7:ffff::7 and immutable; omit it, or delete the service first")], Problems(new ServiceSpec { ClusterIps = ["10.96.0.7", "fd6a:52c1:90e7:ffff::8"] }, both));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class BothFamiliesTests
         var (given, problems) = ServiceNumbers.Given(state, Service(new ServiceSpec { ClusterIp = "10.96.0.7", IpFamilyPolicy = IpFamilyPolicy.RequireDualStack }), null, Plan);
         Assert.Empty(problems);
         Assert.Equal(["10.96.0.7", "fd6a:52c1:90e7:ffff::8"], given.Spec.ClusterIps);
-        Assert.Equal([("spec.clusterIP", "fd6a:52c1:90e7:ffff::7 belongs to service default/db")], ServiceNumbers.Given(state, Service(new ServiceSpec { ClusterIp = "fd6a:52c1:90e7:ffff::7" }), null, Plan).Problems);
+        Assert.Equal([("spec.clusterIP", "fd6a:52c1:90e7:ffff::7 is already allocated to service default/db")], ServiceNumbers.Given(state, Service(new ServiceSpec { ClusterIp = "fd6a:52c1:90e7:ffff::7" }), null, Plan).Problems);
 
         // Given back with its service.
         Assert.Null(state.Without(Service(new ServiceSpec(), "db").Key).Claims.HolderOf("fd6a:52c1:90e7:ffff::7"));
@@ -74,8 +74,8 @@ public sealed class BothFamiliesTests
     {
         Assert.Equal("10.96.0.7", ServiceNumbers.Given(ClusterState.Empty, Service(new ServiceSpec { ClusterIp = "10.96.0.7", IpFamilyPolicy = IpFamilyPolicy.PreferDualStack }), null).Service.Spec.ClusterIp);
         foreach (var spec in (ServiceSpec[])[new() { IpFamilyPolicy = IpFamilyPolicy.RequireDualStack }, new() { IpFamilies = [IpFamily.IPv6] }, new() { ClusterIp = "fd6a:52c1:90e7:ffff::7" }])
-            Assert.Contains("this cluster has no IPv6 addresses; its servers get them by --ipv6-prefix", Assert.Single(ServiceNumbers.Given(ClusterState.Empty, Service(spec), null).Problems).Message, StringComparison.Ordinal);
-        Assert.Equal([("spec.clusterIP", "fd00::1 is not in fd6a:52c1:90e7:ffff::/112; leave it out to be given one")], Problems(new ServiceSpec { ClusterIp = "fd00::1" }));
+            Assert.Contains("this cluster has no IPv6; enable it with --ipv6-prefix on the servers", Assert.Single(ServiceNumbers.Given(ClusterState.Empty, Service(spec), null).Problems).Message, StringComparison.Ordinal);
+        Assert.Equal([("spec.clusterIP", "fd00::1 is not in fd6a:52c1:90e7:ffff::/112; omit it to have one allocated")], Problems(new ServiceSpec { ClusterIp = "fd00::1" }));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class ServiceNumbersTests
         var stored = Service("web", new ServiceSpec { ClusterIp = "10.96.0.7" });
         var state = ClusterState.Empty.With(stored);
         Assert.Equal("10.96.0.7", ServiceNumbers.Given(state, Service("web", new ServiceSpec()), stored).Service.Spec.ClusterIp);
-        Assert.Equal(("spec.clusterIP", "is 10.96.0.7 for the life of the service; leave it out, or delete the service first"),
+        Assert.Equal(("spec.clusterIP", "is 10.96.0.7 and immutable; omit it, or delete the service first"),
             Assert.Single(ServiceNumbers.Given(state, Service("web", new ServiceSpec { ClusterIp = "10.96.0.8" }), stored).Problems));
     }
 
@@ -36,7 +36,7 @@ public sealed class ServiceNumbersTests
     {
         var state = ClusterState.Empty.With(Service("db", OnNodes(30007) with { ClusterIp = "10.96.0.7" }));
         var (_, problems) = ServiceNumbers.Given(state, Service("web", OnNodes(30007) with { ClusterIp = "10.96.0.7" }), stored: null);
-        Assert.Equal([("spec.clusterIP", "10.96.0.7 belongs to service default/db"), ("spec.ports[0].nodePort", "30007 belongs to service default/db")], problems);
+        Assert.Equal([("spec.clusterIP", "10.96.0.7 is already allocated to service default/db"), ("spec.ports[0].nodePort", "30007 is already allocated to service default/db")], problems);
     }
 
     [Fact]

@@ -11,10 +11,7 @@ static class ComposeCommand
     public static Command Create(SharedOptions shared)
     {
         ComposeOptions options = new(shared);
-        Command compose = new(
-            "compose",
-            "Run a Compose file or a Swarm stack file on the cluster.\nExample: orch compose up -d"
-        )
+        Command compose = new("compose", "Run a Compose file or a Swarm stack file on the cluster.")
         {
             UpCommand.Create(options),
             DownCommand.Create(options),
@@ -31,13 +28,7 @@ static class ComposeCommand
     static Command Convert(ComposeOptions options)
     {
         var services = ComposeOptions.Services();
-        Command command = new(
-            "convert",
-            "Print the project as manifests. Needs no cluster.\nExample: orch compose convert > shop.yaml"
-        )
-        {
-            services,
-        };
+        Command command = new("convert", "Print the project as manifests. Needs no cluster.") { services };
         command.SetAction(parsed =>
         {
             var project = options.Load(parsed, parsed.GetValue(services));
@@ -63,10 +54,7 @@ static class ComposeCommand
         var services = ComposeOptions.Services();
         Option<string> format = new("--format") { Description = "yaml (the default) or json" };
         format.AcceptOnlyFromAmong("yaml", "json");
-        Command command = new(
-            "config",
-            "Print the merged and interpolated Compose file. Needs no cluster.\nExample: orch compose -f compose.yaml -f prod.yaml config"
-        )
+        Command command = new("config", "Print the merged and interpolated Compose file. Needs no cluster.")
         {
             services,
             format,

@@ -22,15 +22,15 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
         {
             Description = "go on with what is written from now on; also -f, unless a .yaml file follows it",
         };
-        Option<bool> timestamps = new("--timestamps", "-t") { Description = "with the time of each line" };
+        Option<bool> timestamps = new("--timestamps", "-t") { Description = "show timestamps" };
         Option<bool> bare = new("--no-log-prefix") { Description = "without the service's name before each line" };
         Option<bool> plain = new("--no-color") { Hidden = true }; // there is none anyway
         Option<string> tail = new("--tail") { Description = "the last so many lines of each pod, or all" };
-        Option<string> since = new("--since") { Description = "not older than, such as 30s, 5m or 1h30m" };
-        Command command = new(
-            "logs",
-            "Show what the project's services have written.\nExample: orch compose logs -f --tail 20 web"
-        )
+        Option<string> since = new("--since")
+        {
+            Description = "only lines newer than a duration, such as 30s, 5m or 1h30m",
+        };
+        Command command = new("logs", "Show what the project's services have written.")
         {
             services,
             follow,

@@ -28,10 +28,7 @@ static class DownCommand
         {
             Description = "also remove services that are no longer in the file",
         };
-        Command command = new(
-            "down",
-            "Stop and remove the project's services. Volumes are kept.\nExample: orch compose down --volumes"
-        )
+        Command command = new("down", "Stop and remove the project's services. Volumes are kept.")
         {
             services,
             volumes,

@@ -24,7 +24,7 @@ static class PsCommand
         Option<bool> quiet = new("--quiet", "-q") { Description = "only the names of the pods" };
         Option<string> format = new("--format") { Description = "table (the default), or json for one object a line" };
         format.AcceptOnlyFromAmong("table", "json");
-        Command command = new("ps", "List the project's pods and their published ports.\nExample: orch compose ps web")
+        Command command = new("ps", "List the project's pods and their published ports.")
         {
             services,
             all,

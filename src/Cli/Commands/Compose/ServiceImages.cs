@@ -23,10 +23,7 @@ sealed class ServiceImages(ClusterConnection cluster)
         var services = ComposeOptions.Services();
         Option<bool> noCache = new("--no-cache") { Description = "run every instruction again" };
         Option<bool> pull = new("--pull") { Description = "look for newer base images" };
-        Command command = new(
-            "build",
-            "Build the project's images into the cluster's registry.\nExample: orch compose build --no-cache web"
-        )
+        Command command = new("build", "Build the project's images into the cluster's registry.")
         {
             services,
             noCache,

@@ -40,10 +40,7 @@ sealed class UpCommand(ComposeOptions options)
     public static Command Create(ComposeOptions options)
     {
         UpCommand up = new(options);
-        Command command = new(
-            "up",
-            "Build the project's images and run its services. Changes only what has changed.\nExample: orch compose up --wait"
-        )
+        Command command = new("up", "Build the project's images and run its services. Changes only what has changed.")
         {
             up._services,
             up._detach,

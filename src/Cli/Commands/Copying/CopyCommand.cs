@@ -22,11 +22,8 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
         {
             Description = "the other of the two; an existing directory is copied into",
         };
-        var name = new Option<string>("--container", "-c") { Description = "the container, when the pod has several" };
-        var command = new Command(
-            "cp",
-            "Copy files to or from a container that has tar.\nExample: orch cp web-1:/etc/nginx ./nginx"
-        )
+        var name = new Option<string>("--container", "-c") { Description = "container name, if the pod has several" };
+        var command = new Command("cp", "Copy files to or from a container that has tar.")
         {
             source,
             destination,
@@ -115,7 +112,7 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
     async Task<int> UploadAsync(string local, string remote, CancellationToken token)
     {
         if (!Path.Exists(local))
-            throw new CliException($"{local} is not there");
+            throw new CliException($"{local} does not exist");
         var isDirectory =
             remote.EndsWith('/') || (await ExecAsync(["test", "-d", remote], null, Stream.Null, token)).Exit == 0;
         var (directory, name) = isDirectory ? (remote, Split(local).Name) : Split(remote);
@@ -214,7 +211,7 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
                     errors.Append(reply.Stderr.ToStringUtf8());
             }
 
-            throw new CliException("the connection to the container broke off; the copy may be incomplete");
+            throw new CliException("the connection to the container was lost; the copy may be incomplete");
         }
     }
 

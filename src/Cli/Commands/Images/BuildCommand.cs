@@ -7,13 +7,7 @@ namespace Orchestrator.Cli.Commands.Images;
 /// <summary><c>orch image build</c>: builds a Dockerfile on a node, into the cluster's registry.</summary>
 static class BuildCommand
 {
-    const string Help = """
-        Build an image from a Dockerfile on one of the cluster's nodes and store it in the cluster's registry.
-
-        Examples:
-          orch image build -t web:1 .
-          orch image build -t web:1 --target runtime --build-arg VERSION=1.4 --secret id=npm,src=.npmrc .
-        """;
+    const string Help = "Build an image from a Dockerfile on a node, and store it in the cluster's registry.";
 
     public static Command Create(SharedOptions shared)
     {

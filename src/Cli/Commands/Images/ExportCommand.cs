@@ -24,8 +24,7 @@ static class ExportCommand
         var output = new Option<string>("--output", "-o") { Description = "the file, as `docker save` takes it" };
         var command = new Command(
             "export",
-            "Write an image into a tar archive for `orch image import`, `docker load` or `podman load`.\n"
-                + "Example: orch image export web:1 web.tar"
+            "Write an image into a tar archive for `orch image import`, `docker load` or `podman load`."
         )
         {
             name,

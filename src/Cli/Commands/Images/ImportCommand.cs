@@ -25,12 +25,11 @@ static class ImportCommand
         var name = new Option<string>("--name") { Description = "the name to give the image, such as web:1" };
         var nodes = new Option<string[]>("--node")
         {
-            Description = "copy it only onto this node now; others pull it when needed; may be given several times",
+            Description = "copy it only onto this node now; others pull it when needed; repeatable",
         };
         var command = new Command(
             "import",
-            "Store an image archive in the cluster's registry, and copy it onto the nodes.\n"
-                + "Example: docker save web:1 | orch image import -"
+            "Store an image archive in the cluster's registry, and copy it onto the nodes."
         )
         {
             path,
@@ -126,7 +125,7 @@ static class ImportCommand
         if (File.Exists(path))
             return File.OpenRead(path);
         if (!Directory.Exists(path))
-            throw new CliException($"{path} is not there");
+            throw new CliException($"{path} does not exist");
 
         // A layout in a directory travels as a tar, through a file that has no name any more when it is read.
         var packed = new FileStream(

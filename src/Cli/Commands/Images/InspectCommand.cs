@@ -13,14 +13,7 @@ static class InspectCommand
     {
         var name = new Argument<string>("name") { Description = "web:1, or web@sha256:..." };
         var output = RegistryCalls.OutputOption("json, the default, or yaml");
-        var command = new Command(
-            "inspect",
-            "Show an image's digest, manifest and configuration.\nExample: orch image inspect web:1"
-        )
-        {
-            name,
-            output,
-        };
+        var command = new Command("inspect", "Show an image's digest, manifest and configuration.") { name, output };
         command.SetAction(
             async (parsed, token) =>
             {

@@ -19,12 +19,7 @@ static class ListCommand
         };
         var all = new Option<bool>("--all", "-a") { Description = "also images without a tag" };
         var output = RegistryCalls.OutputOption("json or yaml in place of a table");
-        var command = new Command("ls", "List the images in the cluster's registry.\nExample: orch image ls")
-        {
-            name,
-            all,
-            output,
-        };
+        var command = new Command("ls", "List the images in the cluster's registry.") { name, all, output };
         command.Aliases.Add("list");
         command.SetAction(
             async (parsed, token) =>

@@ -32,8 +32,7 @@ static class PushCommand
         var command = new Command(
             "push",
             "Copy an image from the cluster's registry to an outside registry, with the login of `docker login`.\n"
-                + "To bring an image into the cluster, use `orch image import` or `orch image build`.\n"
-                + "Example: orch image push web:1 registry.example.com/shop/web:1"
+                + "To bring an image into the cluster, use `orch image import` or `orch image build`."
         )
         {
             name,

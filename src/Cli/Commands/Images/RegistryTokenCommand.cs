@@ -19,9 +19,7 @@ static class RegistryTokenCommand
         var command = new Command(
             "token",
             "Print a password for the cluster's registry, for docker, podman, skopeo, crane or oras. "
-                + "It has your rights to images and no others.\n"
-                + "Example: orch image token --ca-file certs/ca.crt | "
-                + "podman login --cert-dir certs -u orch --password-stdin 10.0.0.1:6440"
+                + "It has your rights to images and no others."
         )
         {
             ttl,

@@ -19,11 +19,7 @@ static class RemoveCommands
         {
             Description = "also if a pod, a workload or a revision needs it",
         };
-        var command = new Command("rm", "Remove images from the cluster's registry.\nExample: orch image rm web:1")
-        {
-            names,
-            force,
-        };
+        var command = new Command("rm", "Remove images from the cluster's registry.") { names, force };
         command.SetAction(
             async (parsed, token) =>
             {
@@ -49,15 +45,11 @@ static class RemoveCommands
         var history = new Option<bool>("--ignore-history") { Description = "also what only `orch rollback` needs" };
         var unfinished = new Option<bool>("--unfinished")
         {
-            Description = "also what unfinished pushes have uploaded; pushes that are under way fail",
+            Description = "also remove the blobs of unfinished pushes; pushes in progress fail",
         };
         var dryRun = DryRun.Option("only show what would be removed");
         var output = RegistryCalls.OutputOption("json or yaml in place of text");
-        var command = new Command(
-            "prune",
-            "Remove the untagged images that no pod, revision or rollback needs.\n"
-                + "Example: orch image prune --all --dry-run"
-        )
+        var command = new Command("prune", "Remove the untagged images that no pod, revision or rollback needs.")
         {
             all,
             history,

@@ -12,15 +12,15 @@ namespace Orchestrator.Cli.Commands.Rollouts;
 /// <summary><c>orch rollout</c>: how the pods of a workload are replaced, and how they were before.</summary>
 static class RolloutCommand
 {
-    public static Command Create(SharedOptions shared) => new("rollout", "Follow, stop, go on with or undo how a workload's pods are replaced.")
+    public static Command Create(SharedOptions shared) => new("rollout", "Watch, pause, resume or undo a workload's rollout.")
     {
         RolloutStatus.Create(shared),
         History(shared),
         Undo(shared),
         RolloutPromote.Create(shared),
-        Of(shared, "pause", "Hold back changes of a deployment's template.", "paused", (workload, json) => workload.Pause(json, true)),
-        Of(shared, "resume", "Go on with a paused deployment.", "resumed", (workload, json) => workload.Pause(json, false)),
-        Of(shared, "restart", "Replace all pods by new ones of the same template.", "restarted", (workload, json) => workload.Restart(json, TimeProvider.System.GetUtcNow())),
+        Of(shared, "pause", "Pause a deployment's rollout.", "paused", (workload, json) => workload.Pause(json, true)),
+        Of(shared, "resume", "Resume a paused deployment.", "resumed", (workload, json) => workload.Pause(json, false)),
+        Of(shared, "restart", "Restart all pods with a rolling update.", "restarted", (workload, json) => workload.Restart(json, TimeProvider.System.GetUtcNow())),
     };
 
     static Command Of(SharedOptions shared, string verb, string description, string done, Action<Workload, JsonObject> change)
@@ -74,10 +74,10 @@ static class RolloutCommand
     static Command Undo(SharedOptions shared)
     {
         var target = new Argument<string[]>("kind/name") { Description = "deployment/web", Arity = ArgumentArity.OneOrMore };
-        var number = new Option<long>("--to-revision") { Description = "the revision to go back to; the one before the present when not given" };
-        var dryRun = DryRun.Option("say what would be done and do nothing");
+        var number = new Option<long>("--to-revision") { Description = "the revision to roll back to (default: the previous one)" };
+        var dryRun = DryRun.Option("show what would be done, without doing it");
         ObjectNames.Complete(target, shared);
-        var command = new Command("undo", "Go back to an earlier revision.") { target, number, dryRun };
+        var command = new Command("undo", "Roll back to an earlier revision.") { target, number, dryRun };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -87,16 +87,16 @@ static class RolloutCommand
                 var wanted = parsed.GetValue(number);
                 var found = wanted > 0
                     ? revisions.FirstOrDefault(revision => revision.Number == wanted) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no revision {wanted}{Known(revisions)}")
-                    : revisions.LastOrDefault(revision => revision.Number < revisions[^1].Number) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no earlier revision to go back to");
+                    : revisions.LastOrDefault(revision => revision.Number < revisions[^1].Number) ?? throw new CliException($"{each.Kind.Singular}/{each.Name} has no earlier revision to roll back to");
                 var changed = ChangedContent(found, revisions[^1]);
                 if (ModelJson.Same(present.Template, found.Template))
                 {
-                    if (changed is not null) throw new CliException($"revision {found.Number} of {each.Kind.Singular}/{each.Name} differs only by what is in {changed}; apply the earlier content to go back");
+                    if (changed is not null) throw new CliException($"revision {found.Number} of {each.Kind.Singular}/{each.Name} differs only in the content of {changed}; apply the earlier content to roll back");
                     Console.WriteLine($"{each.Kind.Singular}/{each.Name} skipped rollback (its template is that of revision {found.Number} already)");
                     continue;
                 }
 
-                if (changed is not null) await Console.Error.WriteLineAsync($"Warning: what is in {changed} has changed since revision {found.Number} and stays as it is; apply the earlier content to go back there too");
+                if (changed is not null) await Console.Error.WriteLineAsync($"Warning: the content of {changed} has changed since revision {found.Number} and is not rolled back; apply the earlier content too");
                 found = await RevisionImages.PinAsync(cluster, found, token);
                 if (!parsed.GetValue(dryRun))
                     await cluster.ReplaceAsync<Model.Meta.Resource>(each.KeyIn(shared.Namespace(parsed)), (live, json) => new Workload(live).GoBack(json, found), token);

@@ -11,9 +11,9 @@ static class RolloutPromote
     public static Command Create(SharedOptions shared)
     {
         var targets = new Argument<string[]>("kind/name") { Description = "deployment/web", Arity = ArgumentArity.OneOrMore };
-        var full = new Option<bool>("--full") { Description = "beyond all steps that are left" };
+        var full = new Option<bool>("--full") { Description = "skip all remaining steps" };
         ObjectNames.Complete(targets, shared);
-        var command = new Command("promote", "Have a canary take its next step now; `orch rollout undo` takes it back.") { targets, full };
+        var command = new Command("promote", "Advance a canary to its next step; `orch rollout undo` aborts it.") { targets, full };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -29,7 +29,7 @@ static class RolloutPromote
         if (target.Kind.StorageName != Deployment.KindName) throw new CliException($"a {target.Kind.Singular} has no canaries");
         var sets = (await new Query(@namespace, "").FindAsync(cluster, new Target(KnownKinds.Of(ReplicaSet.KindName), null), token)).Cast<ReplicaSet>();
         if (sets.FirstOrDefault(set => set.Metadata.Controller() is { Kind: Deployment.KindName } owner && owner.Name == target.Name && Canary.StepOf(set) is not null) is not { } canary)
-            throw new CliException($"deployment/{target.Name} has no canary under way");
+            throw new CliException($"deployment/{target.Name} has no canary in progress");
         var step = Canary.StepOf(canary)!.Value; // it was looked for by it
         var promoted = $"{canary.Name}={(full ? int.MaxValue : step).ToString(CultureInfo.InvariantCulture)}";
         var (deployment, _) = await cluster.PatchAsync<Deployment>(target.KeyIn(@namespace), (_, json) => json.At("metadata", "annotations")[Canary.Promoted] = promoted, token);

@@ -15,10 +15,10 @@ static class RolloutStatus
     public static Command Create(SharedOptions shared)
     {
         var target = new Argument<string[]>("kind/name") { Description = "deployment/web", Arity = ArgumentArity.OneOrMore };
-        var timeout = new Option<string>("--timeout") { Description = "give up after so long: seconds, or 90s, 5m; 0 waits for ever" };
-        var watch = new Option<bool>("--watch", "-w") { Description = "wait until it is done; =false only says how far it is", DefaultValueFactory = _ => true };
+        var timeout = new Option<string>("--timeout") { Description = "timeout, in seconds or such as 90s, 5m; 0 waits indefinitely" };
+        var watch = new Option<bool>("--watch", "-w") { Description = "wait for completion; =false only shows the progress", DefaultValueFactory = _ => true };
         ObjectNames.Complete(target, shared);
-        var status = new Command("status", "Follow a workload until it is rolled out.") { target, timeout, watch };
+        var status = new Command("status", "Watch a rollout until it completes.") { target, timeout, watch };
         status.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -34,7 +34,7 @@ static class RolloutStatus
                 }
                 catch (Exception late) when (patience.IsCancellationRequested && !watched.IsCancellationRequested && late is OperationCanceledException or RpcException)
                 {
-                    throw new CliException($"{wanted.Kind.Singular}/{wanted.Name} was not rolled out within {Durations.Text(most)}; `orch describe {wanted.Kind.Singular}/{wanted.Name}` and `orch get pods` tell more");
+                    throw new CliException($"{wanted.Kind.Singular}/{wanted.Name} was not rolled out within {Durations.Text(most)}; see `orch why {wanted.Kind.Singular}/{wanted.Name}`");
                 }
             }
 
@@ -101,7 +101,7 @@ static class RolloutStatus
     static (string Line, bool Done) Judge(StatefulSet set)
     {
         var (status, wanted) = (set.Status, set.Spec.Replicas ?? 1);
-        if (set.Spec.UpdateStrategy.Type == UpdateStrategyType.OnDelete) throw new CliException($"statefulset/{set.Name} has the strategy OnDelete: its pods are renewed when somebody deletes them");
+        if (set.Spec.UpdateStrategy.Type == UpdateStrategyType.OnDelete) throw new CliException($"statefulset/{set.Name} has the strategy OnDelete: its pods are updated only when they are deleted");
         if (status.ObservedGeneration is null || status.ObservedGeneration < set.Metadata.Generation) return ("Waiting for statefulset spec update to be observed...", false);
         if (status.ReadyReplicas < wanted) return ($"Waiting for {wanted - status.ReadyReplicas} pods to be ready...", false);
         var renewed = Math.Max(0, wanted - (set.Spec.UpdateStrategy.RollingUpdate?.Partition ?? 0));
@@ -114,7 +114,7 @@ static class RolloutStatus
     static (string Line, bool Done) Judge(DaemonSet set)
     {
         var status = set.Status;
-        if (set.Spec.UpdateStrategy.Type == UpdateStrategyType.OnDelete) throw new CliException($"daemonset/{set.Name} has the strategy OnDelete: its pods are renewed when somebody deletes them");
+        if (set.Spec.UpdateStrategy.Type == UpdateStrategyType.OnDelete) throw new CliException($"daemonset/{set.Name} has the strategy OnDelete: its pods are updated only when they are deleted");
         if (status.ObservedGeneration is null || status.ObservedGeneration < set.Metadata.Generation) return ("Waiting for daemon set spec update to be observed...", false);
         if (status.UpdatedNumberScheduled < status.DesiredNumberScheduled)
             return ($"Waiting for daemon set \"{set.Name}\" rollout to finish: {status.UpdatedNumberScheduled} out of {status.DesiredNumberScheduled} new pods have been updated...", false);

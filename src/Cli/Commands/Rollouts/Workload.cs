@@ -88,7 +88,7 @@ sealed record Workload(Resource Resource)
 
     void RejectIfPaused()
     {
-        if (Resource is Deployment { Spec.Paused: true }) throw new CliException($"deployment/{Resource.Name} is paused; `orch rollout resume` it first");
+        if (Resource is Deployment { Spec.Paused: true }) throw new CliException($"deployment/{Resource.Name} is paused; run `orch rollout resume` first");
     }
 
     static PodTemplate WithoutHash(PodTemplate template) =>
@@ -101,5 +101,5 @@ sealed record Workload(Resource Resource)
             },
         };
 
-    static CliException Refused(string kind) => new($"a {kind.ToLowerInvariant()} has no rollouts; deployments, statefulsets and daemonsets have");
+    static CliException Refused(string kind) => new($"a {kind.ToLowerInvariant()} has no rollouts; only deployments, statefulsets and daemonsets do");
 }

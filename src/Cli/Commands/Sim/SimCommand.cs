@@ -11,22 +11,22 @@ namespace Orchestrator.Cli.Commands.Sim;
 /// <summary><c>orch sim place</c>: what the scheduler would do with nodes and pods from files. Needs no cluster.</summary>
 static class SimCommand
 {
-    public static Command Create() => new("sim", "Try things out without a cluster.") { Place() };
+    public static Command Create() => new("sim", "Simulate without a cluster.") { Place() };
 
     static Command Place()
     {
-        var nodes = new Option<string>("--nodes") { Description = "a file of Node objects, a JSON line each; - for standard input", Required = true };
-        var pods = new Option<string>("--pods") { Description = "a file of Pod objects in order of arrival, a JSON line each; one with metadata.deletionTimestamp departs", Required = true };
-        var profile = new Option<string>("--profile") { Description = $"how nodes are chosen: {string.Join(" or ", Profiles.Names)}", DefaultValueFactory = static _ => Profiles.BinPack };
-        var seed = new Option<int>("--seed") { Description = "shuffles the order in which the first of equal nodes is taken; 0 keeps the order of their names" };
-        var output = new Option<string>("--output", "-o") { Description = "jsonl (a line a decision, then the summary) or summary", DefaultValueFactory = static _ => "jsonl" };
-        var command = new Command("place", "Place the pods of a trace, one decision a line.") { nodes, pods, profile, seed, output };
+        var nodes = new Option<string>("--nodes") { Description = "a file of Node objects as JSON Lines; - for standard input", Required = true };
+        var pods = new Option<string>("--pods") { Description = "a file of Pod objects as JSON Lines, in order of arrival; one with metadata.deletionTimestamp is removed", Required = true };
+        var profile = new Option<string>("--profile") { Description = $"the scheduling profile: {string.Join(" or ", Profiles.Names)}", DefaultValueFactory = static _ => Profiles.BinPack };
+        var seed = new Option<int>("--seed") { Description = "seed for breaking ties between nodes; 0 uses the order of their names" };
+        var output = new Option<string>("--output", "-o") { Description = "jsonl (one line per decision, then the summary) or summary", DefaultValueFactory = static _ => "jsonl" };
+        var command = new Command("place", "Schedule the pods of a trace.") { nodes, pods, profile, seed, output };
         command.SetAction(parsed =>
         {
             var chosen = parsed.GetValue(profile)!; // has a default
-            if (!Profiles.Names.Contains(chosen)) throw new CliException($"there is no profile {chosen}{Near(chosen, Profiles.Names)}; choose {string.Join(" or ", Profiles.Names)}");
+            if (!Profiles.Names.Contains(chosen)) throw new CliException($"unknown profile {chosen}{Near(chosen, Profiles.Names)}; choose {string.Join(" or ", Profiles.Names)}");
             var form = parsed.GetValue(output)!; // has a default
-            if (form is not ("jsonl" or "summary")) throw new CliException($"there is no output format {form}{Near(form, ["jsonl", "summary"])}; choose jsonl or summary");
+            if (form is not ("jsonl" or "summary")) throw new CliException($"unknown output format {form}{Near(form, ["jsonl", "summary"])}; choose jsonl or summary");
             if (TraceFiles.Read(parsed.GetValue(nodes)!, parsed.GetValue(pods)!) is not { } trace) return 1; // both are required
             using var lines = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 16);
             Run(trace, new Replay(trace.Nodes, trace.Pods, chosen, parsed.GetValue(seed)), lines, form == "jsonl");

@@ -23,7 +23,7 @@ static class TraceFiles
     {
         var problems = new List<string>();
         var read = new Trace([.. Objects<Node>(nodes, problems).Select(Ready)], Objects<Pod>(pods, problems));
-        foreach (var twice in read.Nodes.GroupBy(node => node.Name).Where(group => group.Count() > 1)) problems.Add($"{nodes}: node {twice.Key} is there {twice.Count()} times");
+        foreach (var twice in read.Nodes.GroupBy(node => node.Name).Where(group => group.Count() > 1)) problems.Add($"{nodes}: node {twice.Key} appears {twice.Count()} times");
         foreach (var problem in problems.Take(MostProblems)) Console.Error.WriteLine($"error: {problem}");
         if (problems.Count > MostProblems) Console.Error.WriteLine($"error: and {problems.Count - MostProblems} more problems");
         return problems.Count == 0 ? read : null;
@@ -71,6 +71,6 @@ static class TraceFiles
     static StreamReader Open(string path)
     {
         if (path == "-") return new StreamReader(Console.OpenStandardInput());
-        return File.Exists(path) ? new StreamReader(path) : throw new CliException($"{path} is not there");
+        return File.Exists(path) ? new StreamReader(path) : throw new CliException($"{path} does not exist");
     }
 }

@@ -13,6 +13,6 @@ sealed partial class RestartInPlace(Action end, ILogger log) : IFatalErrorHandle
         end();
     }
 
-    [LoggerMessage(EventIds.SiloFatal, LogLevel.Warning, "The silo can't go on: {Context}: {Message}")]
+    [LoggerMessage(EventIds.SiloFatal, LogLevel.Warning, "Fatal error in the Orleans silo: {Context}: {Message}")]
     partial void Fatal(string context, string message);
 }

@@ -156,16 +156,16 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         return builder.Build();
     }
 
-    [LoggerMessage(EventIds.SiloStarted, LogLevel.Information, "The silo is up on {Address}")]
+    [LoggerMessage(EventIds.SiloStarted, LogLevel.Information, "The Orleans silo is listening on {Address}")]
     partial void Started(string address);
 
-    [LoggerMessage(EventIds.SiloDeclaredDead, LogLevel.Warning, "The silo {Silo} can't be reached, and no other is left: it counts as dead")]
+    [LoggerMessage(EventIds.SiloDeclaredDead, LogLevel.Warning, "The Orleans silo {Silo} is unreachable and no other is left; declaring it dead")]
     partial void DeclaredDead(string silo);
 
-    [LoggerMessage(EventIds.LostSilosUnknown, LogLevel.Warning, "Whether silos of the table are lost could not be looked at: {Message}")]
+    [LoggerMessage(EventIds.LostSilosUnknown, LogLevel.Warning, "Failed to check for lost Orleans silos: {Message}")]
     partial void NotLooked(string message);
 
-    [LoggerMessage(EventIds.SiloFailed, LogLevel.Warning, "The silo is down and is built anew: {Message}")]
+    [LoggerMessage(EventIds.SiloFailed, LogLevel.Warning, "The Orleans silo failed; restarting it: {Message}")]
     partial void Failed(string message);
 }
 

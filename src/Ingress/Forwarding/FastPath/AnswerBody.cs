@@ -101,7 +101,7 @@ sealed class AnswerBody(PodConnection pod, HttpResponse answer)
             pod.Use(first + 2);
             if (size == 0) break;
             await PieceAsync(size);
-            if (await LineAsync() != 0) throw AnswerHead.NotUnderstood("a chunk is longer than it says");
+            if (await LineAsync() != 0) throw AnswerHead.NotUnderstood("a chunk exceeds its declared size");
             pod.Use(2);
         }
 
@@ -136,7 +136,7 @@ sealed class AnswerBody(PodConnection pod, HttpResponse answer)
         var good = digits.Length is > 0 and <= MaxDigits && (extension.Length == 0 || extension[0] == ';') && !line.ContainsAny((byte)'\n', (byte)'\r');
         return good && long.TryParse(digits, System.Globalization.NumberStyles.AllowHexSpecifier, System.Globalization.CultureInfo.InvariantCulture, out var size)
             ? size
-            : throw AnswerHead.NotUnderstood("a chunk's size is none");
+            : throw AnswerHead.NotUnderstood("invalid chunk size");
     }
 
     void Write(int bytes)
@@ -175,5 +175,5 @@ sealed class AnswerBody(PodConnection pod, HttpResponse answer)
         }
     }
 
-    static HttpRequestException BrokenOff() => new(HttpRequestError.ResponseEnded, "the pod broke its answer off");
+    static HttpRequestException BrokenOff() => new(HttpRequestError.ResponseEnded, "the pod's response ended prematurely");
 }

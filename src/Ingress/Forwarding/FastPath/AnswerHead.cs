@@ -49,7 +49,7 @@ readonly record struct AnswerHead(int Status, long? Length, bool IsChunked, bool
         var good = head.Length > StatusAt + 3 && head.StartsWith("HTTP/1."u8) && head[7] is (byte)'0' or (byte)'1' && head[8] == ' ' && head[StatusAt + 3] is (byte)' ' or (byte)'\r' or (byte)'\n';
         return good && int.TryParse(head.Slice(StatusAt, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status) && status >= 100
             ? status
-            : throw NotUnderstood("its first line is no status line of HTTP/1.1");
+            : throw NotUnderstood("invalid HTTP/1.1 status line");
     }
 
     /// <summary>Reads a whole head into the answer for the client.</summary>
@@ -75,11 +75,11 @@ readonly record struct AnswerHead(int Status, long? Length, bool IsChunked, bool
             {
                 case var _ when name == HeaderNames.ContentLength:
                     var said = NumberOf(value);
-                    if (length is not null && length != said) throw NotUnderstood("it has two lengths");
+                    if (length is not null && length != said) throw NotUnderstood("conflicting Content-Length headers");
                     length = said;
                     break;
                 case var _ when name == HeaderNames.TransferEncoding:
-                    if (chunked || !value.SequenceEqual("chunked"u8) && !Encoding.Latin1.GetString(value).Equals("chunked", StringComparison.OrdinalIgnoreCase)) throw NotUnderstood("its transfer coding is not just chunked");
+                    if (chunked || !value.SequenceEqual("chunked"u8) && !Encoding.Latin1.GetString(value).Equals("chunked", StringComparison.OrdinalIgnoreCase)) throw NotUnderstood("unsupported Transfer-Encoding");
                     chunked = true;
                     break;
                 case var _ when name == HeaderNames.Connection:
@@ -94,7 +94,7 @@ readonly record struct AnswerHead(int Status, long? Length, bool IsChunked, bool
             }
         }
 
-        if (chunked && (length is not null || head[7] == '0')) throw NotUnderstood("it has a length beside chunks, or chunks before HTTP/1.1");
+        if (chunked && (length is not null || head[7] == '0')) throw NotUnderstood("chunked encoding with Content-Length, or before HTTP/1.1");
         if (length is not null && status != StatusCodes.Status204NoContent) answer.ContentLength = length; // RFC 9110, section 8.6: there it must not be
         // RFC 9112, section 6.3: these have no body, whatever the head says.
         if (HttpMethods.IsHead(asked) || status is StatusCodes.Status204NoContent or StatusCodes.Status304NotModified) return new AnswerHead(status, 0, false, keeps);
@@ -108,12 +108,12 @@ readonly record struct AnswerHead(int Status, long? Length, bool IsChunked, bool
         var colon = line.IndexOf((byte)':');
         // A proxy takes blanks before the colon away (RFC 9112, section 5.1); a line that begins with one is a folded one.
         var name = colon < 0 ? default : line[..colon].TrimEnd(" \t"u8);
-        if (name.Length == 0 || name.ContainsAnyExcept(Grammar.NameBytes)) throw NotUnderstood("it has a line that is no header");
+        if (name.Length == 0 || name.ContainsAnyExcept(Grammar.NameBytes)) throw NotUnderstood("invalid header line");
         value = line[(colon + 1)..].Trim(" \t"u8);
         return NameOf(name);
     }
 
-    public static HttpRequestException NotUnderstood(string why) => new(HttpRequestError.InvalidResponse, $"the pod's answer is not understood: {why}");
+    public static HttpRequestException NotUnderstood(string why) => new(HttpRequestError.InvalidResponse, $"invalid response from the pod: {why}");
 
     static string NameOf(ReadOnlySpan<byte> name)
     {
@@ -127,7 +127,7 @@ readonly record struct AnswerHead(int Status, long? Length, bool IsChunked, bool
     static long NumberOf(ReadOnlySpan<byte> value) =>
         Utf8Parser.TryParse(value, out long number, out var used) && used == value.Length && value.Length > 0 && value[0] is >= (byte)'0' and <= (byte)'9'
             ? number
-            : throw NotUnderstood("its length is no number");
+            : throw NotUnderstood("invalid Content-Length");
 
     static void SetReason(HttpResponse answer, int status, ReadOnlySpan<byte> reason)
     {

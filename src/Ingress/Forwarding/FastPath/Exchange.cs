@@ -37,7 +37,7 @@ sealed class Exchange(PodPool pod, bool mayRepeat)
             {
             }
 
-            if (!kept) throw new HttpRequestException(HttpRequestError.ResponseEnded, "the pod closed the connection without an answer");
+            if (!kept) throw new HttpRequestException(HttpRequestError.ResponseEnded, "the pod closed the connection without a response");
             End(keepsOpen: false);
             gone.ThrowIfCancellationRequested();
         }

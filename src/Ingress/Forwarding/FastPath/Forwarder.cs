@@ -61,7 +61,7 @@ sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, Ingr
             AnswerHead head;
             while (!TryReadHead(connection, context, out head))
             {
-                if (!await connection.FillAsync()) throw new HttpRequestException(HttpRequestError.ResponseEnded, "the pod broke its answer off");
+                if (!await connection.FillAsync()) throw new HttpRequestException(HttpRequestError.ResponseEnded, "the pod's response ended prematurely");
             }
 
             body = new AnswerBody(connection, context.Response);
@@ -107,7 +107,7 @@ sealed partial class Forwarder(IHttpForwarder library, PodConnections pods, Ingr
             switch (AnswerHead.StatusOf(connection.Unread[..length]))
             {
                 case StatusCodes.Status101SwitchingProtocols:
-                    throw AnswerHead.NotUnderstood("it switches protocols unasked");
+                    throw AnswerHead.NotUnderstood("unexpected 101 Switching Protocols");
                 case < StatusCodes.Status200OK:
                     connection.Use(length); // the answer comes after these
                     break;

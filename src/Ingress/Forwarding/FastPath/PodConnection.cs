@@ -119,7 +119,7 @@ sealed class PodConnection(Socket socket, TimeProvider time) : IDisposable
             return;
         }
 
-        if (_buffer.Length == MaxBuffered) throw new HttpRequestException(HttpRequestError.ConfigurationLimitExceeded, $"the pod sends more than {MaxBuffered} bytes at once");
+        if (_buffer.Length == MaxBuffered) throw new HttpRequestException(HttpRequestError.ConfigurationLimitExceeded, $"the pod's response headers exceed {MaxBuffered} bytes");
         Array.Resize(ref _buffer, MaxBuffered);
     }
 }

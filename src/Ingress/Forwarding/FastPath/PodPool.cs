@@ -46,7 +46,7 @@ sealed class PodPool(IPEndPoint address, PodSockets sockets, TimeProvider time)
         catch (Exception e)
         {
             cancel.ThrowIfCancellationRequested();
-            throw new HttpRequestException(HttpRequestError.ConnectionError, $"connect to {address}: {(e is OperationCanceledException ? $"no answer in {PodSockets.ConnectTimeout.TotalSeconds} s" : e.Message)}", e);
+            throw new HttpRequestException(HttpRequestError.ConnectionError, $"connect to {address}: {(e is OperationCanceledException ? $"timed out after {PodSockets.ConnectTimeout.TotalSeconds} s" : e.Message)}", e);
         }
 
         PodConnection connection = new(socket, time);

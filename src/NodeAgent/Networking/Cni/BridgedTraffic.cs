@@ -27,7 +27,7 @@ static class BridgedTraffic
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
         {
-            return $"services and policies don't hold between pods on the same bridge, because the kernel module {Module} can't be used: {failure.Message}";
+            return $"services and network policies don't apply between pods on the same bridge, because the kernel module {Module} is unavailable: {failure.Message}";
         }
     }
 }

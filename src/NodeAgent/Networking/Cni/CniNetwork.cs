@@ -37,11 +37,11 @@ sealed record CniNetwork(string Name, string Version, bool CanCheck, IReadOnlyLi
     /// <exception cref="InvalidOperationException">A field has another type.</exception>
     public static CniNetwork Parse(string text)
     {
-        var root = JsonNode.Parse(text, documentOptions: new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip }) as JsonObject ?? throw new FormatException("is no object");
+        var root = JsonNode.Parse(text, documentOptions: new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip }) as JsonObject ?? throw new FormatException("is not an object");
         var name = (string?)root["name"] is { Length: > 0 } given ? given : throw new FormatException("name is missing");
         var version = (string?)root["cniVersion"] ?? throw new FormatException("cniVersion is missing");
         if (!Versions.Contains(version)) throw new FormatException($"cniVersion is {version}, but must be one of {string.Join(", ", Versions)}");
-        List<JsonObject> plugins = root["plugins"] is JsonArray list ? [.. list.Select(static each => each as JsonObject ?? throw new FormatException("plugins has something that is no object"))] : [root];
+        List<JsonObject> plugins = root["plugins"] is JsonArray list ? [.. list.Select(static each => each as JsonObject ?? throw new FormatException("plugins has something that is not an object"))] : [root];
         if (plugins.Count == 0) throw new FormatException("plugins is empty");
         foreach (var plugin in plugins)
         {

@@ -95,7 +95,7 @@ sealed class CniPlugins(NetworkNamespace home, IReadOnlyList<string> directories
 
     static string ErrorOf(ProgramResult ended) => Parse(ended.StandardOutput) is { } error && error["msg"] is { } message
         ? $"{message}{(error["details"] is { } details && $"{details}".Length > 0 ? $": {details}" : "")} (code {error["code"]})"
-        : $"it ended with {ended.ExitCode}: {ended.Output}";
+        : $"it exited with {ended.ExitCode}: {ended.Output}";
 
     static JsonObject? Parse(string text)
     {

@@ -41,7 +41,7 @@ sealed class CniPods(NetworkNamespace home, string? configurations, IReadOnlyLis
             Links links = new(socket);
             links.SetUp(links.Index("lo"));
         });
-        var network = CniNetwork.Read(configurations ?? throw new InvalidOperationException("no network configuration is named"));
+        var network = CniNetwork.Read(configurations ?? throw new InvalidOperationException("no network configuration is set"));
         Save(uid, network, pod, null); // before anything is made: what is made by halves has to go, too
         var result = await _plugins.AddAsync(network, pod, networkNamespace, cancel);
         Save(uid, network, pod, result);
@@ -79,7 +79,7 @@ sealed class CniPods(NetworkNamespace home, string? configurations, IReadOnlyLis
         var all = (result["ips"] as JsonArray ?? []).Select(static each => (string?)each?["address"]).OfType<string>().Select(static text => IPAddress.TryParse(text.Split('/')[0], out var address) ? address : null).OfType<IPAddress>().ToList();
         return all.Find(static address => address.AddressFamily == AddressFamily.InterNetwork) is { } ipv4
             ? new PodAddresses(ipv4, all.Find(static address => address.AddressFamily == AddressFamily.InterNetworkV6))
-            : throw new IOException($"the CNI plugins have given the pod no IPv4 address: {result.ToJsonString()}");
+            : throw new IOException($"the CNI plugins assigned the pod no IPv4 address: {result.ToJsonString()}");
     }
 
     sealed record Record(CniNetwork Network, Pod Pod, JsonObject? Result);

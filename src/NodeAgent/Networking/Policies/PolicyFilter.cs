@@ -146,9 +146,9 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
 
     public void Dispose() => _turn.Dispose();
 
-    [LoggerMessage(196, LogLevel.Warning, "pod {Namespace}/{Pod} begins under the policies that are known here: the newest have not come")]
+    [LoggerMessage(196, LogLevel.Warning, "pod {Namespace}/{Pod} starts with the cached network policies: the latest have not arrived")]
     private static partial void LogLate(ILogger log, string @namespace, string pod);
 
-    [LoggerMessage(195, LogLevel.Error, "the network policies can't be followed, and are tried again: {Problem}")]
+    [LoggerMessage(195, LogLevel.Error, "failed to sync network policies; will retry: {Problem}")]
     private static partial void LogRefused(ILogger log, string problem);
 }

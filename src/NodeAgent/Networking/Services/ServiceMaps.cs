@@ -179,9 +179,9 @@ sealed partial class ServiceMaps(NetworkNamespace home, string node, Func<Addres
         if (sticky.Count > 0) await StickyClients.FollowAsync(home, sticky, cancel);
     }
 
-    [LoggerMessage(164, LogLevel.Information, "clients that stay with a pod are drawn anew: {Problem}")]
+    [LoggerMessage(164, LogLevel.Information, "session affinity was reset: {Problem}")]
     private static partial void LogDrawnAnew(ILogger log, string problem);
 
-    [LoggerMessage(160, LogLevel.Debug, "{Flows} UDP flows to withdrawn pods are forgotten")]
+    [LoggerMessage(160, LogLevel.Debug, "deleted {Flows} UDP conntrack entries of removed endpoints")]
     private static partial void LogForgotten(ILogger log, int flows);
 }

@@ -98,9 +98,9 @@ sealed partial class UnansweredConnections(NetworkNamespace home, TimeProvider t
         }
     }
 
-    [LoggerMessage(161, LogLevel.Debug, "{Connections} connections that withdrawn pods did not answer are forgotten")]
+    [LoggerMessage(161, LogLevel.Debug, "deleted {Connections} unreplied conntrack entries of removed endpoints")]
     private static partial void LogForgotten(ILogger log, int connections);
 
-    [LoggerMessage(162, LogLevel.Warning, "clients may wait for withdrawn pods: {Problem}")]
+    [LoggerMessage(162, LogLevel.Warning, "failed to delete conntrack entries of removed endpoints: {Problem}")]
     private static partial void LogTrouble(ILogger log, string problem);
 }

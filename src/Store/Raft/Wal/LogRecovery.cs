@@ -28,7 +28,7 @@ static class LogRecovery
         {
             throw to < segments.Count && segments[to].First == next ? segments[to].Damaged(next, offset: 0)
                 : to > from ? segments[to - 1].Damaged(next, segments[to - 1].End)
-                : new CorruptLogException(directory, $"the segment with entry {next} is gone from {directory}");
+                : new CorruptLogException(directory, $"the segment with entry {next} is missing from {directory}");
         }
 
         Failpoints.Reach(Failpoint.Recovering);

@@ -51,7 +51,7 @@ sealed class PagedLog(string directory)
             log.Append(entry);
         }
 
-        if (log.Last < long.Min(noted, most)) throw new CorruptLogException(_heads, $"entry {log.Last + 1}, in {_heads} or {_contents}, is not what was written");
+        if (log.Last < long.Min(noted, most)) throw new CorruptLogException(_heads, $"entry {log.Last + 1}, in {_heads} or {_contents}, is corrupt");
         log.Flush();
         log.NoteCommitted(committed);
     }
@@ -108,5 +108,5 @@ sealed class PagedLog(string directory)
         : BinaryPrimitives.TryReadInt64LittleEndian(BytesOf(_mark), out var mark) && mark is AllChecked or AllUnchecked or (>= 0 and < MostEntries) ? mark
         : throw DamagedMark();
 
-    CorruptLogException DamagedMark() => new(_heads, $"where it ends, in {_mark} at offset 0, is not what was written");
+    CorruptLogException DamagedMark() => new(_heads, $"its end marker, in {_mark} at offset 0, is corrupt");
 }

@@ -170,7 +170,7 @@ sealed class Segment : IDisposable
         DirectoryFlush.Flush(Parent);
     }
 
-    public CorruptLogException Damaged(long index, long offset) => new(Path, $"entry {index}, in {Path} at offset {offset}, is not what was written");
+    public CorruptLogException Damaged(long index, long offset) => new(Path, $"entry {index}, in {Path} at offset {offset}, is corrupt");
 
     public void Dispose() => _file.Dispose();
 
