@@ -16,8 +16,6 @@ machines=(1 2 3)
 [ "${1:-}" != storage ] || machines=(1 2)
 trap everything_down EXIT
 SECONDS=0
-said=$started/said
-exec > >(tee "$said") # what is seen in full is kept in docs/vm-run.md
 
 provision() { # NUMBER OPTION...
   local n=$1 packages=(artifacts/packages/*.deb)
@@ -135,9 +133,3 @@ left=$(on 3 'ls -d /var/lib/orchd /run/orchd /etc/orchd /sys/fs/cgroup/orch /usr
 echo "ok  the purge has left nothing on vm3"
 hold 120 "three pods and more are ready on the other two" ready 6
 echo "all of it was seen, in $((SECONDS / 60)) minutes"
-sleep 1 # tee is behind
-{
-  printf '# The last run of the virtual machines\n\n`./test.sh --vm` on %s said:\n\n```\n' "$(date -u '+%-d %B %Y')"
-  cat "$said"
-  echo '```'
-} >docs/vm-run.md
