@@ -21,7 +21,7 @@ man() { # PROGRAM SECTION WHAT ROOT
   help2man --no-info --no-discard-stderr --section="$2" --name="$3" "$PWD/$bin/$1" | gzip -9n >"$4/usr/share/man/man$2/$1.$2.gz"
 }
 
-pack() { # NAME ROOT DEPENDS SUMMARY DETAILS
+pack() { # NAME ROOT DEPENDS SUMMARY DETAILS [RECOMMENDS]
   mkdir -p "$2/DEBIAN"
   cat >"$2/DEBIAN/control" <<CONTROL
 Package: $1
@@ -30,7 +30,8 @@ Architecture: amd64
 Maintainer: The orchestrator's developers <orchestrator@localhost>
 Section: admin
 Priority: optional
-Depends: $3
+Depends: $3${6:+
+Recommends: $6}
 Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
 Description: $4
  $5
@@ -65,7 +66,7 @@ install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
 install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 install -Dm644 -t "$root/DEBIAN" deploy/debian/conffiles
-pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd."
+pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic"
 
 archive=orchestrator-$version-linux-x64
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"

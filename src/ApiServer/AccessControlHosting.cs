@@ -22,6 +22,7 @@ static class AccessControlHosting
             .AddSingleton<IAdmissionPlugin, RbacAdmission>()
             .AddSingleton<IAdmissionPlugin, AccountAdmission>()
             .AddSingleton<IAdmissionPlugin, ExternalIpPlugin>()
+            .AddSingleton<IAdmissionPlugin, VolumeOperationPlugin>()
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()
             .AddSingleton<ILeaderTask, RoleAggregation>()

@@ -6,6 +6,7 @@ using Orchestrator.Cli.Commands.Compose;
 using Orchestrator.Cli.Commands.Copying;
 using Orchestrator.Cli.Commands.Rollouts;
 using Orchestrator.Cli.Commands.Sim;
+using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Cli.Output;
 using Orchestrator.Manifests.Checking;
 
@@ -47,6 +48,7 @@ static class CommandLine
             DrainCommand.Create(shared),
             TaintCommand.Create(shared),
             NodeCommand.Create(shared),
+            VolumeCommand.Create(shared),
             RebalanceCommand.Create(shared),
             RolloutCommand.Create(shared),
             HistoryCommand.Create(shared),

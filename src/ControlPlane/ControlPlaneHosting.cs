@@ -19,6 +19,7 @@ using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane;
@@ -60,6 +61,7 @@ public static class ControlPlaneHosting
             .AddRegistry()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
+            .AddSingleton<ILeaderTask, VolumeTask>()
             .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()
             .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())
@@ -94,6 +96,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<PlannerService>(),
             endpoints.MapGrpcService<AccessService>(),
             endpoints.MapGrpcService<BuildsService>(),
+            endpoints.MapGrpcService<VolumeDataService>(),
             endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
             endpoints.MapGrpcService<NodesService>(),

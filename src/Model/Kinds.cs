@@ -10,6 +10,7 @@ using Orchestrator.Model.Policies;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Model;
@@ -55,6 +56,11 @@ public static class Kinds
         new("v1", Service.KindName, true, ModelJson.SchemaOf<Service>()),
         new("storage.k8s.io/v1", StorageClass.KindName, true, ModelJson.SchemaOf<StorageClass>()),
         new("apps/v1", StatefulSet.KindName, true, ModelJson.SchemaOf<StatefulSet>()),
+        new(VolumeOperations.ApiVersion, BackupLocation.KindName, true, ModelJson.SchemaOf<BackupLocation>()),
+        new(VolumeOperations.ApiVersion, VolumeBackup.KindName, true, ModelJson.SchemaOf<VolumeBackup>()),
+        new(VolumeOperations.ApiVersion, VolumeBackupSchedule.KindName, true, ModelJson.SchemaOf<VolumeBackupSchedule>()),
+        new(VolumeOperations.ApiVersion, VolumeMove.KindName, true, ModelJson.SchemaOf<VolumeMove>()),
+        new(VolumeOperations.ApiVersion, VolumeRestore.KindName, true, ModelJson.SchemaOf<VolumeRestore>()),
     ];
 
     static readonly Dictionary<string, Kind> ByName = All.ToDictionary(kind => kind.Name, StringComparer.Ordinal);

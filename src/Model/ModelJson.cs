@@ -13,6 +13,7 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 
@@ -122,6 +123,11 @@ public static class ModelJson
 [JsonSerializable(typeof(PersistentVolume))]
 [JsonSerializable(typeof(PersistentVolumeClaim))]
 [JsonSerializable(typeof(StorageClass))]
+[JsonSerializable(typeof(BackupLocation))]
+[JsonSerializable(typeof(VolumeBackup))]
+[JsonSerializable(typeof(VolumeBackupSchedule))]
+[JsonSerializable(typeof(VolumeMove))]
+[JsonSerializable(typeof(VolumeRestore))]
 [JsonSerializable(typeof(Secret))]
 [JsonSerializable(typeof(Service))]
 [JsonSerializable(typeof(Unstructured))]

@@ -18,7 +18,9 @@ using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.External;
+using Orchestrator.NodeAgent.Volumes.Moves;
 
 namespace Orchestrator.NodeAgent;
 
@@ -60,7 +62,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
         var storage = NodeStorageParts.Create(options, contents, lease, time, log);
-        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory)
+        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard)
         {
             External = storage.Volumes.Records,
         };
@@ -86,18 +88,25 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
         using BuildService builds = new(options, images, network, upstream, time, log);
-        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places), new VolumeDiscard(pods, contents, volumes, guard),
-            builds, log);
+        ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
+        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
+            new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
+        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places),
+            new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
+            volumeCalls, builds, log);
         DriveInfo disk = new(data);
         ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
-        DiskWatch diskWatch = new(options, new ClaimMeter(options, pods, volumes, contents, log), reserve, time, log);
+        ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
+        VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
+        DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
-        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals, new Meter(options, time), pressure, lease, fences,
+        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals,
+            new Meter(options, time, () => volumeUsage.Latest), pressure, lease, fences,
             storage.Upkeep.Report, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, fencing, builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
+        await Task.WhenAll(session, fencing, volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
             storage.Plugins.RunAsync(pods.ContentChanged, cancel),
             storage.Upkeep.RunAsync(pods, actions.IsStanding, cancel),
             network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Reconcile;
 
@@ -14,6 +15,8 @@ public static class BuiltInObjects
         Resource[] wanted = ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
             ? [NamespaceOf(Namespace.Default), .. SystemNamespaces.Select(NamespaceOf), IngressClass()]
             : [NamespaceOf(Namespace.Default)];
+        if (ServerFeatures.AllHave(state, ServerFeatures.VolumeOperations))
+            wanted = [.. wanted, SizedClass()];
         return new Plan([
             .. wanted
                 .Where(each => state.Find(each.Key) is null)
@@ -23,7 +26,7 @@ public static class BuiltInObjects
 
     /// <summary>Whether one may be missing after this change.</summary>
     public static bool Concerns(Change change) =>
-        change.Key.Kind is Namespace.KindName or Routes.IngressClasses.Kind
+        change.Key.Kind is Namespace.KindName or Routes.IngressClasses.Kind or StorageClass.KindName
             ? change.After is null
             : change.Key.Kind == Record.KindName
                 && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal);
@@ -33,6 +36,15 @@ public static class BuiltInObjects
         {
             Metadata = new ObjectMeta { Name = name },
             Status = new NamespaceStatus { Phase = "Active" },
+        };
+
+    static StorageClass SizedClass() =>
+        new()
+        {
+            Metadata = new ObjectMeta { Name = SizedVolumes.ClassName },
+            Provisioner = SizedVolumes.Provisioner,
+            ReclaimPolicy = ReclaimPolicy.Retain,
+            OtherFields = JsonFields.Build(json => json.WriteBoolean("allowVolumeExpansion", true)),
         };
 
     // The default class, because the ingress also serves Ingresses that name none.

@@ -16,13 +16,13 @@ sealed partial class Postgres(LanHost host, PodView pod)
 
     public PodView Pod => pod;
 
-    public static async Task<Postgres> StartAsync(TestCluster cluster)
+    public static async Task<Postgres> StartAsync(TestCluster cluster, int scale = 1)
     {
         await cluster.OrchAsync("image", "import", await TestImage.Postgres.ArchiveAsync());
         await cluster.OrchAsync("apply", "-f", RepoRoot.Below("manifests", "postgres.yaml"));
         var pod = Assert.Single(await PodView.ReadyAsync(cluster, "postgres", 1));
         var database = new Postgres(cluster.Hosts.Single(host => host.Name == pod.Node), pod);
-        (await database.RunAsync("pgbench", "--initialize", "--quiet")).Succeeded();
+        (await database.RunAsync("pgbench", "--initialize", "--quiet", $"--scale={scale}")).Succeeded();
         return database;
     }
 

@@ -74,6 +74,11 @@ public static class BuiltInResources
             ),
             Custom("metallb.io", "v1beta1", "IPAddressPool", "ipaddresspools", namespaced: true),
             Custom("scheduling.x-k8s.io", "v1alpha1", "PodGroup", "podgroups", namespaced: true, "pg"),
+            Custom("storage.orchestrator", "v1", "BackupLocation", "backuplocations", namespaced: false),
+            Custom("storage.orchestrator", "v1", "VolumeBackup", "volumebackups", namespaced: true),
+            Custom("storage.orchestrator", "v1", "VolumeBackupSchedule", "volumebackupschedules", namespaced: true),
+            Custom("storage.orchestrator", "v1", "VolumeMove", "volumemoves", namespaced: true),
+            Custom("storage.orchestrator", "v1", "VolumeRestore", "volumerestores", namespaced: true),
         ];
 
     static ResourceDefinition Custom(

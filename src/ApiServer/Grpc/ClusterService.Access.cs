@@ -1,9 +1,11 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.DynamicAdmission;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -18,11 +20,20 @@ public sealed partial class ClusterService
         foreach (var node in reply.Nodes)
         {
             Keep(node.Pods, pod => MayList("pods", pod.Namespace));
+            var volumes = ClaimUsage.Of(state, node);
+            node.Volumes.Clear();
+            node.Volumes.AddRange(volumes);
+            Keep(node.Volumes, each =>
+                visible.Lists(
+                    each.Claim is "" ? PersistentVolume.KindName : PersistentVolumeClaim.KindName,
+                    each.Namespace
+                )
+            );
             if (!MayList("nodes", ""))
                 (node.CpuMillicores, node.CpuNanoseconds, node.MemoryBytes) = (0, 0, 0);
         }
 
-        Keep(reply.Nodes, node => node.Pods.Count > 0 || MayList("nodes", ""));
+        Keep(reply.Nodes, node => node.Pods.Count > 0 || node.Volumes.Count > 0 || MayList("nodes", ""));
         foreach (var ingress in reply.Ingresses)
             Keep(ingress.Requests, each => visible.Lists(Model.Services.Ingress.KindName, each.Ingress.Split('/')[0]));
         Keep(reply.Ingresses, ingress => ingress.Requests.Count > 0 || MayList("nodes", ""));

@@ -9,6 +9,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.ServiceAccounts;
 
 namespace Orchestrator.ApiServer.Grpc;
@@ -40,6 +41,7 @@ static class Rollback
     /// <summary>Whether an object says what users want, and not what the cluster made of that or found out.</summary>
     public static bool IsUserWritten(Resource resource) =>
         resource is not (Node or PersistentVolume or Record or Secret { Type: HelmRelease }) && !TransientKinds.Has(resource.Key) && resource.Metadata.Controller() is null
+        && resource is not IVolumeOperation // creating one again would run it again
         && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 

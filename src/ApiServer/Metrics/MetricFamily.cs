@@ -17,7 +17,8 @@ sealed record MetricFamily(string Name, string Help, Func<MetricSource, IEnumera
 {
     public string Type => Name.EndsWith("_total", StringComparison.Ordinal) ? "counter" : "gauge";
 
-    public static IReadOnlyList<MetricFamily> All { get; } = [.. UsageMetrics.Families, .. StateMetrics.Families];
+    public static IReadOnlyList<MetricFamily> All { get; } =
+    [.. UsageMetrics.Families, .. StateMetrics.Families, .. VolumeSeries.Families];
 
     public void Write(StringBuilder text, MetricSource source)
     {

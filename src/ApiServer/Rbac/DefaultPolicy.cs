@@ -34,6 +34,16 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
              "rules":[{"verbs":{{verbs}},"apiGroups":["orchestrator"],"resources":["images"]}]}
             """;
 
+    /// <summary>Moves, backups and restores of a namespace's volumes. Their locations are the administrator's.</summary>
+    static string VolumeRole(string name, string aggregate, string verbs) =>
+        $$"""
+            {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
+             "metadata":{"name":"orchestrator:{{name}}","labels":{"kubernetes.io/bootstrapping":"rbac-defaults",
+               "rbac.authorization.k8s.io/aggregate-to-{{aggregate}}":"true"} },
+             "rules":[{"verbs":{{verbs}},"apiGroups":["storage.orchestrator"],
+               "resources":["volumebackups","volumebackupschedules","volumemoves","volumerestores"]}]}
+            """;
+
     protected override bool Concerns(Change change) =>
         change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } };
 
@@ -85,6 +95,8 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             .Split('\n')
             .Where(line => line.StartsWith('{'))
             .Append(MetricsReader)
+            .Append(VolumeRole("volume-viewer", "view", """["get","list","watch"]"""))
+            .Append(VolumeRole("volume-editor", "edit", """["create","delete","deletecollection","patch","update"]"""))
             .Append(ImageRole("image-puller", """["get","list"]"""))
             .Append(ImageRole("image-pusher", """["create","get","list"]"""))
             .Select(json => (Unstructured)ModelJson.DecodeResource(Encoding.UTF8.GetBytes(json)));

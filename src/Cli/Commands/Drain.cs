@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Nodes;
@@ -20,6 +21,8 @@ sealed class Drain(ClusterConnection cluster)
 
     public bool DeleteEmptyDirData { get; init; }
 
+    public bool MoveVolumes { get; init; }
+
     public bool Force { get; init; }
 
     public string Selector { get; init; } = "";
@@ -36,9 +39,18 @@ sealed class Drain(ClusterConnection cluster)
     public async Task RunAsync(IReadOnlyList<string> nodes, CancellationToken token)
     {
         foreach (var node in nodes) Refuse(node, await PodsAsync(node, token)); // before anything is changed
+        List<DrainedVolumes> volumes = [];
+        foreach (var node in MoveVolumes ? nodes : [])
+            volumes.Add(await DrainedVolumes.PlanAsync(cluster, node, Selector, Force, token));
 
         // All of them first, or the pods of one would move to the next and have to move again.
         foreach (var node in DryRun ? [] : nodes) HasCordoned |= await CordonCommand.SetAsync(cluster, node, cordon: true, token);
+        foreach (var moves in volumes)
+        {
+            if (DryRun) moves.Show();
+            else await moves.RunAsync(cluster, token);
+        }
+
         foreach (var node in nodes) await EmptyAsync(node, token);
     }
 
@@ -50,6 +62,7 @@ sealed class Drain(ClusterConnection cluster)
         var asked = new Dictionary<string, Pod>(StringComparer.Ordinal);
         foreach (var pod in going)
         {
+            if (!MoveVolumes) await NodeVolumes.WarnOfPinnedAsync(cluster, pod, token);
             Console.WriteLine($"evicting pod {pod.Namespace}/{pod.Name}{(DryRun ? " (dry run)" : "")}");
             if (!DryRun && await AskAsync(pod, token)) asked[pod.Metadata.Uid ?? ""] = pod;
         }

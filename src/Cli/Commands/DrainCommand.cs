@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orchestrator.Cli.Commands.Volumes;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -14,7 +15,8 @@ static class DrainCommand
         var selector = new Option<string>("--pod-selector") { Description = "only pods that match this label selector" };
         var timeout = new Option<string>("--timeout") { Description = "timeout; 0 waits indefinitely" };
         var dryRun = DryRun.Option("show what would be done; `orch plan drain` shows where the pods would go");
-        var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, force, selector, timeout, dryRun };
+        var volumes = DrainedVolumes.Option();
+        var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, volumes, force, selector, timeout, dryRun };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -22,6 +24,7 @@ static class DrainCommand
             {
                 IgnoreDaemonSets = parsed.GetValue(daemons),
                 DeleteEmptyDirData = parsed.GetValue(data),
+                MoveVolumes = parsed.GetValue(volumes),
                 Force = parsed.GetValue(force),
                 Selector = parsed.GetValue(selector) ?? "",
                 Patience = parsed.GetValue(timeout) is { } text ? Spans.Read(text) : TimeSpan.Zero,

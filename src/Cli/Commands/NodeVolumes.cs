@@ -1,4 +1,7 @@
+using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Cli.Commands;
@@ -6,6 +9,27 @@ namespace Orchestrator.Cli.Commands;
 /// <summary>Names the volumes that the cluster loses with a node.</summary>
 static class NodeVolumes
 {
+    /// <summary>Says that an evicted pod will wait for its node, because a volume of it is there.</summary>
+    public static async Task WarnOfPinnedAsync(ClusterConnection cluster, Pod pod, CancellationToken token)
+    {
+        foreach (var key in pod.IsTerminal() ? [] : pod.Spec.Claims(pod.Namespace))
+        {
+            try
+            {
+                var claim = (await cluster.ReadAsync(key, token)).ToResource<PersistentVolumeClaim>();
+                if (claim.NodeName() is { } node && PersistentVolume.IsProvisioned(claim.Spec.VolumeName ?? ""))
+                    await Console.Error.WriteLineAsync(
+                        $"warning: pod {pod.Namespace}/{pod.Name} can't run elsewhere while claim {claim.Name} is on "
+                            + $"{node}; drain with --move-volumes to move it"
+                    );
+            }
+            catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.PermissionDenied)
+            {
+                // A drain needs no right to read claims.
+            }
+        }
+    }
+
     /// <summary>Writes to standard error, and nothing for a node without volumes.</summary>
     public static async Task WarnAsync(ClusterConnection cluster, string node, CancellationToken token)
     {

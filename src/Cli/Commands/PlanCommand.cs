@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Google.Protobuf;
+using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands;
@@ -38,7 +39,26 @@ static class PlanCommand
         return (await AskAsync(shared, parsed, request, token), objects);
     }
 
-    static Command Drain(SharedOptions shared) => Supposing(shared, "drain", "node", "a node's name", "Preview draining a node.", static word => new PlanRequest { Drain = word });
+    static Command Drain(SharedOptions shared)
+    {
+        var node = new Argument<string>("node") { Description = "a node's name" };
+        var volumes = DrainedVolumes.Option();
+        var command = new Command("drain", "Preview draining a node.") { node, volumes };
+        command.SetAction(async (parsed, token) =>
+        {
+            var name = parsed.GetValue(node)!; // required
+            var reply = await AskAsync(shared, parsed, new PlanRequest { Drain = name }, token);
+            using var cluster = shared.Connect(parsed);
+            var moves = parsed.GetValue(volumes)
+                ? await DrainedVolumes.PlanAsync(cluster, name, "", force: true, token)
+                : new DrainedVolumes([]);
+            moves.Show();
+            foreach (var pod in reply.Pods.Where(moves.Restarts).ToList()) reply.Pods.Remove(pod);
+            if (moves.Moves.Count == 0 || reply.Changes.Count + reply.Pods.Count > 0) Show(reply);
+            return 0;
+        });
+        return command;
+    }
 
     static Command Lose(SharedOptions shared) => Supposing(shared, "lose", "label", "a label of the failed nodes, such as zone=a", "Preview the failure of nodes.", static word => new PlanRequest { Lose = word });
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -14,7 +15,10 @@ static class TopCommand
     const string Cpu = "CPU(cores)", Memory = "MEMORY(bytes)", Unknown = "<unknown>";
     const long BytesPerMebibyte = 1 << 20;
 
-    public static Command Create(SharedOptions shared) => new("top", "Show resource usage.") { Nodes(shared), Pods(shared) };
+    public static Command Create(SharedOptions shared) => new("top", "Show resource usage.")
+    {
+        Nodes(shared), Pods(shared), TopVolumes.Create(shared),
+    };
 
     static Command Nodes(SharedOptions shared)
     {
@@ -71,9 +75,9 @@ static class TopCommand
         return command;
     }
 
-    static Option<string> Selector() => new("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
+    public static Option<string> Selector() => new("--selector", "-l") { Description = "label selector, such as app=web,tier!=db" };
 
-    static Option<bool> NoHeaders() => new("--no-headers") { Description = "omit the table header" };
+    public static Option<bool> NoHeaders() => new("--no-headers") { Description = "omit the table header" };
 
     static Option<string> SortBy()
     {
@@ -82,7 +86,7 @@ static class TopCommand
         return option;
     }
 
-    static async Task<IReadOnlyList<T>> FindAsync<T>(ClusterConnection cluster, string kind, Query query, string[] names, CancellationToken token)
+    public static async Task<IReadOnlyList<T>> FindAsync<T>(ClusterConnection cluster, string kind, Query query, string[] names, CancellationToken token)
     {
         var found = new List<T>();
         foreach (var name in names.Length == 0 ? [null] : (string?[])names)
@@ -104,7 +108,7 @@ static class TopCommand
     static IReadOnlyList<string> Row(bool everywhere, string @namespace, string[] names, long millicores, long bytes) =>
         [.. everywhere ? (string[])[@namespace] : [], .. names, Cores(millicores), Mebibytes(bytes)];
 
-    static int Show(IReadOnlyList<string> heads, List<IReadOnlyList<string>> rows, bool withHeads, string none)
+    public static int Show(IReadOnlyList<string> heads, List<IReadOnlyList<string>> rows, bool withHeads, string none)
     {
         if (rows.Count > 0) Console.Write(TextTable.Text(heads, rows, withHeads));
         else Console.Error.WriteLine(none);
@@ -119,5 +123,5 @@ static class TopCommand
 
     static string Mebibytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / BytesPerMebibyte}Mi");
 
-    static string Percent(long part, long whole) => whole <= 0 ? Unknown : string.Create(CultureInfo.InvariantCulture, $"{100 * part / whole}%");
+    public static string Percent(long part, long whole) => whole <= 0 ? Unknown : string.Create(CultureInfo.InvariantCulture, $"{100 * part / whole}%");
 }

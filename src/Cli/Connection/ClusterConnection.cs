@@ -56,6 +56,10 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     public Task<T> AskRegistryAsync<T>(Func<ImageRegistry.ImageRegistryClient, Task<T>> ask) =>
         FirstAsync(server => ask(new ImageRegistry.ImageRegistryClient(At(server))));
 
+    /// <summary>The same of what nodes know about volumes.</summary>
+    public Task<T> AskVolumeDataAsync<T>(Func<VolumeData.VolumeDataClient, Task<T>> ask) =>
+        FirstAsync(server => ask(new VolumeData.VolumeDataClient(At(server))));
+
     /// <summary>A new certificate for who asks, from the server that answered last.</summary>
     /// <returns>Null where there is none to replace.</returns>
     /// <exception cref="RpcException">It is not given.</exception>

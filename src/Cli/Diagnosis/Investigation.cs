@@ -35,6 +35,7 @@ sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
         PersistentVolumeClaim.KindName,
         PersistentVolume.KindName,
         StorageClass.KindName,
+        Model.Storage.Operations.VolumeBackupSchedule.KindName,
         Node.KindName,
         TransientKinds.Event,
     ];

@@ -1,5 +1,6 @@
 using System.Text;
 using Orchestrator.Cli.Commands;
+using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
@@ -65,6 +66,8 @@ sealed class Description
                 break;
             default:
                 description.Cells(resource, clock.GetUtcNow());
+                foreach (var (label, value) in await TopVolumes.DescribeAsync(resource, cluster, token))
+                    description.Line(label, value);
                 break;
         }
 

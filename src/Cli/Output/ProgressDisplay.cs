@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 
 namespace Orchestrator.Cli.Output;
@@ -27,13 +26,8 @@ sealed class ProgressDisplay(TextWriter output, int? columns, TimeProvider clock
             TimeProvider.System
         );
 
-    /// <summary>Sizes as people read them: 512 B, 1.5 MiB.</summary>
-    public static string Size(long bytes)
-    {
-        string[] units = ["B", "KiB", "MiB", "GiB", "TiB"];
-        var unit = Math.Min((int)long.Log2(Math.Max(bytes, 1)) / 10, units.Length - 1);
-        return string.Create(CultureInfo.InvariantCulture, $"{bytes / Math.Pow(1024, unit):0.#} {units[unit]}");
-    }
+    /// <inheritdoc cref="Model.Values.ByteSize.Text"/>
+    public static string Size(long bytes) => Model.Values.ByteSize.Text(bytes);
 
     /// <param name="totalBytes">Null if it is not known.</param>
     public Bar Start(string label, long? totalBytes)

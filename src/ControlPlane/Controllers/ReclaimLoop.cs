@@ -6,7 +6,9 @@ using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes;
+using Orchestrator.Reconcile.Volumes.Moves;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;
@@ -41,7 +43,8 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
             if (refused.Count > 0) limit.CancelAfter(refused.Values.Min(each => each.Delay));
             try
             {
-                await store.ChangeAsync(state.Revision, static change => change.Key.Kind is PersistentVolume.KindName or PersistentVolumeClaim.KindName or Pod.KindName, limit.Token);
+                await store.ChangeAsync(state.Revision, static change => change.Key.Kind is PersistentVolume.KindName or PersistentVolumeClaim.KindName or Pod.KindName
+                    or VolumeMove.KindName or VolumeRestore.KindName, limit.Token);
             }
             catch (OperationCanceledException) when (!token.IsCancellationRequested)
             {
@@ -68,12 +71,20 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
         limit.CancelAfter(Patience);
-        await using var call = await calls.StartAsync(node, new Call { DiscardVolume = new DiscardVolume { Name = volume.Name, Namespace = volume.Spec.ClaimRef?.Namespace ?? "", Claim = volume.Spec.ClaimRef?.Name ?? "" } }, limit.Token);
+        await using var call = await calls.StartAsync(node, new Call { DiscardVolume = RequestFor(volume) }, limit.Token);
         await foreach (var _ in call.ReadAsync(limit.Token))
         {
             // The end is all there is to hear.
         }
     }
+
+    internal static DiscardVolume RequestFor(PersistentVolume volume) => new()
+    {
+        Name = volume.Name,
+        Namespace = volume.Spec.ClaimRef?.Namespace ?? "",
+        Claim = volume.Spec.ClaimRef?.Name ?? "",
+        OnlyUnused = VolumeSwitch.IsIncoming(volume),
+    };
 
     [LoggerMessage(EventIds.VolumeStays, LogLevel.Warning, "Failed to delete volume {Volume} from node {Node}; will retry: {Why}")]
     partial void Stays(string volume, string? node, string why);

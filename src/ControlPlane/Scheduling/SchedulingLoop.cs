@@ -28,7 +28,8 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
     /// <summary>The kinds whose changes may let a pod be placed.</summary>
     static readonly string[] Kinds =
         [Pod.KindName, Node.KindName, Namespace.KindName, PriorityClass.KindName, PodDisruptionBudget.KindName, ResourceQuota.KindName, PodGroup.KindName, PersistentVolumeClaim.KindName, PersistentVolume.KindName, StorageClass.KindName,
-            CsiDriver.StorageName, CsiNode.StorageName, CsiDriver.CapacityStorageName];
+            CsiDriver.StorageName, CsiNode.StorageName, CsiDriver.CapacityStorageName,
+            Model.Storage.Operations.VolumeRestore.KindName];
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {

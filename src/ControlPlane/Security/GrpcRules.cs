@@ -24,6 +24,7 @@ static class GrpcRules
             ("Cluster", "Logs" or "Exec" or "Forward") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
             ("Builds", "Build") => new(Users),
+            ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
             ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune") => new(Users),
             ("ImageRegistry", "RevisionImages") => new(Users),
 

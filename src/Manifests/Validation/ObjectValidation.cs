@@ -9,6 +9,7 @@ using Orchestrator.Model.Policies;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Manifests.Validation;
@@ -92,6 +93,9 @@ static class ObjectValidation
                 break;
             case PodDisruptionBudget or PodGroup or LimitRange or ResourceQuota:
                 SchedulingValidation.Check(findings, resource);
+                break;
+            case IVolumeOperation or VolumeBackupSchedule or BackupLocation:
+                VolumeOperationValidation.Check(findings, resource);
                 break;
             case StorageClass storageClass:
                 VolumeValidation.Class(findings, storageClass);

@@ -36,8 +36,11 @@ public static class ServerFeatures
     /// <summary>Binds and attaches CSI, NFS and block volumes, and never takes one for a directory.</summary>
     public const string ExternalVolumes = "external-volumes";
 
+    /// <summary>Moves, backs up and restores volumes, and provisions those with an enforced size.</summary>
+    public const string VolumeOperations = "volume-operations";
+
     public static IReadOnlyList<string> Own { get; } =
-    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes];
+    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes, VolumeOperations];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];

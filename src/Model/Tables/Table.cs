@@ -1,4 +1,5 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.Model.Tables;
 
@@ -36,6 +37,11 @@ public static class Table
         Storage.PersistentVolumeClaim.KindName => [StorageColumns.ClaimStatus, StorageColumns.ClaimVolume, StorageColumns.ClaimCapacity, StorageColumns.ClaimModes, Age],
         Storage.StorageClass.KindName => [StorageColumns.ClassProvisioner, StorageColumns.ClassPolicy, StorageColumns.ClassBinding, Age],
         Storage.PersistentVolume.KindName => [StorageColumns.VolumeCapacity, StorageColumns.VolumeModes, StorageColumns.VolumePolicy, StorageColumns.VolumeStatus, StorageColumns.VolumeClaim, Age],
+        VolumeMove.KindName => [.. VolumeOperationColumns.Move, Age],
+        VolumeBackup.KindName => [.. VolumeOperationColumns.Backup, Age],
+        VolumeRestore.KindName => [.. VolumeOperationColumns.Restore, Age],
+        VolumeBackupSchedule.KindName => [.. VolumeOperationColumns.Schedule, Age],
+        BackupLocation.KindName => [.. VolumeOperationColumns.Location, Age],
         Certificates.ClusterIssuer.KindName => [new Column("READY", static (resource, _) => ((Certificates.ClusterIssuer)resource).Status.Conditions.Find(Certificates.ClusterIssuerStatus.Ready)?.Status.ToString() ?? ""), Age],
         Configuration.Secret.KindName => [ConfigurationColumns.SecretType, ConfigurationColumns.SecretData, Age],
         Services.Service.KindName => [ServiceColumns.Type, ServiceColumns.ClusterIp, ServiceColumns.ExternalIp, ServiceColumns.Ports, Age],
@@ -63,6 +69,7 @@ public static class Table
         Workloads.CronJob.KindName => WorkloadColumns.WideTemplate(static resource => ((Workloads.CronJob)resource).Spec.JobTemplate.Spec.Template),
         Services.Service.KindName => [ServiceColumns.Selector],
         Nodes.Node.KindName => NodeColumns.Wide,
+        VolumeMove.KindName or VolumeBackup.KindName or VolumeRestore.KindName => [VolumeOperationColumns.Message],
         _ => [],
     };
 

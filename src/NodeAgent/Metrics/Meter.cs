@@ -7,7 +7,7 @@ namespace Orchestrator.NodeAgent.Metrics;
 /// Takes the node's metrics: of each container that runs, and of the machine. Rates are over the time since the last time, so a container that was not
 /// there then is left out.
 /// </summary>
-sealed class Meter(NodeAgentOptions options, TimeProvider time)
+sealed class Meter(NodeAgentOptions options, TimeProvider time, Func<IEnumerable<VolumeMetrics>>? volumes = null)
 {
     Dictionary<string, Consumption> _containers = [];
     (long Taken, Consumption Machine)? _last;
@@ -60,6 +60,7 @@ sealed class Meter(NodeAgentOptions options, TimeProvider time)
             WindowSeconds = passed.TotalSeconds,
         };
         metrics.Pods.AddRange(measured);
+        metrics.Volumes.AddRange(volumes?.Invoke() ?? []);
         return metrics;
     }
 }

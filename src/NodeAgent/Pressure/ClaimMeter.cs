@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Syscalls;
@@ -38,9 +37,11 @@ sealed partial class ClaimMeter(
             _known.TryRemove(gone);
 
         var disk = DeviceOf(options.DataDirectory);
-        var places = Directory
-            .GetDirectories(options.ClaimDirectory, PersistentVolume.ProvisionedPrefix + "*")
-            .Select(path => (Name: Path.GetFileName(path), Path: path))
+        // A volume with a size limit has taken all its space at the start, and can't fill the disk.
+        var places = volumes
+            .Directories.All()
+            .Where(name => volumes.Directories.ImageOf(name) is null)
+            .Select(name => (Name: name, Path: volumes.Directories.PathOf(name)))
             .Concat(_known.Values.Where(volume => volume.IsLocal).Select(volume => (volume.Name, volume.Path)));
         List<ClaimUsage> claims = [];
         HashSet<string> skipped = [];
@@ -76,6 +77,15 @@ sealed partial class ClaimMeter(
 
         return new DiskSample(Supplies.Read(options.DataDirectory), claims) { Unmeasured = skipped };
     }
+
+    /// <summary>The operator's directories that pods have here, or had at the last sample.</summary>
+    public IEnumerable<(string Name, string Path)> LocalVolumes() =>
+        pods.All()
+            .Where(runner => runner.Facts.IsSetUp)
+            .SelectMany(runner => ClaimsOf(runner.Pod))
+            .Concat(_known.Values)
+            .Where(volume => volume.IsLocal)
+            .Select(volume => (volume.Name, volume.Path));
 
     IReadOnlyList<ClaimedVolume> ClaimsOf(Pod pod)
     {

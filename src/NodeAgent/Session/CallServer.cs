@@ -17,7 +17,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
 sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
-    BuildService builds, ILogger log)
+    VolumeCalls volumes, BuildService builds, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -79,6 +79,10 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
         Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
+        Call.RequestOneofCase.Volume => volumes.ServeAsync(
+            call.Volume,
+            new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
+            cancel),
         Call.RequestOneofCase.None => throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
     };
 

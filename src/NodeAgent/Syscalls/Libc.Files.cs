@@ -29,8 +29,20 @@ static partial class Libc
         [FieldOffset(40)]
         public long Size;
 
+        [FieldOffset(48)]
+        public long Blocks;
+
+        [FieldOffset(96)]
+        public long ChangedSeconds;
+
+        [FieldOffset(104)]
+        public uint ChangedNanoseconds;
+
         [FieldOffset(112)]
         public long ModifiedSeconds;
+
+        [FieldOffset(120)]
+        public uint ModifiedNanoseconds;
 
         [FieldOffset(128)]
         public uint DeviceMajor;

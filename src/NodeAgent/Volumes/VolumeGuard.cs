@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Volumes;
@@ -15,6 +16,22 @@ namespace Orchestrator.NodeAgent.Volumes;
 sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentStore contents, ILogger log)
 {
     readonly Lock _lock = new();
+
+    /// <summary>As <see cref="Check(Pod, bool)"/>, and mounts or creates the filesystems of sized volumes.</summary>
+    public async Task PrepareAsync(Pod pod, bool wasSetUp)
+    {
+        var provisioned = volumes.ClaimsOf(pod, contents).Where(claimed => !claimed.IsLocal).ToList();
+        foreach (var claimed in provisioned)
+        {
+            if (!wasSetUp && VolumeHold.HolderOf(claimed.Volume) is { } holder)
+                throw new MissingContentException($"volume {claimed.Name} is held by {holder}");
+            await volumes.Directories.MountAsync(claimed.Name);
+        }
+
+        Check(pod, wasSetUp);
+        foreach (var claimed in provisioned)
+            await volumes.CreateSizedAsync(claimed);
+    }
 
     /// <summary>Call before anything creates or mounts the directories of a pod's claims.</summary>
     /// <param name="wasSetUp">This pod has had its volumes before.</param>
@@ -33,6 +50,21 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
 
     /// <summary>Records the volumes of a running pod that an earlier release has set up.</summary>
     public void Adopt(Pod pod) => Record(pod, claimed => !File.Exists(RecordOf(claimed)));
+
+    /// <summary>Records a provisioned volume that was moved or restored here, and that its claim now has.</summary>
+    public void MarkUsed(string volume)
+    {
+        lock (_lock)
+        {
+            if (!IsUsed(volume))
+                WriteRecord(Path.Combine(directory, volume), "");
+        }
+    }
+
+    public bool IsUsed(string volume) => File.Exists(Path.Combine(directory, volume));
+
+    public static bool IsEmpty(string path) =>
+        Directory.EnumerateFileSystemEntries(path).All(entry => Path.GetFileName(entry) == "lost+found");
 
     /// <summary>Drops the record of a provisioned volume that was deleted.</summary>
     public void Forget(string volume)
@@ -73,7 +105,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
 
     static bool IsBlank(ClaimedVolume claimed, bool isRecorded)
     {
-        if (Directory.EnumerateFileSystemEntries(claimed.Path).Any(entry => Path.GetFileName(entry) != "lost+found"))
+        if (!IsEmpty(claimed.Path))
             return false;
         // An earlier release left no mark, so a disk that is mounted right there is all that can be asked for.
         if (!isRecorded && claimed.Volume?.Status.Usage is null && MountTable.IsMountPoint(claimed.Path))

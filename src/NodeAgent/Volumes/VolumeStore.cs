@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes;
@@ -12,15 +12,19 @@ namespace Orchestrator.NodeAgent.Volumes;
 /// <summary>
 /// The directories a pod's containers mount: made before the first container, gone with the pod.
 /// </summary>
-sealed class VolumeStore(string directory, string claims)
+sealed class VolumeStore(string directory, string claims, string evictionHard = "")
 {
     const string Memory = "Memory";
     const string Parts = ".subpaths"; // no volume's name begins with a dot
     // As Kubernetes has it: containers of different users share it.
     const UnixFileMode Everyone = (UnixFileMode)0x1FF;
 
+    /// <summary>One at a time, so that each sees the space that the last one took.</summary>
+    static readonly SemaphoreSlim Creating = new(1);
+
     readonly string _directory = PrivateDirectory.Make(directory);
-    readonly string _claims = PrivateDirectory.Make(claims);
+
+    public VolumeDirectories Directories { get; } = new(claims, evictionHard);
 
     /// <summary>The volumes that are mounted before the pod is set up, outside of this directory.</summary>
     public External.MountRecords? External { get; init; }
@@ -137,14 +141,24 @@ sealed class VolumeStore(string directory, string claims)
         Tree.Remove(Path.Combine(_directory, podUid));
     }
 
-    /// <summary>Takes a claim's directory away, with all that is in it; one that is not there is gone already.</summary>
-    /// <exception cref="ArgumentException">The name is none of a volume.</exception>
-    public void Discard(string volume)
+    /// <summary>Creates the filesystem of a claim with a size limit, unless the volume exists in some form.</summary>
+    public async Task CreateSizedAsync(ClaimedVolume claimed)
     {
-        if (!PodPlaces.IsSafe(volume))
-            throw new ArgumentException($"invalid volume name \"{volume}\"");
-        var path = Path.Combine(_claims, volume);
-        Tree.Delete(path);
+        if (claimed.Volume?.LimitBytes() is not (> 0 and var limit))
+            return;
+        await Creating.WaitAsync();
+        try
+        {
+            if (Directories.Exists(claimed.Name))
+                return;
+            using var created = await Directories.BeginAsync(claimed.Name, limit);
+            MakeDirectory(created.Data);
+            created.Commit();
+        }
+        finally
+        {
+            Creating.Release();
+        }
     }
 
     void MakeClaimed(PodContent content, ClaimVolume claim)
@@ -213,7 +227,7 @@ sealed class VolumeStore(string directory, string claims)
     ClaimedVolume Claimed(Pod pod, ContentStore contents, ClaimVolume wanted)
     {
         var (name, claim, volume) = contents.VolumeOf(pod.Namespace, wanted.ClaimName, pod.Spec.NodeName ?? "");
-        var path = volume?.Spec.Local?.Path ?? volume?.Spec.HostPath?.Path ?? Path.Combine(_claims, name);
+        var path = volume?.Spec.Local?.Path ?? volume?.Spec.HostPath?.Path ?? Directories.PathOf(name);
         return new ClaimedVolume(name, path, claim, volume, wanted.ReadOnly);
     }
 

@@ -5,8 +5,10 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Services;
+using Orchestrator.Reconcile.Volumes;
 
 namespace Orchestrator.Reconcile.Events;
 
@@ -35,6 +37,9 @@ public static class ChangeEvents
                 or CronJob
                 or HorizontalPodAutoscaler
                 or PersistentVolumeClaim
+                or PersistentVolume
+                or IVolumeOperation
+                or VolumeBackupSchedule
                 or Ingress
         || change.Key.Kind == EndpointsReconciler.KindName;
 
@@ -42,6 +47,7 @@ public static class ChangeEvents
     public static IEnumerable<Occurrence> Of(Change change, ClusterState state) =>
         WorkloadEvents
             .Of(change, state)
+            .Concat(VolumeEvents.Of(change, state))
             .Concat(
                 change switch
                 {

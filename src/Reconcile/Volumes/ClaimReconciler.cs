@@ -2,6 +2,9 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
+using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Reconcile.Volumes;
 
@@ -15,6 +18,7 @@ public static class ClaimReconciler
     {
         if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "is deleted, as no pod uses it any more");
         if (claim.Spec.VolumeName is { } name) return Named(state, claim, name);
+        if (VolumeHold.Reason(state, claim) is not null) return Plan.Nothing;
         var offered = VolumeChoice.Offered(state, claim);
         if (offered is [{ Spec.HostPath: not null } first, ..]
             && VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer)
@@ -68,11 +72,17 @@ public static class ClaimReconciler
             .. VolumeUse.OnBind(volume),
         ];
         // Without a node only its status says that it is bound. The update before has checked the revision.
-        var status = claim.Status with { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity };
         if (node is null)
-            operations.Add(new UpdateStatus(claim with { Metadata = claim.Metadata.Unversioned(), Status = status }));
+            operations.Add(BoundStatus(claim, volume));
         return new(operations, node is null ? $"gets {volume.Name}" : $"gets {volume.Name} on {node}");
     }
+
+    /// <summary>Unconditional, for a command that checks a revision earlier.</summary>
+    internal static UpdateStatus BoundStatus(PersistentVolumeClaim claim, PersistentVolume volume) => new(claim with
+    {
+        Metadata = claim.Metadata.Unversioned(),
+        Status = claim.Status with { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity },
+    });
 
     /// <summary>An unshared hostPath volume stays on the node of its first pod, where its files are.</summary>
     static string? NodeOf(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
@@ -85,9 +95,21 @@ public static class ClaimReconciler
     static Plan Observed(PersistentVolumeClaim claim, PersistentVolumeClaimStatus status, string because) =>
         claim.Status.Phase == status.Phase ? Plan.Nothing : new Plan([new UpdateStatus(claim with { Status = status })], because);
 
-    static ClaimReference ReferenceTo(PersistentVolumeClaim claim) => new() { Namespace = claim.Namespace, Name = claim.Name, Uid = claim.Metadata.Uid };
+    internal static ClaimReference ReferenceTo(PersistentVolumeClaim claim) => new() { Namespace = claim.Namespace, Name = claim.Name, Uid = claim.Metadata.Uid };
 
-    static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node) => new()
+    /// <summary>The volume that the cluster creates for a claim.</summary>
+    public static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node)
+    {
+        var volume = DirectoryOf(state, claim, node);
+        if (VolumeChoice.ClassOf(state, claim)?.Provisioner != SizedVolumes.Provisioner) return volume;
+        volume = volume.WithAnnotation(SizedVolumes.ProvisionedBy, SizedVolumes.Provisioner);
+        Dictionary<string, Quantity> least = new() { [ResourceNames.Storage] = Quantity.FromBytes(SizedVolumes.MinBytes) };
+        return claim.RequestedBytes() < SizedVolumes.MinBytes
+            ? volume with { Spec = volume.Spec with { Capacity = least } }
+            : volume;
+    }
+
+    static PersistentVolume DirectoryOf(ClusterState state, PersistentVolumeClaim claim, string node) => new()
     {
         Metadata = new() { Name = PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid },
         Status = new PersistentVolumeStatus { Usage = VolumeUsage.Unused },
@@ -99,10 +121,12 @@ public static class ClaimReconciler
             PersistentVolumeReclaimPolicy = VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy
                 ?? (claim.Metadata.Controller()?.Kind == Pod.KindName ? ReclaimPolicy.Delete : ReclaimPolicy.Retain),
             ClaimRef = ReferenceTo(claim),
-            NodeAffinity = new VolumeNodeAffinity
-            {
-                Required = new NodeSelector { NodeSelectorTerms = [new NodeSelectorTerm { MatchExpressions = [new NodeSelectorRequirement { Key = PersistentVolume.Hostname, Operator = NodeSelectorOperator.In, Values = [node] }] }] },
-            },
+            NodeAffinity = AffinityTo(node),
         },
+    };
+
+    internal static VolumeNodeAffinity AffinityTo(string node) => new()
+    {
+        Required = new NodeSelector { NodeSelectorTerms = [new NodeSelectorTerm { MatchExpressions = [new NodeSelectorRequirement { Key = PersistentVolume.Hostname, Operator = NodeSelectorOperator.In, Values = [node] }] }] },
     };
 }

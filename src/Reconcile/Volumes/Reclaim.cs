@@ -3,6 +3,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Reconcile.Volumes;
 
@@ -20,6 +21,7 @@ public static class Reclaim
         .. from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
            where volume.Status.Phase == VolumePhase.Released && VolumeChoice.IsReclaimed(volume)
                && volume.IsUsable() && !volume.AwaitsFinalizers() && !IsUsed(state, volume)
+               && !(VolumeSwitch.IsIncoming(volume) && VolumeSwitch.BeingWritten(state).Contains(volume.Name))
            let node = volume.NodeName()
            select new ReclaimedVolume(volume, node is not null && state.Find<Node>(Node.KindName, "", node) is not null ? node : null),
     ];

@@ -3,6 +3,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.Scheduler.Topology;
 
@@ -110,6 +111,7 @@ sealed class VolumePlaces(ClusterState state)
     string? Obstacle(PersistentVolumeClaim claim, string? other)
     {
         if (claim.IsBeingDeleted()) return "is being deleted";
+        if (VolumeHold.Reason(state, claim) is { } held) return held;
         if (other is not null && claim.Spec.AccessModes.Contains(AccessMode.ReadWriteOncePod)) return $"is ReadWriteOncePod, and pod {other} uses it";
         return claim.NodeName() is null && claim.Spec.VolumeName is { } name && VolumeChoice.Refusal(state, claim, name) is { } refusal ? $"is not bound: {refusal}" : null;
     }

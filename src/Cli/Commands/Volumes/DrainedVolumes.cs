@@ -1,0 +1,98 @@
+using System.CommandLine;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
+
+namespace Orchestrator.Cli.Commands.Volumes;
+
+/// <summary>The moves that take the claims off a node that is drained.</summary>
+sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spec, PlanMoveReply Plan)> Moves)
+{
+    public static Option<bool> Option() =>
+        new("--move-volumes") { Description = "also move the node's volumes, so that their pods can run elsewhere" };
+
+    /// <summary>Checks every move, and changes nothing.</summary>
+    /// <param name="selector">With one, only the claims of those pods move; otherwise also unused ones.</param>
+    /// <exception cref="CliException">A move would fail.</exception>
+    public static async Task<DrainedVolumes> PlanAsync(
+        ClusterConnection cluster,
+        string node,
+        string selector,
+        bool force,
+        CancellationToken token
+    )
+    {
+        var claims = await new Query("", "").FindAsync(
+            cluster,
+            new Target(KnownKinds.Of(PersistentVolumeClaim.KindName), null),
+            token
+        );
+        var users = (await Query.PodsOnAsync(cluster, node, selector, token))
+            .Cast<Pod>()
+            .SelectMany(pod => pod.Spec.Claims(pod.Namespace).Select(claim => (Claim: claim, Pod: pod)))
+            .ToLookup(each => each.Claim, each => each.Pod);
+        List<(string, VolumeMoveSpec, PlanMoveReply)> moves = [];
+        HashSet<ResourceKey> planned = [];
+        foreach (
+            var claim in claims
+                .Cast<PersistentVolumeClaim>()
+                .Where(each => each.NodeName() == node && !each.IsBeingDeleted())
+        )
+        {
+            var isEphemeral = claim.Metadata.Controller()?.Kind == Pod.KindName;
+            if (isEphemeral || planned.Contains(claim.Key) || (selector.Length > 0 && !users.Contains(claim.Key)))
+                continue;
+            if (WhyItStays(claim, users[claim.Key]) is { } reason)
+            {
+                await Console.Error.WriteLineAsync(
+                    $"warning: claim {claim.Namespace}/{claim.Name} stays on {node}: {reason}"
+                );
+                continue;
+            }
+
+            VolumeMoveSpec spec = new() { ClaimName = claim.Name, Force = force };
+            var plan = await MoveCommand.PlanAsync(cluster, claim.Namespace, spec, token);
+            moves.Add((claim.Namespace, spec, plan));
+            planned.UnionWith(
+                plan.Claims.Select(each => new ResourceKey(PersistentVolumeClaim.KindName, claim.Namespace, each.Name))
+            );
+        }
+
+        return new DrainedVolumes(moves);
+    }
+
+    public void Show()
+    {
+        foreach (var (@namespace, _, plan) in Moves)
+            MoveCommand.Show(@namespace, plan);
+    }
+
+    /// <summary>Whether a plan's line is about a pod that a move takes along, which that plan leaves waiting.</summary>
+    public bool Restarts(PodOutcome pod) =>
+        Moves.Any(move =>
+            move.Namespace == pod.Namespace
+            && move.Plan.Pods.Any(name =>
+                name == pod.Pod
+                || (
+                    pod.Outcome == PodOutcome.Types.Outcome.Waiting
+                    && pod.Pod.EndsWith('*')
+                    && name.StartsWith(pod.Pod[..^1], StringComparison.Ordinal)
+                )
+            )
+        );
+
+    /// <summary>One after the other, so that each finds its node by the room that the last one left.</summary>
+    public async Task RunAsync(ClusterConnection cluster, CancellationToken token)
+    {
+        foreach (var (@namespace, spec, _) in Moves)
+            await MoveCommand.RunAsync(cluster, @namespace, spec, detach: false, token);
+    }
+
+    static string? WhyItStays(PersistentVolumeClaim claim, IEnumerable<Pod> pods) =>
+        !PersistentVolume.IsProvisioned(claim.Spec.VolumeName ?? "") ? "its volume is a local or hostPath one"
+        : pods.Any(pod => pod.Metadata.Controller()?.Kind == "DaemonSet") ? "a DaemonSet uses it"
+        : null;
+}

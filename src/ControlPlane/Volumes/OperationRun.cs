@@ -1,0 +1,234 @@
+using Grpc.Core;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Store;
+using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
+
+namespace Orchestrator.ControlPlane.Volumes;
+
+/// <summary>
+/// Runs one operation to its end. Every write is conditional on the operation's revision, so of two leaders, or of a
+/// write that was given up and its retry, only one takes effect. Before the switch, an interrupted run starts again.
+/// </summary>
+sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
+{
+    const int MaxAttempts = 5;
+
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
+    /// <summary>Each report is a write to the store.</summary>
+    static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a retry waits for a node that restarts.</summary>
+    static readonly TimeSpan NodeTimeout = TimeSpan.FromMinutes(2);
+
+    long? _reported;
+
+    public VolumeCluster Cluster => cluster;
+
+    public IVolumeOperation Operation => In(cluster.Current());
+
+    /// <summary>Returns when the operation has finished or was deleted.</summary>
+    public async Task RunAsync(CancellationToken token)
+    {
+        for (string? interruption = null; IsActive(cluster.Current()); )
+        {
+            try
+            {
+                await StepAsync(interruption, token);
+                interruption = null;
+            }
+            catch (Exception failure) when (!token.IsCancellationRequested)
+            {
+                interruption = failure.Reason();
+                if (IsActive(cluster.Current()) && !await TryRecordAsync(failure, token))
+                    await Task.Delay(RetryDelay, cluster.Clock, token);
+            }
+        }
+    }
+
+    /// <summary>Writes a new status and other changes as one transaction, decided again after a conflict.</summary>
+    public async Task CommitAsync(
+        Func<VolumeOperationStatus, VolumeOperationStatus> status,
+        CancellationToken token,
+        Func<ClusterState, IVolumeOperation, IEnumerable<Operation>>? changes = null
+    )
+    {
+        while (true)
+        {
+            var state = cluster.Current();
+            var operation = In(state);
+            List<Operation> operations = [.. changes?.Invoke(state, operation) ?? []];
+            operations.Add(new UpdateStatus(operation.With(status(operation.Status))));
+            switch (await cluster.WriteAsync(operations, token))
+            {
+                case Applied:
+                    return;
+                case Fenced fenced:
+                    throw new IOException(fenced.Because);
+                case var rejected when cluster.Current().Revision == state.Revision:
+                    throw new IOException($"the store rejected a write: {rejected}");
+            }
+        }
+    }
+
+    public Task FinishAsync(
+        Func<VolumeOperationStatus, VolumeOperationStatus> status,
+        CancellationToken token,
+        Func<ClusterState, IVolumeOperation, IEnumerable<Operation>>? changes = null
+    ) =>
+        CommitAsync(
+            now =>
+            {
+                var done = status(now with { Message = null, CompletionTime = cluster.Clock.GetUtcNow() });
+                return done with { Phase = Phase.Succeeded, Bytes = done.TotalBytes };
+            },
+            token,
+            changes
+        );
+
+    public async Task ReportAsync(VolumeReport report, CancellationToken token)
+    {
+        if (_reported is { } last && cluster.Clock.GetElapsedTime(last) < ProgressInterval)
+            return;
+        _reported = cluster.Clock.GetTimestamp();
+        await CommitAsync(
+            status =>
+                status with
+                {
+                    Bytes = report.Bytes,
+                    TotalBytes = report.TotalBytes > 0 ? report.TotalBytes : status.TotalBytes,
+                },
+            token
+        );
+    }
+
+    /// <summary>Runs work that needs these nodes. A node that hangs keeps its connections, so its status decides.</summary>
+    public async Task WhileReadyAsync(string[] nodes, Func<CancellationToken, Task> work, CancellationToken token)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(token);
+        var watching = WaitForNodesAsync(
+            state => !nodes.All(node => IsReady(state, node)),
+            Timeout.InfiniteTimeSpan,
+            either.Token
+        );
+        var working = work(either.Token);
+        var first = await Task.WhenAny(watching, working);
+        await either.CancelAsync();
+        await Task.WhenAll(watching, working).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first == watching && watching.IsCompletedSuccessfully && !working.IsCompletedSuccessfully)
+            throw new IOException(
+                $"node {nodes.FirstOrDefault(node => !IsReady(cluster.Current(), node)) ?? nodes[0]} is not ready"
+            );
+        await working;
+    }
+
+    async Task StepAsync(string? interruption, CancellationToken token)
+    {
+        var status = Operation.Status;
+        if (status.Phase == Phase.Switched)
+        {
+            await new SwitchSteps(this).ConfirmAsync(token);
+            return;
+        }
+
+        if (status.Phase != Phase.Pending)
+            throw new IOException(interruption ?? "the leader changed");
+        if (status.Attempts >= MaxAttempts)
+            throw new VolumeOperationException($"gave up after {MaxAttempts} attempts; {status.Message}");
+        if (status.Attempts > 0)
+            await WaitForNodesAsync(state => NodesOf(status).All(node => IsReady(state, node)), NodeTimeout, token);
+        await CommitAsync(
+            now =>
+                now with
+                {
+                    Attempts = (now.Attempts ?? 0) + 1,
+                    StartTime = now.StartTime ?? cluster.Clock.GetUtcNow(),
+                },
+            token
+        );
+        await (
+            Operation switch
+            {
+                VolumeMove move => new MoveSteps(this).RunAsync(move, token),
+                VolumeBackup backup => new BackupSteps(this).BackUpAsync(backup, token),
+                VolumeRestore restore => new BackupSteps(this).RestoreAsync(restore, token),
+                _ => throw new System.Diagnostics.UnreachableException(),
+            }
+        );
+    }
+
+    /// <returns>Whether it has failed for good.</returns>
+    async Task<bool> TryRecordAsync(Exception failure, CancellationToken token)
+    {
+        var isFinal = failure is VolumeOperationException || (failure is RpcException rpc && rpc.IsRejection());
+        var reason = failure.Reason();
+        try
+        {
+            // Leaving the phase releases the hold, and dropping the volumes lets their partial copies be deleted.
+            await CommitAsync(
+                status =>
+                    (status.Phase, isFinal) switch
+                    {
+                        (Phase.Switched, false) => status with
+                        {
+                            Message = $"waiting for node {status.Node} to confirm: {reason}",
+                        },
+                        (Phase.Switched, true) => Failed(
+                            status,
+                            $"{reason}; {SwitchSteps.KeptVolumes(status) ?? "nothing was deleted"}"
+                        ),
+                        (_, true) => Failed(status, reason) with { Volumes = [] },
+                        _ => status with
+                        {
+                            Phase = Phase.Pending,
+                            Message = $"interrupted: {reason}",
+                            Volumes = [],
+                            Bytes = null,
+                        },
+                    },
+                token
+            );
+            return isFinal;
+        }
+        catch (Exception unwritten) when (unwritten is StoreUnavailableException or IOException)
+        {
+            return false; // the next step finds the phase unchanged, and records it then
+        }
+    }
+
+    VolumeOperationStatus Failed(VolumeOperationStatus status, string message) =>
+        status with
+        {
+            Phase = Phase.Failed,
+            Message = message,
+            CompletionTime = cluster.Clock.GetUtcNow(),
+        };
+
+    // A restore does not need the claim's old node, which is usually lost.
+    IEnumerable<string> NodesOf(VolumeOperationStatus status) =>
+        new[] { key.Kind == VolumeRestore.KindName ? null : status.SourceNode, status.Node }.OfType<string>();
+
+    async Task WaitForNodesAsync(Func<ClusterState, bool> condition, TimeSpan timeout, CancellationToken token)
+    {
+        var started = cluster.Clock.GetTimestamp();
+        for (var state = cluster.Current(); !condition(state); state = cluster.Current())
+        {
+            if (timeout != Timeout.InfiniteTimeSpan && cluster.Clock.GetElapsedTime(started) >= timeout)
+                return;
+            await cluster.ChangeAsync(state.Revision, change => change.Key.Kind == Node.KindName, timeout, token);
+        }
+    }
+
+    static bool IsReady(ClusterState state, string node) =>
+        state.Find<Node>(Node.KindName, "", node)?.IsReady() == true;
+
+    bool IsActive(ClusterState state) =>
+        state.Find(key) is IVolumeOperation found && found.Metadata.Uid == uid && found.IsActive();
+
+    IVolumeOperation In(ClusterState state) =>
+        IsActive(state) ? (IVolumeOperation)state.Find(key)! : throw new IOException($"{key} has ended"); // it is there
+}

@@ -1,0 +1,34 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
+
+namespace Orchestrator.Model.Storage.Operations;
+
+/// <summary>Moves a claim to another node, together with the other claims of its pods.</summary>
+public sealed record VolumeMove()
+    : Resource<VolumeMoveSpec, VolumeOperationStatus>(VolumeOperations.ApiVersion, KindName),
+        IVolumeOperation
+{
+    public const string KindName = "VolumeMove";
+
+    public ResourceKey ClaimKey() => new(PersistentVolumeClaim.KindName, Namespace, Spec.ClaimName);
+
+    public Resource With(VolumeOperationStatus status) => this with { Status = status };
+}
+
+public sealed record VolumeMoveSpec : Extensible
+{
+    [Immutable]
+    public string ClaimName
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
+
+    /// <summary>Null lets the scheduler choose.</summary>
+    [Immutable]
+    public string? Node { get; init; }
+
+    /// <summary>Also stops pods that no controller recreates.</summary>
+    [Immutable]
+    public bool Force { get; init; }
+}

@@ -1,0 +1,119 @@
+using Grpc.Core;
+using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Volumes.Backups;
+using Orchestrator.NodeAgent.Volumes.Moves;
+using Request = Orchestrator.Contracts.VolumeCall.RequestOneofCase;
+
+namespace Orchestrator.NodeAgent.Volumes;
+
+/// <summary>Serves the leader's calls that move, grow, back up and restore volumes.</summary>
+sealed class VolumeCalls(
+    VolumeDirectories directories,
+    VolumeGuard guard,
+    VolumeTransfer transfer,
+    VolumeBackups backups
+)
+{
+    public async Task ServeAsync(VolumeCall call, VolumeChannel channel, CancellationToken cancel)
+    {
+        if (call.RequestCase is Request.Measure or Request.Send or Request.Confirm or Request.Grow or Request.Backup)
+        {
+            foreach (var volume in call.Volumes)
+                await RequireDataAsync(volume);
+        }
+
+        if (call.RequestCase == Request.Send)
+            await transfer.SendAsync(call.Volumes, channel, cancel);
+        else if (call.RequestCase == Request.Receive)
+            await transfer.ReceiveAsync(call.Volumes, channel, cancel);
+        else
+        {
+            using var wanted = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            var listening = CancelOnHangUpAsync(channel, wanted);
+            try
+            {
+                await channel.SendAsync(await RespondAsync(call, channel, wanted.Token));
+            }
+            finally
+            {
+                await wanted.CancelAsync();
+                await listening;
+            }
+        }
+    }
+
+    async Task<VolumeReport> RespondAsync(VolumeCall call, VolumeChannel channel, CancellationToken cancel)
+    {
+        VolumeReport report = new();
+        switch (call.RequestCase)
+        {
+            case Request.Measure:
+                foreach (var volume in call.Volumes)
+                    report.VolumeBytes.Add(await DiskWork.RunAsync(() => TreeDigest.Of(PathOf(volume), cancel).Bytes));
+                return report;
+            case Request.CheckSpace:
+                directories.RequireSpace(call.Volumes.Sum(each => each.LimitBytes > 0 ? each.LimitBytes : each.Bytes));
+                return report;
+            case Request.Confirm:
+                foreach (var volume in call.Volumes)
+                    guard.MarkUsed(volume.Name);
+                return report;
+            case Request.Grow:
+                await GrowAsync(call.Volumes.Single());
+                return report;
+            case Request.Backup:
+                var source = call.Volumes.Single();
+                return await backups.BackUpAsync(source, PathOf(source), call.Backup, channel, cancel);
+            case Request.Restore:
+                await backups.RestoreAsync(call.Volumes.Single(), call.Restore, cancel);
+                return report;
+            case Request.List:
+                report.Snapshots.AddRange(await backups.ListAsync(call.List, cancel));
+                return report;
+            case Request.None or Request.Send or Request.Receive:
+            default:
+                throw new NotSupportedException("its version does not support this volume operation; upgrade it");
+        }
+    }
+
+    async Task GrowAsync(NodeVolume volume)
+    {
+        var image = directories.ImageOf(volume.Name)
+            ?? throw new IOException($"volume {volume.Name} is a plain directory here; move it to enforce its size");
+        if (volume.LimitBytes > image.Bytes)
+            directories.RequireSpace(volume.LimitBytes - image.Bytes);
+        await image.GrowAsync(volume.LimitBytes);
+    }
+
+    // An empty copy or snapshot of a volume whose disk is not mounted would push good ones out.
+    async Task RequireDataAsync(NodeVolume volume)
+    {
+        if (volume.Path.Length == 0)
+            await directories.MountAsync(volume.Name);
+        var path = PathOf(volume);
+        if (!Directory.Exists(path))
+            throw new IOException($"the directory {path} of volume {volume.Name} is missing");
+        if (volume.Path.Length > 0 && VolumeGuard.IsEmpty(path) && VolumeMark.IsOn(path) != true)
+            throw new IOException(
+                $"the directory {path} of volume {volume.Name} is empty; check that its disk is mounted"
+            );
+    }
+
+    string PathOf(NodeVolume volume) => volume.Path.Length > 0 ? volume.Path : directories.PathOf(volume.Name);
+
+    static async Task CancelOnHangUpAsync(VolumeChannel channel, CancellationTokenSource wanted)
+    {
+        try
+        {
+            await foreach (var _ in channel.Received.WithCancellation(wanted.Token))
+            {
+                // The server sends nothing in these calls.
+            }
+        }
+        catch (Exception ended)
+            when (ended is IOException or RpcException or OperationCanceledException or InvalidOperationException)
+        {
+            await wanted.CancelAsync();
+        }
+    }
+}

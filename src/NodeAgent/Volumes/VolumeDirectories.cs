@@ -1,0 +1,168 @@
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Values;
+using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Volumes.Sized;
+using Orchestrator.Reconcile.Nodes;
+
+namespace Orchestrator.NodeAgent.Volumes;
+
+/// <summary>
+/// The volumes that the cluster has created on this node. <c>NAME</c> is a plain one, <c>NAME.sized</c> one with a size
+/// limit, and <c>NAME.partial</c> one that is being written. A volume gets its final name only when it is complete.
+/// </summary>
+/// <param name="evictionHard">No volume is written if the disk would fall below these thresholds.</param>
+sealed class VolumeDirectories(string claims, string evictionHard = "")
+{
+    /// <summary>The volume's files, in a partial directory or a sized filesystem.</summary>
+    public const string DataName = "data";
+
+    const string SizedSuffix = ".sized",
+        PartialSuffix = ".partial";
+
+    /// <summary>Nothing else waits for it, and a volume may hold millions of files.</summary>
+    static readonly TimeSpan DeleteTimeout = TimeSpan.FromMinutes(30);
+
+    readonly string _claims = PrivateDirectory.Make(claims);
+    readonly IReadOnlyList<Threshold> _thresholds = EvictionThresholds.Parse(evictionHard);
+    readonly HashSet<string> _busy = [];
+
+    /// <summary>The directory that pods mount. A sized volume's is missing until its filesystem is mounted.</summary>
+    public string PathOf(string volume) => ImageOf(volume)?.Data ?? Plain(volume);
+
+    /// <summary>Null for a plain or missing volume.</summary>
+    public SizedImage? ImageOf(string volume) =>
+        Directory.Exists(Plain(volume) + SizedSuffix) ? new SizedImage(Plain(volume) + SizedSuffix) : null;
+
+    public bool Exists(string volume) => ImageOf(volume) is not null || Directory.Exists(Plain(volume));
+
+    public IEnumerable<string> All() =>
+        Directory
+            .GetDirectories(_claims, PersistentVolume.ProvisionedPrefix + "*")
+            .Select(path => Path.GetFileName(path))
+            .Where(name => !name.EndsWith(PartialSuffix, StringComparison.Ordinal))
+            .Select(name => name.EndsWith(SizedSuffix, StringComparison.Ordinal) ? name[..^SizedSuffix.Length] : name)
+            .Where(PodPlaces.IsSafe)
+            .Distinct();
+
+    /// <summary>Mounts a sized volume's filesystem; does nothing for any other.</summary>
+    public Task MountAsync(string volume) => ImageOf(volume)?.MountAsync() ?? Task.CompletedTask;
+
+    /// <param name="limitBytes">0 for a plain directory.</param>
+    /// <exception cref="IOException">The volume exists or is being written, or it can't be created.</exception>
+    public async Task<PartialVolume> BeginAsync(string volume, long limitBytes)
+    {
+        var plain = Plain(volume);
+        Acquire(volume);
+        var image = limitBytes > 0 ? new SizedImage(plain + PartialSuffix) : null;
+        PartialVolume partial = new(plain + PartialSuffix, image is null ? plain : plain + SizedSuffix, image, () =>
+            Release(volume, PartialSuffix)
+        );
+        try
+        {
+            if (Exists(volume))
+                throw new IOException($"volume {volume} already exists");
+            Remove(plain + PartialSuffix);
+            RequireSpace(limitBytes);
+            PrivateDirectory.Make(plain + PartialSuffix);
+            if (image is not null)
+                await image.CreateAsync(limitBytes);
+            return partial;
+        }
+        catch
+        {
+            partial.Dispose();
+            throw;
+        }
+    }
+
+    /// <exception cref="IOException">Writing so much more would put the node under disk pressure.</exception>
+    public void RequireSpace(long bytes, string purpose = "")
+    {
+        var disk = Supplies.Read(_claims)[Signal.Disk];
+        var reserved = _thresholds.Where(each => each.Signal == Signal.Disk).Sum(each => each.Of(disk));
+        if (disk.Available - reserved < bytes)
+            throw new IOException(
+                $"not enough disk space{purpose}: "
+                    + (bytes > 0 ? $"{ByteSize.Text(bytes)} is needed, and " : "")
+                    + $"{ByteSize.Text(Math.Max(0, disk.Available - reserved))} is free above the eviction threshold"
+            );
+    }
+
+    /// <summary>Deletes a volume with its files; one that is missing is deleted already.</summary>
+    public void Delete(string volume)
+    {
+        var plain = Plain(volume);
+        Acquire(volume);
+        try
+        {
+            Tree.Delete(plain);
+        }
+        finally
+        {
+            Release(volume, PartialSuffix, SizedSuffix);
+        }
+    }
+
+    /// <summary>What an earlier agent was writing when it ended. Ask before anything new is begun.</summary>
+    public IReadOnlyList<string> Abandoned() =>
+        [
+            .. Directory
+                .GetDirectories(_claims, PersistentVolume.ProvisionedPrefix + "*" + PartialSuffix)
+                .Select(path => Path.GetFileName(path)[..^PartialSuffix.Length]),
+        ];
+
+    public void DeletePartial(string volume)
+    {
+        Acquire(volume);
+        Release(volume, PartialSuffix);
+    }
+
+    /// <summary>Unmounts the filesystems of sized volumes. Their files stay.</summary>
+    public static void UnmountAll(string claims)
+    {
+        foreach (var suffix in Directory.Exists(claims) ? (string[])[SizedSuffix, PartialSuffix] : [])
+        {
+            foreach (var path in Directory.GetDirectories(claims, PersistentVolume.ProvisionedPrefix + "*" + suffix))
+                new SizedImage(path).Unmount();
+        }
+    }
+
+    void Acquire(string volume)
+    {
+        lock (_busy)
+        {
+            if (!_busy.Add(volume))
+                throw new IOException($"volume {volume} is being written or deleted");
+        }
+    }
+
+    void Release(string volume, params string[] removed)
+    {
+        try
+        {
+            foreach (var suffix in removed)
+                Remove(Plain(volume) + suffix);
+        }
+        finally
+        {
+            lock (_busy)
+                _busy.Remove(volume);
+        }
+    }
+
+    static void Remove(string directory)
+    {
+        new SizedImage(directory).Unmount();
+        Tree.Delete(directory, DeleteTimeout);
+    }
+
+    // A user's PersistentVolume must not name another one's image or partial copy.
+    string Plain(string volume) =>
+        PodPlaces.IsSafe(volume)
+        && !volume.EndsWith(SizedSuffix, StringComparison.Ordinal)
+        && !volume.EndsWith(PartialSuffix, StringComparison.Ordinal)
+            ? Path.Combine(_claims, volume)
+            : throw new ArgumentException($"\"{volume}\" is not a valid volume name");
+}

@@ -1,0 +1,164 @@
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
+
+namespace Orchestrator.Reconcile.Volumes.Moves;
+
+/// <summary>
+/// The writes that give a claim another volume. Each copy is a PersistentVolume of its own, so the claim names exactly
+/// one at any time, and <see cref="Reclaim"/> deletes the other whenever the operation stops.
+/// </summary>
+public static class VolumeSwitch
+{
+    // No claim can have such a name, so none is bound to these volumes and no pod is taken for their user.
+    const string IncomingPrefix = "incoming:",
+        MovedPrefix = "moved:";
+
+    /// <summary>A volume like this one on another node, which is deleted unless the operation switches to it.</summary>
+    public static PersistentVolume Incoming(
+        PersistentVolume like,
+        IVolumeOperation operation,
+        string claim,
+        string node,
+        string uid
+    ) =>
+        new()
+        {
+            Metadata = new()
+            {
+                Name = PersistentVolume.ProvisionedPrefix + uid,
+                Uid = uid,
+                Labels = like.Metadata.Labels,
+                Annotations = like.Metadata.Annotations.Where(each => !IsTransient(each.Key)).ToDictionary(),
+            },
+            Spec = like.Spec with
+            {
+                PersistentVolumeReclaimPolicy = ReclaimPolicy.Delete,
+                ClaimRef = ReferenceTo(operation, IncomingPrefix + claim),
+                NodeAffinity = ClaimReconciler.AffinityTo(node),
+            },
+            Status = new() { Phase = VolumePhase.Released, Usage = VolumeUsage.Used },
+        };
+
+    public static bool IsIncoming(PersistentVolume volume) =>
+        volume.Spec.ClaimRef?.Name.StartsWith(IncomingPrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>The volumes that running operations write.</summary>
+    public static IReadOnlySet<string> BeingWritten(ClusterState state) =>
+        VolumeOperations.Active(state).SelectMany(each => each.Status.Volumes).Select(each => each.To).ToHashSet();
+
+    /// <summary>The pods on nodes that may write to the operation's claims.</summary>
+    public static IReadOnlyList<Pod> Writers(ClusterState state, IVolumeOperation operation) =>
+        [
+            .. ClaimGroup
+                .PodsOf(state, operation.Key.Namespace, [.. operation.Status.Volumes.Select(each => each.Claim)])
+                .Where(pod => pod.Spec.NodeName is not null),
+        ];
+
+    public static IEnumerable<Operation> Hold(ClusterState state, IVolumeOperation operation) =>
+        from replacement in operation.Status.Volumes
+        let old = Find(state, replacement.From)
+        where old is not null
+        select new Update(old.WithAnnotation(VolumeHold.Annotation, VolumeHold.NameOf(operation)));
+
+    /// <summary>Releases the holds of operations that have failed, start again, or were deleted.</summary>
+    public static IEnumerable<Operation> ReleaseStaleHolds(ClusterState state)
+    {
+        var holders = VolumeOperations
+            .Active(state)
+            .Where(each => each.Status.Phase is VolumeOperationPhase.Stopping or VolumeOperationPhase.Finalizing)
+            .SelectMany(each => each.Status.Volumes.Select(volume => volume.From))
+            .ToHashSet();
+        return from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
+            where VolumeHold.HolderOf(volume) is not null && !holders.Contains(volume.Name)
+            select new Update(volume.WithAnnotation(VolumeHold.Annotation, null));
+    }
+
+    /// <summary>Why the claims can't get their new volumes as things are; null if they can.</summary>
+    public static string? Obstacle(ClusterState state, IVolumeOperation operation)
+    {
+        foreach (var replacement in operation.Status.Volumes)
+        {
+            if (ClaimOf(state, operation, replacement) is not { } claim || claim.IsBeingDeleted())
+                return $"claim {replacement.Claim} was deleted";
+            var old = Find(state, replacement.From);
+            if ((claim.IsBound() ? claim.Spec.VolumeName : null) != replacement.From || old?.IsBoundTo(claim) == false)
+                return $"claim {replacement.Claim} got another volume meanwhile";
+            var incoming = Find(state, replacement.To);
+            if (incoming?.Spec.ClaimRef?.Uid != operation.Metadata.Uid || incoming?.IsBeingDeleted() != false)
+                return $"the new volume {replacement.To} was deleted";
+            if (
+                old is not null
+                && operation.Status.Phase >= VolumeOperationPhase.Stopping
+                && VolumeHold.HolderOf(old) is null
+            )
+                return $"the hold on volume {old.Name} was removed, so a pod may have written to it";
+        }
+
+        return null;
+    }
+
+    /// <summary>One transaction for all claims. The old volumes are retained. Ask <see cref="Obstacle"/> first.</summary>
+    public static IEnumerable<Operation> Switch(ClusterState state, IVolumeOperation operation)
+    {
+        foreach (var replacement in operation.Status.Volumes)
+        {
+            // Both are there, or there would be an obstacle.
+            var (claim, incoming) = (ClaimOf(state, operation, replacement)!, Find(state, replacement.To)!);
+            var old = Find(state, replacement.From);
+            var policy = old?.Spec.PersistentVolumeReclaimPolicy
+                ?? VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy
+                ?? ReclaimPolicy.Retain;
+            yield return Assign(incoming, ClaimReconciler.ReferenceTo(claim), policy);
+            yield return new Update(claim.On(incoming.Name, incoming.NodeName()));
+            yield return ClaimReconciler.BoundStatus(claim, incoming);
+            if (old is not null)
+                yield return Assign(
+                    old.WithAnnotation(VolumeHold.Annotation, null),
+                    ReferenceTo(operation, claim.Name),
+                    ReclaimPolicy.Retain
+                );
+        }
+    }
+
+    /// <summary>Lets the old copies of a confirmed move be deleted, unless a claim has taken one meanwhile.</summary>
+    public static IEnumerable<Operation> DeleteOld(ClusterState state, VolumeMove move) =>
+        from replacement in move.Status.Volumes
+        let old = Find(state, replacement.From)
+        where old is not null && old.Spec.ClaimRef?.Uid == move.Metadata.Uid
+        select Assign(old, ReferenceTo(move, MovedPrefix + replacement.Claim), ReclaimPolicy.Delete);
+
+    /// <param name="value">Null removes it.</param>
+    public static PersistentVolume WithAnnotation(this PersistentVolume volume, string name, string? value)
+    {
+        var annotations = volume.Metadata.Annotations.Where(each => each.Key != name).ToDictionary();
+        if (value is not null)
+            annotations[name] = value;
+        return volume with { Metadata = volume.Metadata with { Annotations = annotations } };
+    }
+
+    public static PersistentVolume? Find(ClusterState state, string? volume) =>
+        volume is null ? null : state.Find<PersistentVolume>(PersistentVolume.KindName, "", volume);
+
+    static PersistentVolumeClaim? ClaimOf(ClusterState state, IVolumeOperation operation, VolumeReplacement of) =>
+        state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, operation.Key.Namespace, of.Claim);
+
+    static Update Assign(PersistentVolume volume, ClaimReference claim, ReclaimPolicy policy) =>
+        new(volume with { Spec = volume.Spec with { ClaimRef = claim, PersistentVolumeReclaimPolicy = policy } });
+
+    // With the operation's uid, which no claim has, the volume counts as released.
+    static ClaimReference ReferenceTo(IVolumeOperation operation, string name) =>
+        new()
+        {
+            Namespace = operation.Key.Namespace,
+            Name = name,
+            Uid = operation.Metadata.Uid,
+        };
+
+    static bool IsTransient(string annotation) =>
+        annotation
+            is VolumeHold.Annotation
+                or SizedVolumes.ResizeError
+                or "kubectl.kubernetes.io/last-applied-configuration";
+}
