@@ -25,7 +25,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             the fault tests for hours, every answer checked; broken off, it goes on where it was   (root; EARLIER=COMMIT mixes releases)
             of the store: kills (the default), crashes, power, nemesis, failpoints, members, slow-disk, restores, upgrades, simulation
             of workloads: replicas, agents, churn, cold-starts; or all
-  packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10)
+  packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10;
+            OPENB=DIR adds Alibaba's GPU trace from the CSV files there)
   all       all of them but the races and the chaos (the default)
 TEXT
 }

@@ -16,8 +16,12 @@ sealed record Task(int Cpu, int Memory, int Gpus, int Share, string[] Models)
 /// <summary>A generated cluster and a demand that goes on until it is a given share of what the cluster has.</summary>
 sealed record Mix(string Name, IReadOnlyList<(Machine Machine, int Count)> Fleet, IReadOnlyList<(Func<Random, Task> Make, double Weight)> Demand)
 {
+    /// <summary>Recorded pods, which arrive in random order before any is sampled. Empty for a generated mix.</summary>
+    public IReadOnlyList<Task> Recorded { get; init; } = [];
+
     public IReadOnlyList<Machine> Machines(Random random, double scale)
     {
+        if (Recorded.Count > 0) return [.. Fleet.Select(each => each.Machine)];
         Machine[] machines = [.. Fleet.SelectMany(each => Enumerable.Repeat(each.Machine, Math.Max(1, (int)Math.Round(each.Count * scale))))];
         random.Shuffle(machines);
         return machines;

@@ -13,9 +13,11 @@ sealed record Outcome(double At100, double At130, double CpuAt100, double NodesA
         var random = new Random(seed * 31);
         double gpus = machines.Sum(each => each.Gpus * 1000.0), whole = gpus > 0 ? gpus : machines.Sum(each => (double)each.Cpu), asked = 0;
         var tasks = new List<Task>();
+        Task[] recorded = [.. mix.Recorded];
+        random.Shuffle(recorded);
         while (asked < share * whole)
         {
-            tasks.Add(mix.Next(random));
+            tasks.Add(tasks.Count < recorded.Length ? recorded[tasks.Count] : mix.Next(random));
             asked += gpus > 0 ? tasks[^1].GpuMilli : tasks[^1].Cpu;
         }
 

@@ -8,7 +8,8 @@ var scale = Number("SCALE", 0.6);
 var seeds = (int)Number("SEEDS", 10);
 var way = Environment.GetEnvironmentVariable("WAY");
 var results = new List<Result>();
-foreach (var mix in Mix.All.Where(mix => mix.Name.Contains(Environment.GetEnvironmentVariable("MIX") ?? "", StringComparison.Ordinal)))
+var traces = Environment.GetEnvironmentVariable("OPENB") is { } directory ? OpenbTrace.Read(directory) : [];
+foreach (var mix in traces.Concat(Mix.All).Where(mix => mix.Name.Contains(Environment.GetEnvironmentVariable("MIX") ?? "", StringComparison.Ordinal)))
 {
     var outcomes = new Dictionary<string, List<Outcome>>();
     var bounds = new List<(double At100, double At130)>();
@@ -46,7 +47,7 @@ foreach (var mix in Mix.All.Where(mix => mix.Name.Contains(Environment.GetEnviro
     results.Add(new Result($"{mix.Name}, 50 % asked: nodes in use", outcomes["ours"].Average(each => each.NodesAt50), "nodes", Peer: fewest, Goal: fewest));
 }
 
-if (way is null or "ours")
+if (way is null or "ours" && Environment.GetEnvironmentVariable("MIX") is null)
     foreach (var load in new[] { 0.55, 0.75 }) Churned(load);
 if (results.Count == 0) return;
 

@@ -3,14 +3,9 @@ using Orchestrator.Scheduler.Asks;
 namespace Orchestrator.Scheduler.Policies;
 
 /// <summary>
-/// Fills nodes so that what is left of them stays of use. First, a pod that can choose between kinds of node takes one that the others need less
-/// (<see cref="SupplyPlan"/>). Then it goes where the least becomes useless to the pods that usually come: the idea of fragmentation gradient descent (Weng et al.,
-/// USENIX ATC 2023), here for cpu and memory too, over the pods that may use the node at all, and in steps that are coarse while there is plenty and finer as it runs
-/// out; with few steps most nodes are equal, and the first of equals is taken, which keeps the others whole. Devices that the node's cpu or memory will not last for,
-/// when pods go on coming in their usual proportions, are useless as well, before any one pod is refused for it. A node in use goes before one that is empty. While
-/// there is plenty of cpu and memory, little of what is useless now will still be so when it is needed, as pods come and go: then the fuller node counts for more, so
-/// that others empty, and no empty one is begun as long as another will do. While half of the devices are free as well, the same holds for nodes with devices, the
-/// next one that is begun is the one with the most, and only a kind that others need much more is left to them.
+/// Places a pod where it strands the least for the pods that usually come: fragmentation gradient descent (Weng et al.,
+/// USENIX ATC 2023), extended to CPU and memory. Scores are coarse, so most nodes tie and the first one wins, which
+/// keeps the others whole. The rules are listed in docs/design/scheduler.md.
 /// </summary>
 sealed class BinPack : Policy
 {
@@ -27,25 +22,24 @@ sealed class BinPack : Policy
     /// <summary>Steps of what a node has free, while there is plenty everywhere.</summary>
     const int StepsOfFree = 64;
 
-    /// <summary>Steps of what the pod itself takes of devices, or of one device where that is less, before they run out.</summary>
-    const int StepsOfAsk = 3;
+    /// <summary>The unit of scores on nodes with devices, in thousandths of a device.</summary>
+    const double DeviceStep = Amounts.Device / 2.0;
 
-    /// <summary>Small shares count as this, in thousandths, so that their steps are not finer than everybody else's.</summary>
-    const int SmallestShare = 100;
+    /// <summary>
+    /// The weight of devices that lack CPU or memory, beside fragmented ones: a later pod may still use a fragment.
+    /// </summary>
+    const double StarvedWeight = 1.5;
 
-    /// <summary>How much devices that will starve count beside parts that a pod can't use today: a node that runs out of memory strands all its devices at once.</summary>
-    const int StarvedWeight = 2;
+    /// <summary>
+    /// The cost of using one more node of an empty cluster, spread over its devices, so that few nodes are in use. It
+    /// fades as the cluster fills, or no large node would be left for the pods that need one.
+    /// </summary>
+    const double EmptyNodeCost = 4 * DeviceStep;
 
     const int Middle = 1 << 21;
 
     /// <summary>A pod without devices comes to a node with devices last of all: the node's cpu is what its devices are fed by.</summary>
     const int Foreign = Middle / 2;
-
-    /// <summary>More steps than a node in use can lose.</summary>
-    const int BeforeEmpty = Middle / 4;
-
-    /// <summary>A kind is left to others at this cost even while there is plenty.</summary>
-    const int Dear = 128;
 
     public override uint Score(Fleet fleet, Shape shape, int node)
     {
@@ -58,24 +52,16 @@ sealed class BinPack : Policy
     public override int VersionOf(Fleet fleet) => fleet.Demand.Version;
 
     public override int CostOf(Fleet fleet, Shape shape, int kind) =>
-        !shape.Ask.WantsGpu ? 0 : fleet.Demand.PlentyOfDevices ? fleet.Demand.CostOf(shape, kind) / Dear : fleet.Demand.CostOf(shape, kind);
-
-    int WithDevices(Fleet fleet, in Ask ask, int node, bool inUse)
-    {
-        var foreign = ask.WantsGpu ? 0 : Foreign;
-        return foreign + (fleet.Demand.PlentyOfDevices && !inUse ? BeforeEmpty - fleet.DevicesOf(node).Length : DeviceSteps(fleet, ask, node));
-    }
+        shape.Ask.WantsGpu ? fleet.Demand.CostOf(shape, kind) : 0;
 
     static int WithoutDevices(Fleet fleet, in Ask ask, int node, bool inUse)
     {
-        // A node with devices that is in use, and loses nothing by it, goes before an empty one.
-        if (fleet.Demand.PlentyOfDevices && !inUse) return Foreign;
         var steps = NodeSteps(fleet, ask, node);
         return fleet.Demand.Plenty ? steps + FreeSteps(fleet, node) + (inUse ? 0 : StepsOfFree) : steps + (inUse ? 0 : StepsBeforeEmpty);
     }
 
     /// <summary>By how much the device parts that typical pods can't use grow, in steps.</summary>
-    int DeviceSteps(Fleet fleet, in Ask ask, int node)
+    int WithDevices(Fleet fleet, in Ask ask, int node, bool inUse)
     {
         var at = node * fleet.Stride;
         var (cpu, memory) = (fleet.Free[at + Amounts.Cpu], fleet.Free[at + Amounts.Memory]);
@@ -85,8 +71,8 @@ sealed class BinPack : Policy
         Fleet.Without(after, ask);
         var kind = fleet.Demand.Kinds.Of(node);
         var grown = Useless(fleet, kind, cpu - ask.Values[Amounts.Cpu], memory - ask.Values[Amounts.Memory], after) - Useless(fleet, kind, cpu, memory, before);
-        var share = ask.WantsGpu ? (double)Math.Clamp(ask.Values[Amounts.Gpu], SmallestShare, Amounts.Device) : SmallestShare;
-        return (int)Math.Round(grown / share * StepsOfAsk * fleet.Demand.Fineness);
+        if (!inUse) grown += EmptyNodeCost * fleet.Demand.FreeDevices / Math.Max(1, before.Length);
+        return (int)Math.Round(grown / DeviceStep, MidpointRounding.AwayFromZero) + (ask.WantsGpu ? 0 : Foreign);
     }
 
     double Useless(Fleet fleet, int kind, long cpu, long memory, ReadOnlySpan<short> devices)

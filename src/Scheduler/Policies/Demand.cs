@@ -23,14 +23,11 @@ sealed class Demand(Fleet fleet)
 
     public NodeKinds Kinds { get; } = new(fleet);
 
-    /// <summary>How much finer scores become as devices run out: a power of two.</summary>
-    public int Fineness { get; private set; } = 1;
-
     /// <summary>Whether so much cpu and memory is free that it is too early to guess what the last of it will be used for.</summary>
     public bool Plenty { get; private set; }
 
-    /// <summary>Whether so many devices are free, too, that whole nodes of them can be kept empty.</summary>
-    public bool PlentyOfDevices { get; private set; }
+    /// <summary>The share of all devices that is free, rounded up so that it changes seldom.</summary>
+    public double FreeDevices { get; private set; } = 1;
 
     /// <summary>How much of the demand is for cpu and how much for memory, as shares of what there is; both together are 2.</summary>
     public (double Cpu, double Memory) Weights { get; private set; } = (1, 1);
@@ -110,10 +107,9 @@ sealed class Demand(Fleet fleet)
         var (devices, left, whole) = Supply();
         if (Kinds.Constraints > 0) _plan = SupplyPlan.Of(Kinds.Served, Wanted(), devices);
         var plenty = left.Cpu >= PlentyFree * whole.Cpu && left.Memory >= PlentyFree * whole.Memory;
-        var fineness = Kinds.Constraints == 0 || whole.Gpu <= 0 ? 1 : 1 << (int)Math.Clamp(Math.Floor(Math.Log2(whole.Gpu / Math.Max(1, left.Gpu))), 0, MostFineness);
-        var devicesToo = plenty && whole.Gpu > 0 && left.Gpu >= PlentyOfDevicesFree * whole.Gpu;
-        if (fineness == Fineness && plenty == Plenty && devicesToo == PlentyOfDevices) return;
-        (Fineness, Plenty, PlentyOfDevices) = (fineness, plenty, devicesToo);
+        var free = whole.Gpu <= 0 ? 1 : Math.Ceiling(PlansPerFilling * left.Gpu / whole.Gpu) / PlansPerFilling;
+        if (plenty == Plenty && free == FreeDevices) return;
+        (Plenty, FreeDevices) = (plenty, free);
         Version++;
     }
 
@@ -144,13 +140,8 @@ sealed class Demand(Fleet fleet)
         return wanted;
     }
 
-    const int MostFineness = 4;
-
     /// <summary>The share that is free while there is plenty. A smaller one keeps more nodes empty as pods come and go, a larger one places more before the cluster is full.</summary>
     const double PlentyFree = 0.2;
-
-    /// <summary>As <see cref="PlentyFree"/>, of devices: more, since pods that want all devices of a node need nodes that nobody has begun.</summary>
-    const double PlentyOfDevicesFree = 0.5;
 
     /// <summary>Pods that ask for the same amounts of nodes that the same constraint chooses.</summary>
     public sealed class Entry(Ask ask, Constraint constraint)

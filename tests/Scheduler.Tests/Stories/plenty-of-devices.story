@@ -1,5 +1,5 @@
-# While half of the devices are free, the node with the most of them is begun first, and no other as long as a node in use will do, which keeps nodes empty; a pod that
-# takes nothing from the devices comes along.
+# In an empty cluster the node with the most devices is used first, which keeps other nodes empty. A pod without
+# devices takes a node without.
 node small cpu=8 gpu=1
 node plain cpu=16
 node large cpu=32 gpu=4
