@@ -21,11 +21,13 @@ build() { # PROGRAM PROJECT ITS-PROJECTS...
   shift 2
   [[ -z $only || $only = "$program" ]] || return 0
   stamp=$(sources "src/$project" "${@/#/src/}")
+  [ "$program" != orch ] || stamp+=-$(dashboard_sources)
   if [ "$force" = no ] && [ -e "$out/$program" ] && [ "$(cat "$out/.$program.sources" 2>/dev/null)" = "$stamp" ]; then
     return 0
   fi
   echo "building $program"
   rm -f "$out/.$program.sources"
+  [ "$program" != orch ] || eng/dashboard.sh # the project runs it too, but would hide what it installs
   dotnet publish "src/$project" -c Release -r linux-x64 -p:RestoreLockedMode=true -o "$out" -v quiet -nologo
   echo "$stamp" >"$out/.$program.sources"
 }

@@ -38,6 +38,14 @@ need_dotnet() {
   return 1
 }
 
+# The web UI is built and tested with Node.js 18 or later, which is Debian's. Another installation on PATH will do.
+need_node() {
+  command -v npm >/dev/null || need nodejs npm || return 1
+  [ "$(node --print 'parseInt(process.versions.node)')" -ge 18 ] && return 0
+  echo "Node.js $(node --version) is too old to build the dashboard; install version 18 or later" >&2
+  return 1
+}
+
 # Installs programs from conda-forge into a folder of artifacts, where tests look for them. Without micromamba those tests are
 # skipped and say so; with CI=true that is a failure.
 need_conda() { # FOLDER PACKAGE=VERSION...

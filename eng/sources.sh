@@ -7,6 +7,11 @@ sources() { # DIRECTORY...
     sort -z | xargs -0 sha256sum; dotnet --version; } | sha256sum | cut -d' ' -f1
 }
 
+# The same for the web UI.
+dashboard_sources() {
+  find dashboard/{src,build.mjs,package-lock.json,tsconfig.json} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1
+}
+
 # Prints where the files of an earlier commit are, outside of this tree.
 tree_of() { # COMMIT
   local tree

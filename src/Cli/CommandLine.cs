@@ -39,6 +39,7 @@ static class CommandLine
             WaitCommand.Create(shared),
             TopCommand.Create(shared),
             StatusCommand.Create(shared),
+            Dashboard.DashboardCommand.Create(shared),
             WhyCommand.Create(shared),
             PlanCommand.Create(shared),
             LabelCommand.Create(shared, annotate: false),

@@ -54,6 +54,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch create secret docker-registry pull --docker-server registry.example --docker-username ci --docker-password TOKEN",
         "orch create secret generic db --from-file password=./password.txt",
         "orch create secret tls shop --cert tls.crt --key tls.key",
+        "orch dashboard --port 8001 --no-open",
         "orch delete -f web.yaml",
         "orch describe pod web-1",
         "orch diff --from 30m -n shop",

@@ -82,7 +82,7 @@ sealed class EditedObject(ClusterConnection cluster, ResourceMessage stored)
     }
 
     /// <summary>Under its real CRD, a kind is edited as plain JSON: its record can't hold every value.</summary>
-    static Resource Editable(ResourceMessage message)
+    public static Resource Editable(ResourceMessage message)
     {
         var resource = message.ToResource();
         var isExtended = SourceForm.IsIn(resource) || (SourceForm.SpecOf(resource) is not null && KindDiscovery.Kinds?.FindFor(resource)?.Custom is not null);

@@ -67,7 +67,7 @@ static class StatusCommand
             : throw new CliException($"you may not list pods in the namespace {given}; name another with -n");
     }
 
-    static async Task<(string? Summary, List<Finding> Problems)> ServersAsync(
+    public static async Task<(string? Summary, List<Finding> Problems)> ServersAsync(
         ClusterConnection cluster,
         CancellationToken token
     )

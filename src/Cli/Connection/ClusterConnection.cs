@@ -32,6 +32,12 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <summary>The server that responded last.</summary>
     public Uri Server => servers[_first];
 
+    /// <summary>The name in the certificate; null with a token.</summary>
+    public string? User => credential?.Identity.Name;
+
+    /// <summary>Another connection to the same servers as the same user.</summary>
+    public ClusterConnection Duplicate() => new(servers, credential) { Bearer = Bearer };
+
     /// <summary>A request that a server did not take goes to the next one. It is safe to repeat: writes carry a request id.</summary>
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskAsync<T>(Func<Cluster.ClusterClient, Task<T>> ask) => FirstAsync(server => ask(new Cluster.ClusterClient(At(server))));

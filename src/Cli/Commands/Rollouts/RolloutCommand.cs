@@ -109,7 +109,7 @@ static class RolloutCommand
     }
 
     /// <summary>The ConfigMaps and Secrets that both refer to, when one of them has changed between the two; else null.</summary>
-    static string? ChangedContent(Revision earlier, Revision newest)
+    public static string? ChangedContent(Revision earlier, Revision newest)
     {
         var references = earlier.Template.Spec.References("");
         return earlier.Content != newest.Content && references.SequenceEqual(newest.Template.Spec.References("")) ? string.Join(" or ", references.Select(key => $"{key.Kind.ToLowerInvariant()}/{key.Name}")) : null;

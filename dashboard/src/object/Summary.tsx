@@ -1,0 +1,96 @@
+import type { ComponentChildren } from "preact";
+import type { List } from "../api/hooks";
+import type { Condition, Found, PodRow, Ref } from "../api/types";
+import { cellOf } from "../components/KindTable";
+import { Card, Facts } from "../components/Layout";
+import { PodTable } from "../components/PodTable";
+import { Age, ObjectLink } from "../components/Status";
+import { Table } from "../components/Table";
+import { UsagePlots } from "../components/UsagePlots";
+import { columnTitle, printable, sum } from "../format";
+import { refOf } from "../route";
+import { Containers } from "./Containers";
+
+function pairs(values: Record<string, string> = {}): ComponentChildren {
+  return Object.entries(values).map(([key, value]) => (
+    <span key={key} class="chip" title={printable(value)}>
+      <span class="muted">{key}</span> {printable(value)}
+    </span>
+  ));
+}
+
+const isCondition = (value: unknown): value is Condition =>
+  typeof value === "object" && value !== null && "type" in value && "status" in value;
+
+function Conditions({ conditions }: { conditions: Condition[] }) {
+  const since = (condition: Condition) => Date.parse(condition.lastTransitionTime ?? "");
+  return (
+    <Card title="Conditions">
+      <Table
+        list={{ rows: conditions, isLoading: false }}
+        keyOf={(condition) => `${condition.type}`}
+        empty={["No conditions"]}
+        columns={[
+          { title: "Type", value: (condition) => condition.type },
+          { title: "Status", value: (condition) => condition.status },
+          { title: "Reason", value: (condition) => condition.reason ?? "" },
+          { title: "Message", value: (condition) => condition.message ?? "", class: "prose" },
+          { title: "Since", value: (each) => -since(each) || 0, render: (each) => <Age time={since(each)} /> },
+        ]}
+      />
+    </Card>
+  );
+}
+
+/** @param pods Those that run on it or belong to it, if it is a node or a workload. */
+export function Summary({ target, found, pods }: { target: Ref; found: Found; pods?: List<PodRow> }) {
+  const { object, row, columns } = found;
+  const { labels, annotations } = object.metadata;
+  const conditions = Array.isArray(object.status?.conditions) ? object.status.conditions.filter(isCondition) : [];
+  const running = target.kind === "Pod" ? [row as PodRow] : pods?.rows.filter((pod) => !pod.finished);
+  const cells = columns.map((column, index): [string, ComponentChildren] => [
+    columnTitle(column),
+    cellOf(column, row.cells[index] ?? "", row),
+  ]);
+  return (
+    <>
+      <Card>
+        <Facts
+          facts={[
+            ...cells,
+            ["Controlled by", row.owner && <ObjectLink to={refOf(row.owner, row.namespace)} withKind />],
+            ["Created", <Age key="created" time={row.created} suffix=" ago" />],
+          ]}
+        />
+        {(labels || annotations) && (
+          <div class="metadata">
+            <Facts
+              facts={[
+                ["Labels", labels && pairs(labels)],
+                ["Annotations", annotations && pairs(annotations)],
+              ]}
+            />
+          </div>
+        )}
+      </Card>
+      {running && (
+        <UsagePlots
+          of={target}
+          requested={{ cpu: sum(running, (pod) => pod.cpu), memory: sum(running, (pod) => pod.memory) }}
+        />
+      )}
+      {target.kind === "Pod" && <Containers target={target} object={object} />}
+      {pods && (
+        <Card title="Pods">
+          <PodTable
+            list={pods}
+            showNamespace={!target.namespace}
+            hide={target.namespace ? [] : ["NODE"]}
+            pageSize={20}
+          />
+        </Card>
+      )}
+      {conditions.length > 0 && <Conditions conditions={conditions} />}
+    </>
+  );
+}

@@ -1,0 +1,75 @@
+import { idOf, useCall, useList, useNamespace } from "../api/hooks";
+import type { Row } from "../api/types";
+import { KindTable } from "../components/KindTable";
+import { Card, Filter, Page, Segments } from "../components/Layout";
+import { Meter } from "../components/Status";
+import type { Column } from "../components/Table";
+import { bytes } from "../format";
+import { useParameter } from "../route";
+
+function Section(props: { title: string; kind: string; hint: string; more?: Column<Row>[] }) {
+  const namespace = useNamespace();
+  const list = useList(props.kind, namespace);
+  const showNamespace = !namespace && list.rows.some((row) => row.namespace);
+  return (
+    <Card title={props.title}>
+      <KindTable {...props} list={list} showNamespace={showNamespace} pageSize={15} />
+    </Card>
+  );
+}
+
+function Storage() {
+  const claims = useCall("usage", { pods: false }).data?.claims;
+  const used: Column<Row> = {
+    title: "Used",
+    value: (row) => claims?.[idOf(row)]?.[0] ?? -1,
+    render(row) {
+      const [value, limit = 0] = claims?.[idOf(row)] ?? [];
+      if (value === undefined) return <span class="muted">–</span>;
+      return (
+        <span class="gauge">
+          {limit > 0 && <Meter total={limit} value={value} health={value > 0.9 * limit ? "error" : "ok"} />}
+          {bytes(value)}
+        </span>
+      );
+    },
+  };
+  return (
+    <>
+      <Section
+        title="Claims"
+        kind="PersistentVolumeClaim"
+        hint="A claim is storage that outlives a pod."
+        more={[used]}
+      />
+      <Section title="Volumes" kind="PersistentVolume" hint="A volume is created when a pod first uses a claim." />
+      <Section title="Moves" kind="VolumeMove" hint="orch volume move takes a claim's data to another node." />
+    </>
+  );
+}
+
+function Backups() {
+  return (
+    <>
+      <Section title="Backups" kind="VolumeBackup" hint="orch volume backup makes one." />
+      <Section title="Schedules" kind="VolumeBackupSchedule" hint="A schedule backs claims up regularly." />
+      <Section title="Restores" kind="VolumeRestore" hint="orch volume restore brings a backup back." />
+      <Section title="Locations" kind="BackupLocation" hint="A location is where backups are stored." />
+    </>
+  );
+}
+
+export function Volumes() {
+  const [show, setShow] = useParameter("show", "storage");
+  const actions = (
+    <>
+      <Segments label="Show" options={{ storage: "Storage", backups: "Backups" }} value={show} onChange={setShow} />
+      <Filter />
+    </>
+  );
+  return (
+    <Page title="Volumes" actions={actions}>
+      {show === "backups" ? <Backups /> : <Storage />}
+    </Page>
+  );
+}

@@ -1,0 +1,116 @@
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Orchestrator.Cli.Commands;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Dashboard.Hosting;
+using Orchestrator.Cli.Diagnosis;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+
+namespace Orchestrator.Cli.Dashboard.Views;
+
+/// <summary><c>orch status</c> and <c>orch why</c>, live, on the objects that the informers hold.</summary>
+static class ProblemViews
+{
+    const int MaxFindings = 200;
+
+    static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Sends the problems of a namespace, or of the cluster, without logs and history.</summary>
+    public static async Task FollowAsync(ClusterConnection cluster, Informers informers, BrowserCall call)
+    {
+        // Not waited for: an unreachable server takes seconds to tell.
+        var (polling, polled) = (ServerProblemsAsync(cluster, call.Token), TimeProvider.System.GetTimestamp());
+        List<Finding> servers = [];
+        for (Inputs? last = null; ; await Task.Delay(Interval, call.Token))
+        {
+            var inputs = await Inputs.ReadAsync(informers, call.Text("namespace"), call.Token);
+            var before = servers;
+            if (polling.IsCompleted)
+                servers = await polling;
+            if (polling.IsCompleted && TimeProvider.System.GetElapsedTime(polled) > Informers.Resync)
+                (polling, polled) = (ServerProblemsAsync(cluster, call.Token), TimeProvider.System.GetTimestamp());
+            if (inputs.AreAs(last) && servers == before)
+                continue;
+            last = inputs;
+            List<Finding> findings = [.. servers, .. inputs.Diagnoser().Problems()];
+            await call.SendIfChangedAsync(
+                new JsonObject
+                {
+                    ["findings"] = findings.Take(MaxFindings).Select(each => each.ToJson()).ToJson(),
+                    ["total"] = findings.Count(each => !each.InProgress),
+                    ["hidden"] = inputs.Hidden.ToJson(),
+                    ["error"] = inputs.ByKind[Pod.KindName].Error?.ToJson(),
+                }
+            );
+        }
+    }
+
+    /// <summary>Sends one object's finding with its evidence, which is fetched again only when the finding changes.</summary>
+    public static async Task FollowWhyAsync(ClusterConnection cluster, Informers informers, BrowserCall call)
+    {
+        var key = call.Key;
+        var (explained, explainedAt) = (default(string), DateTimeOffset.MinValue);
+        for (; ; await Task.Delay(Interval * 2, call.Token))
+        {
+            var inputs = await Inputs.ReadAsync(informers, key.Namespace, call.Token);
+            var own = inputs.ByKind.GetValueOrDefault(key.Kind)
+                ?? await informers.Of(WatchScope.Of(key)).ReadAsync(call.Token);
+            var subject = own.Objects.GetValueOrDefault(WatchedObjects.IdOf(key.Namespace, key.Name));
+            var diagnoser = inputs.Diagnoser();
+            var plain = (subject is null ? null : diagnoser.Explain(subject))?.ToJson().ToJsonString() ?? "";
+            if (plain == explained && inputs.Time - explainedAt < Informers.Resync)
+                continue;
+            (explained, explainedAt) = (plain, inputs.Time);
+            var finding = subject is null
+                ? null
+                : await new Investigation(cluster, diagnoser).ExplainAsync(subject, call.Token);
+            await call.SendIfChangedAsync(new JsonObject { ["finding"] = finding?.ToJson() });
+        }
+    }
+
+    static async Task<List<Finding>> ServerProblemsAsync(ClusterConnection cluster, CancellationToken token)
+    {
+        try
+        {
+            return (await StatusCommand.ServersAsync(cluster, token)).Problems;
+        }
+        catch (Exception failure) when (failure is CliException or RpcException)
+        {
+            return [new Finding(new("Server", "", cluster.Server.Authority), CallError.Of(failure).Message)];
+        }
+    }
+
+    /// <summary>The objects that a diagnosis reads.</summary>
+    sealed record Inputs(Dictionary<string, WatchedObjects> ByKind, DateTimeOffset Time)
+    {
+        /// <summary>The kinds of which nothing is known.</summary>
+        public IEnumerable<string> Hidden =>
+            ByKind.Where(each => each.Value is { Error: not null, Objects.IsEmpty: true }).Select(each => each.Key);
+
+        public static async Task<Inputs> ReadAsync(Informers informers, string @namespace, CancellationToken token)
+        {
+            var lists = await Task.WhenAll(
+                Investigation.Kinds.Select(kind =>
+                {
+                    var fields = kind == TransientKinds.Event ? "type=Warning" : "";
+                    var scope = new WatchScope(kind, KnownKinds.Of(kind).Namespaced ? @namespace : "", fields);
+                    return informers.Of(scope).ReadAsync(token);
+                })
+            );
+            return new(Investigation.Kinds.Zip(lists).ToDictionary(), TimeProvider.System.GetUtcNow());
+        }
+
+        /// <summary>Time counts too: what is slow to start becomes a problem without any change.</summary>
+        public bool AreAs(Inputs? earlier) =>
+            earlier is not null
+            && Time - earlier.Time < Informers.Resync
+            && ByKind.All(each => ReferenceEquals(each.Value, earlier.ByKind[each.Key]));
+
+        public Diagnoser Diagnoser() =>
+            new(
+                new ClusterView(ByKind.Values.SelectMany(each => each.Objects.Values)) { Hidden = Hidden.ToHashSet() },
+                Time
+            );
+    }
+}

@@ -1,0 +1,88 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Dashboard.Hosting;
+using Orchestrator.Cli.Output;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Cli.Dashboard.Views;
+
+/// <summary>Who changed what, from the cluster's history, without changes of status and without derived objects.</summary>
+static class Timeline
+{
+    const int MaxEntries = 1000;
+
+    /// <summary>Changed fields that an entry names. The diff has all.</summary>
+    const int MaxFields = 3;
+
+    static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Sends the newest entries, and then those that follow. Each message is oldest first.</summary>
+    public static async Task FollowAsync(ClusterConnection cluster, BrowserCall call)
+    {
+        var request = RequestOf(call);
+        (request.SpecOnly, request.Limit) = (true, (int)call.Number("limit", MaxEntries));
+        for (; ; await Task.Delay(Interval, call.Token))
+        {
+            var revision = (await ClusterViews.VersionAsync(cluster, call.Token)).Revision;
+            if (revision <= request.From?.Revision)
+                continue;
+
+            // The first request has no end: this server may not have applied the newest revision yet.
+            request.To = request.From is null ? null : new Moment { Revision = revision };
+            var reply = await ReadAsync(cluster, request, call.Token);
+            var entries = reply.Entries.Select(Summary).OfType<JsonObject>().ToJson();
+            if (request.From is null || entries.Count > 0)
+                await call.SendAsync(new JsonObject { ["entries"] = entries, ["truncated"] = reply.Truncated });
+            request.From = new Moment { Revision = Math.Max(revision, reply.Entries.LastOrDefault()?.Revision ?? 0) };
+        }
+    }
+
+    public static async Task SendDiffAsync(ClusterConnection cluster, BrowserCall call)
+    {
+        var (request, revision) = (RequestOf(call), call.Number("revision"));
+        (request.From, request.To) = (new Moment { Revision = revision - 1 }, new Moment { Revision = revision });
+        if ((await ReadAsync(cluster, request, call.Token)).Entries is not [var first, ..] entries)
+            throw new CliException($"revision {revision} did not change this object");
+        await call.SendAsync(ObjectDiff.Of(first.Before, entries[^1].After).ToJson());
+    }
+
+    static HistoryRequest RequestOf(BrowserCall call) =>
+        new()
+        {
+            AnyKind = true,
+            Kind = call.Text("kind"),
+            Namespace = call.Text("namespace"),
+            Name = call.Text("name"),
+        };
+
+    static Task<HistoryReply> ReadAsync(ClusterConnection cluster, HistoryRequest request, CancellationToken token) =>
+        cluster.AskAsync(client => client.HistoryAsync(request, cancellationToken: token).ResponseAsync);
+
+    /// <returns>Null if only the cluster's own fields changed.</returns>
+    static JsonObject? Summary(HistoryEntry entry)
+    {
+        var diff = ObjectDiff.Of(entry.Before, entry.After);
+        if (diff.IsEmpty)
+            return null;
+        List<string> fields = diff is { Before: { } before, After: { } after }
+            ? [.. FieldChanges.Between(before, after)]
+            : [];
+        var summary = Reference(diff.Key);
+        summary["revision"] = entry.Revision;
+        summary["time"] = entry.UnixMilliseconds;
+        summary["author"] = entry.Author;
+        summary["action"] = diff.Action;
+        summary["fields"] = fields.Take(MaxFields).ToJson();
+        summary["moreFields"] = Math.Max(0, fields.Count - MaxFields);
+        return summary;
+    }
+
+    public static JsonObject Reference(ResourceKey key) =>
+        new()
+        {
+            ["kind"] = key.Kind,
+            ["namespace"] = key.Namespace,
+            ["name"] = key.Name,
+        };
+}
