@@ -47,7 +47,7 @@ if $full; then
 fi
 
 need_dotnet || exit 1
-need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman pebble restic btrfs-progs attr || exit 1
+need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman pebble chromium restic btrfs-progs attr || exit 1
 need_conda conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4 kubernetes-helm=4.2 k9s=0.50 stern=1.34 traefik=3 docker-compose=5 crane oras || exit 1
 need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
 ! $full || need_conda conda-s3 seaweedfs=4 || exit 1
@@ -70,6 +70,7 @@ trap 'exit 130' INT TERM
 
 dotnet tool restore >/dev/null || build_failed
 dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
+eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
 # In Release, so that the programs are published from the same compilation.
 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
 ./build.sh orun || build_failed
