@@ -19,6 +19,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   service   connections and throughput through a service's address beside the direct one; 10,000 services, one change   (root; ROUNDS=5)
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
+  dashboard the first view in Chromium with 100 nodes and 5,000 pods   (root; ROUNDS=7)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
@@ -54,6 +55,10 @@ load() {
   dotnet build tests/Load -c Release -v quiet -nologo
   dotnet exec tests/Load/bin/Release/net10.0/Load.dll --output artifacts/load --results artifacts/bench/load.json "$@"
 }
+dashboard() {
+  need chromium iproute2 nftables util-linux; need_dotnet; ./build.sh; eng/dashboard.sh check
+  dotnet run --project bench/Dashboard -c Release -- "$PWD/artifacts/bench/dashboard.json" "${ROUNDS:-7}"
+}
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }
 scheduler() { need_dotnet; dotnet run --project bench/Placing -c Release -- "$PWD/artifacts/bench/scheduler.json"; }
 chaos() { need iproute2 nftables faketime e2fsprogs util-linux gcc libc6-dev busybox-static curl skopeo umoci; need_dotnet; bench/chaos.sh "$@"; }
@@ -70,11 +75,12 @@ case "${1:-all}" in
   images) images ;;
   service) service ;;
   load) shift; load "$@" ;;
+  dashboard) dashboard ;;
   pure) pure ;;
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; ingress; images; service; load; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; ingress; images; service; load; dashboard; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac
