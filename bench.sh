@@ -16,6 +16,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
   ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)
   images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
+  volumes   PostgreSQL of 1 GB under pgbench: downtime of a drain with its volume, pause of a backup to S3   (root; SCALE=64)
   service   connections and throughput through a service's address beside the direct one; 10,000 services, one change   (root; ROUNDS=5)
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
@@ -49,6 +50,7 @@ images() {
   need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
   dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"
 }
+volumes() { need postgresql-15 restic busybox-static iproute2 nftables curl util-linux; need_dotnet; need_conda conda-s3 seaweedfs=4; ./build.sh; bench/volumes.sh; }
 service() { need nginx-light wrk nftables iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
 load() {
   need iproute2 nftables busybox-static curl openssl util-linux; need_dotnet; ./build.sh
@@ -74,13 +76,14 @@ case "${1:-all}" in
   ingress) ingress ;;
   images) images ;;
   service) service ;;
+  volumes) volumes ;;
   load) shift; load "$@" ;;
   dashboard) dashboard ;;
   pure) pure ;;
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; ingress; images; service; load; dashboard; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; ingress; images; volumes; service; load; dashboard; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac

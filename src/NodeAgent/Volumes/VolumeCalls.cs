@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Moves;
@@ -27,19 +26,10 @@ sealed class VolumeCalls(
         else if (call.RequestCase == Request.Receive)
             await transfer.ReceiveAsync(call.Volumes, channel, cancel);
         else
-        {
-            using var wanted = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            var listening = CancelOnHangUpAsync(channel, wanted);
-            try
-            {
-                await channel.SendAsync(await RespondAsync(call, channel, wanted.Token));
-            }
-            finally
-            {
-                await wanted.CancelAsync();
-                await listening;
-            }
-        }
+            await channel.UntilHangUpAsync(
+                async wanted => await channel.SendAsync(await RespondAsync(call, channel, wanted)),
+                cancel
+            );
     }
 
     async Task<VolumeReport> RespondAsync(VolumeCall call, VolumeChannel channel, CancellationToken cancel)
@@ -100,20 +90,4 @@ sealed class VolumeCalls(
     }
 
     string PathOf(NodeVolume volume) => volume.Path.Length > 0 ? volume.Path : directories.PathOf(volume.Name);
-
-    static async Task CancelOnHangUpAsync(VolumeChannel channel, CancellationTokenSource wanted)
-    {
-        try
-        {
-            await foreach (var _ in channel.Received.WithCancellation(wanted.Token))
-            {
-                // The server sends nothing in these calls.
-            }
-        }
-        catch (Exception ended)
-            when (ended is IOException or RpcException or OperationCanceledException or InvalidOperationException)
-        {
-            await wanted.CancelAsync();
-        }
-    }
 }

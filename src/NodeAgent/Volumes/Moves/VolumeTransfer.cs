@@ -16,23 +16,25 @@ sealed class VolumeTransfer(VolumeDirectories directories, ClaimUsers users, Tim
         List<TreeSender> senders = [.. volumes.Zip(paths, (volume, path) => new TreeSender(path, volume.Bytes, clock))];
         await foreach (var frame in channel.Received)
         {
-            var isFinal = CopyPass.Parser.ParseFrom(frame.Span).Final;
-            if (isFinal)
-                await users.WaitUntilGoneAsync(volumes, cancel);
-            CopyBatch end = new() { EndsPass = true, Final = isFinal };
-            await DiskWork.RunAsync(() =>
-            {
-                foreach (var (index, sender) in senders.Index())
-                    end.ScannedBytes = Pass(sender, index, end.ScannedBytes, channel, cancel);
-                if (isFinal)
-                    end.Digests.AddRange(paths.Select(path => TreeDigest.Of(path, cancel).Hash));
-            });
-            if (isFinal)
-                users.RequireNone(volumes);
-            await channel.SendAsync(end);
-            if (isFinal)
-                return;
+            if (CopyPass.Parser.ParseFrom(frame.Span).Final)
+                break;
+            await channel.SendAsync(await PassAsync(senders, channel, cancel));
         }
+
+        await channel.UntilHangUpAsync(
+            async wanted =>
+            {
+                await users.WaitUntilGoneAsync(volumes, wanted);
+                var end = await PassAsync(senders, channel, wanted);
+                await DiskWork.RunAsync(() =>
+                    end.Digests.AddRange(paths.Select(path => TreeDigest.Of(path, wanted).Hash))
+                );
+                users.RequireNone(volumes);
+                end.Final = true;
+                await channel.SendAsync(end);
+            },
+            cancel
+        );
     }
 
     public async Task ReceiveAsync(IReadOnlyList<NodeVolume> volumes, VolumeChannel channel, CancellationToken cancel)
@@ -58,6 +60,16 @@ sealed class VolumeTransfer(VolumeDirectories directories, ClaimUsers users, Tim
             await DiskWork.RunAsync(() => copies.ForEach(copy => copy.Dispose()));
         }
     }
+
+    /// <returns>The batch that ends the pass, which is not sent yet.</returns>
+    Task<CopyBatch> PassAsync(List<TreeSender> senders, VolumeChannel channel, CancellationToken cancel) =>
+        DiskWork.RunAsync(() =>
+        {
+            CopyBatch end = new() { EndsPass = true };
+            foreach (var (index, sender) in senders.Index())
+                end.ScannedBytes = Pass(sender, index, end.ScannedBytes, channel, cancel);
+            return end;
+        });
 
     long Pass(TreeSender sender, int index, long scanned, VolumeChannel channel, CancellationToken cancel)
     {

@@ -1,0 +1,72 @@
+using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster;
+
+/// <summary>SeaweedFS from conda-forge, beside the cluster, as its default BackupLocation.</summary>
+static class S3Server
+{
+    const int Port = 8333;
+    const string AccessKey = "test-access-key",
+        SecretKey = "test-secret-key",
+        Password = "test-repository-password";
+
+    public static IReadOnlyList<string> Secrets { get; } = [AccessKey, SecretKey, Password];
+
+    public static async Task<RunningProgram> StartAsync(TestCluster cluster)
+    {
+        var directory = Directory.CreateDirectory($"{cluster.Lan.Directory}/s3").FullName;
+        await File.WriteAllTextAsync(
+            $"{directory}/users.json",
+            $$"""
+            {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
+              "credentials": [{"accessKey": "{{AccessKey}}", "secretKey": "{{SecretKey}}"}]}]}
+            """
+        );
+        var server = RunningProgram.StartLogged(
+            $"{directory}/log",
+            cluster.Lan.Outer.Enter(
+                RepoRoot.Below("artifacts", "conda-s3", "bin", "weed"),
+                "server",
+                $"-dir={directory}",
+                $"-ip={Lan.OuterAddress}",
+                "-master.volumeSizeLimitMB=1024",
+                "-master.telemetry=false",
+                "-volume.max=32",
+                "-s3",
+                $"-s3.port={Port}",
+                $"-s3.config={directory}/users.json"
+            )
+        );
+        try
+        {
+            await cluster.ApplyAsync(
+                $$"""
+                apiVersion: v1
+                kind: Secret
+                metadata: {name: s3, namespace: kube-system}
+                stringData: {RESTIC_PASSWORD: {{Password}}, AWS_ACCESS_KEY_ID: {{AccessKey}}, AWS_SECRET_ACCESS_KEY: {{SecretKey}} }
+                ---
+                apiVersion: storage.orchestrator/v1
+                kind: BackupLocation
+                metadata: {name: default}
+                spec:
+                  s3: {endpoint: "http://{{Lan.OuterAddress}}:{{Port}}", bucket: backups, prefix: cluster}
+                  secretRef: {namespace: kube-system, name: s3}
+                  namespaces: ["*"]
+                """
+            );
+            await cluster.HoldsAsync(
+                async () =>
+                    (await cluster.Lan.Outer.TryAsync("curl", "-s", $"http://{Lan.OuterAddress}:{Port}")).ExitCode == 0,
+                "the S3 server"
+            );
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+    }
+}
