@@ -48,7 +48,7 @@ sealed class Drain(ClusterConnection cluster)
         foreach (var moves in volumes)
         {
             if (DryRun) moves.Show();
-            else await moves.RunAsync(cluster, token);
+            else await moves.RunAsync(cluster, Patience, token);
         }
 
         foreach (var node in nodes) await EmptyAsync(node, token);

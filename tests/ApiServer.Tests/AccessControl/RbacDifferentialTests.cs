@@ -33,11 +33,16 @@ public sealed partial class RbacDifferentialTests(ReferenceServer reference)
         [
             "system:aggregate-to-admin",
             "system:aggregate-to-edit",
+            "orchestrator:volume-editor",
             "system:aggregate-to-view",
             "orchestrator:metrics-reader",
+            "orchestrator:volume-viewer",
         ];
-        foreach (var (i, role) in ((string[])["admin", "edit", "view"]).Index())
-            Assert.Equal(parts[i..].SelectMany(RulesOf).Distinct().Order(), RulesOf(role).Order());
+        foreach (var role in (string[])["admin", "edit", "view"])
+            Assert.Equal(
+                parts[Array.IndexOf(parts, $"system:aggregate-to-{role}")..].SelectMany(RulesOf).Distinct().Order(),
+                RulesOf(role).Order()
+            );
 
         IEnumerable<string> RulesOf(string name) =>
             RbacPolicy

@@ -85,10 +85,21 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
         );
 
     /// <summary>One after the other, so that each finds its node by the room that the last one left.</summary>
-    public async Task RunAsync(ClusterConnection cluster, CancellationToken token)
+    /// <param name="timeout">0 waits indefinitely.</param>
+    public async Task RunAsync(ClusterConnection cluster, TimeSpan timeout, CancellationToken token)
     {
-        foreach (var (@namespace, spec, _) in Moves)
-            await MoveCommand.RunAsync(cluster, @namespace, spec, detach: false, token);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
+        if (timeout > TimeSpan.Zero && timeout.TotalMilliseconds < int.MaxValue)
+            limit.CancelAfter(timeout);
+        try
+        {
+            foreach (var (@namespace, spec, _) in Moves)
+                await MoveCommand.RunAsync(cluster, @namespace, spec, detach: false, limit.Token);
+        }
+        catch (Exception) when (limit.IsCancellationRequested && !token.IsCancellationRequested)
+        {
+            throw new CliException($"the volumes were not moved within {Model.Tables.Durations.Text(timeout)}");
+        }
     }
 
     static string? WhyItStays(PersistentVolumeClaim claim, IEnumerable<Pod> pods) =>
