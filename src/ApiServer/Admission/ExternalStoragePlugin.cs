@@ -13,6 +13,17 @@ sealed class ExternalStoragePlugin : IAdmissionPlugin
 {
     const string Immutable = "can't be changed once the object exists";
 
+    /// <summary>A rollback leaves a claim the size that its volume has grown to.</summary>
+    public WriteStep Mutate(Draft draft, WriteStep write) =>
+        write is { IsRestored: true, Operation: Update { Resource: PersistentVolumeClaim past } }
+        && draft.State.Find(past.Key) is PersistentVolumeClaim live
+        && ExternalStorage.VolumeOf(live, draft.State.Find) is not null
+            ? write with
+            {
+                Operation = new Update(past with { Spec = past.Spec with { Resources = live.Spec.Resources } }),
+            }
+            : write;
+
     public WriteStep Validate(Draft draft, WriteStep write)
     {
         if (write is not { Operation: Create or Update, Resource: { } resource })

@@ -43,6 +43,8 @@ static class Rollback
         resource is not (Node or PersistentVolume or Record or Secret { Type: HelmRelease }) && !TransientKinds.Has(resource.Key) && resource.Metadata.Controller() is null
         && resource is not IVolumeOperation // creating one again would run it again
         && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false
+        && resource.Key.Kind is not (VolumeAttachment.StorageName or CsiNode.StorageName
+            or CsiDriver.CapacityStorageName)
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
@@ -63,7 +65,7 @@ static class Rollback
                     break;
                 case { Before: null, After: { } lost }:
                     var created = Anew(pin(lost, null), newUid());
-                    if (created is PersistentVolumeClaim claim && claim.NodeName() is not null) created = Asking(now, claim);
+                    if (created is PersistentVolumeClaim claim && claim.IsBound()) created = Asking(now, claim);
                     steps.Add(new Step(Action.Created, null, created));
                     operations.Add(new Create(created));
                     break;

@@ -11,7 +11,7 @@ static class ClaimFindings
     {
         var view = diagnoser.View;
         var users = view.In<Pod>(Pod.KindName, claim.Namespace)
-            .Where(pod => !pod.IsTerminal() && pod.Spec.Claims(pod.Namespace).Contains(claim.Key))
+            .Where(pod => !pod.IsTerminal() && pod.Claims().Contains(claim.Key))
             .ToList();
         if (claim.IsBeingDeleted())
             return new(claim.Key, "deletion waits until no pod uses it")

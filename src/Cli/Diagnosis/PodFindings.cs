@@ -34,7 +34,7 @@ static class PodFindings
     static Finding Unscheduled(Diagnoser diagnoser, Pod pod)
     {
         var reason = pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message;
-        var claims = pod.Spec.Claims(pod.Namespace).ToList();
+        var claims = pod.Claims().ToList();
         var dependencies = Dependencies
             .Read(pod.Metadata.Annotations, static _ => { }) // the API has rejected invalid ones
             .Select(each => new ResourceKey(each.Kind, pod.Namespace, each.Name));
@@ -135,7 +135,7 @@ static class PodFindings
         return new(pod.Key, message is null ? "starting" : $"starting: {message}")
         {
             InProgress = diagnoser.IsRecent(since),
-            Causes = diagnoser.Causes(pod.Spec.Claims(pod.Namespace).Select(diagnoser.View.Find)),
+            Causes = diagnoser.Causes(pod.Claims().Select(diagnoser.View.Find)),
         };
     }
 

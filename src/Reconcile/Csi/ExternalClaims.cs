@@ -61,8 +61,10 @@ public static class ExternalClaims
 
     static Plan Bind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
     {
-        if (!IsEnabled(state) || (volume.IsBoundTo(claim) && claim is { Status.Phase: ClaimPhase.Bound }))
+        if (!IsEnabled(state))
             return Plan.Nothing;
+        if (volume.IsBoundTo(claim) && claim.Status.Phase == ClaimPhase.Bound)
+            return RecordUse(state, claim, volume);
         var reference = new ClaimReference
         {
             Namespace = claim.Namespace,
@@ -86,6 +88,17 @@ public static class ExternalClaims
             $"gets {volume.Name}"
         );
     }
+
+    /// <summary>So that a LUN which has lost its filesystem is not formatted again.</summary>
+    static Plan RecordUse(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
+        volume.Status.Usage != VolumeUsage.Used
+        && ExternalSource.Of(volume.Spec) is IscsiSource
+        && state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Status.PodIp is not null && pod.Uses(claim))
+            ? new(
+                [new UpdateStatus(volume with { Status = volume.Status with { Usage = VolumeUsage.Used } })],
+                $"{volume.Name} is used"
+            )
+            : Plan.Nothing;
 
     /// <param name="node">Null if the class binds at once.</param>
     static Plan Provision(

@@ -22,7 +22,9 @@ sealed class VolumePlaces(ClusterState state)
     readonly ExternalPlaces _external = new(state);
 
     /// <summary>Null when every node will do.</summary>
-    public VolumeReach? ReachOf(Pod pod) => pod.Spec.Volumes.Count == 0 ? null : Reach(pod);
+    public VolumeReach? ReachOf(Pod pod) => pod.Spec.Volumes.Count > 0
+        && pod.Spec.Volumes.Any(each => each.PersistentVolumeClaim is not null || each.OtherFields is not null)
+            ? Reach(pod) : null;
 
     public void Take(Pod pod, string node)
     {

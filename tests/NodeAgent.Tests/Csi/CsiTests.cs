@@ -109,9 +109,13 @@ public sealed class CsiTests
         // It says that it has unmounted the volume, and has not.
         node.Driver.Failing = ["unmount"];
         node.Control.Delete(pod, graceSeconds: 0);
-        await Eventually.HoldsAsync(
-            () => node.Agent.Log.Contains($"{target} is still mounted", StringComparison.Ordinal),
-            "the failure"
+        await node.Control.UntilAsync(
+            pod,
+            status =>
+                status
+                    .Conditions.Find(PodConditions.Ready)
+                    ?.Message?.Contains("still mounted", StringComparison.Ordinal) == true,
+            "a status that says why it stays"
         );
         Assert.False(node.Control.IsGone(pod));
 
@@ -244,6 +248,17 @@ public sealed class CsiTests
         {
             await Given.RunAsync("losetup", "--detach", node.Driver.Device);
         }
+    }
+
+    [Fact]
+    public async Task An_nfs_server_that_is_no_host_never_reaches_the_mount_program()
+    {
+        await using var node = await NodeWithDriver.StartAsync();
+        node.PutClaim(source: "'nfs':{'server':'-oremount','path':'/'}");
+        var pod = Claims.Mounting(Stays);
+        node.Control.Want(pod);
+        await node.WaitsForAsync(pod, "\"-oremount\" is no host name or address");
+        await node.DeleteAsync(pod);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Net;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Csi;
@@ -27,7 +28,7 @@ sealed class IscsiSessions(NodeAgentOptions options, ContentStore contents, Time
             return present;
         string[] node = [.. Node(portal, source.Iqn), $"--interface={source.Interface}"];
         var sessions = await MountPoints.RunAsync(options, ["iscsiadm", "--mode=session"], cancel, NoSuchSession);
-        if (sessions.StandardOutput.Split('\n').Any(line => line.Split(' ').Contains(source.Iqn)))
+        if (sessions.StandardOutput.Split('\n').Any(line => IsSessionOf(source, line)))
         {
             await MountPoints.RunAsync(
                 options,
@@ -74,16 +75,26 @@ sealed class IscsiSessions(NodeAgentOptions options, ContentStore contents, Time
     static string[] Node(string portal, string iqn) =>
         ["iscsiadm", "--mode=node", $"--targetname={iqn}", $"--portal={portal}"];
 
-    // By the target's name, which is unique: udev has the portal's address where the volume may have a host name.
+    /// <summary>Sessions and devices are listed by address. A portal's host name matches any.</summary>
+    static bool IsAt(IscsiSource source, string listed) =>
+        !IPEndPoint.TryParse(PortalOf(source), out var portal)
+        || Bare(listed) == FormattableString.Invariant($"{portal.Address}:{portal.Port}");
+
+    static string Bare(string portal) => string.Concat(portal.Where(letter => letter is not ('[' or ']')));
+
+    // udev names it ip-PORTAL-iscsi-IQN-lun-NUMBER.
     static string? DeviceOf(IscsiSource source) =>
         (Directory.Exists(Devices) ? Directory.GetFileSystemEntries(Devices) : [])
             .Order(StringComparer.Ordinal)
             .FirstOrDefault(path =>
-                path.EndsWith(
-                    FormattableString.Invariant($"-iscsi-{source.Iqn}-lun-{source.Lun}"),
-                    StringComparison.Ordinal
-                )
+                Path.GetFileName(path).Split("-iscsi-", 2) is [var host, var lun]
+                && lun == FormattableString.Invariant($"{source.Iqn}-lun-{source.Lun}")
+                && IsAt(source, host.Split("ip-")[^1])
             );
+
+    // iscsiadm lists "tcp: [1] PORTAL,GROUP IQN (non-flash)".
+    static bool IsSessionOf(IscsiSource source, string line) =>
+        line.Split(' ') is [_, _, var portal, var iqn, ..] && iqn == source.Iqn && IsAt(source, portal.Split(',')[0]);
 
     IEnumerable<(string Name, string Value)> Settings(IscsiSource source)
     {

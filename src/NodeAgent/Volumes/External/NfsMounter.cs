@@ -17,9 +17,11 @@ sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
 
     public async Task<MountRecord> MountAsync(PodVolume volume, MountRecord record, CancellationToken cancel)
     {
+        var source = (NfsSource)volume.Source;
+        if (Uri.CheckHostName(source.Server) == UriHostNameType.Unknown || source.Server[0] == '-')
+            throw new IOException($"the NFS server \"{source.Server}\" is no host name or address");
         if (!Helpers.Any(File.Exists))
             throw new IOException("the node has no mount.nfs; install the package nfs-common or nfs-utils");
-        var source = (NfsSource)volume.Source;
         var server =
             source.Server.Contains(':', StringComparison.Ordinal) && source.Server[0] != '['
                 ? $"[{source.Server}]"
