@@ -104,7 +104,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals,
-            new Meter(options, time, () => volumeUsage.Latest), pressure, lease, fences,
+            new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
             storage.Upkeep.Report, time, log).RunAsync(cancel);
         await Task.WhenAll(session, fencing, volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
             storage.Plugins.RunAsync(pods.ContentChanged, cancel),

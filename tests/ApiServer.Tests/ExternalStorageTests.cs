@@ -77,6 +77,11 @@ public sealed class ExternalStorageTests
             await PatchAsync("/api/v1/persistentvolumes/v", """{"spec":{"csi":{"volumeHandle":"other"}}}""")
         );
 
+        Assert.Equal(
+            200,
+            await PatchAsync("/api/v1/persistentvolumes/v", """{"spec":{"capacity":{"storage":"3Mi"}}}""")
+        );
+
         Task<int> ResizeAsync(string size) =>
             PatchAsync(
                 $"{Claims}/data",

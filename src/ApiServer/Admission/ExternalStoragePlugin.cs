@@ -61,7 +61,7 @@ sealed class ExternalStoragePlugin : IAdmissionPlugin
         switch (after, live)
         {
             case (PersistentVolume volume, PersistentVolume was):
-                if (Identity(volume) != Identity(was))
+                if (!Identity(volume).Equals(Identity(was)))
                     yield return ("spec", $"its source and volumeMode {Immutable}", ProblemKind.Invalid);
                 break;
             case (PersistentVolumeClaim claim, PersistentVolumeClaim was)

@@ -42,6 +42,16 @@ static class UnstructuredColumns
                 Text("CONTROLLER", "spec.controller"),
                 Text("PARAMETERS", "spec.parameters.name", "<none>"),
             ],
+            Storage.CsiNode.StorageName => [Count("DRIVERS", "spec.drivers")],
+            Storage.VolumeAttachment.StorageName =>
+            [
+                Text("ATTACHER", "spec.attacher"),
+                Text("PV", "spec.source.persistentVolumeName"),
+                Text("NODE", "spec.nodeName"),
+                new("ATTACHED", static (resource, _) =>
+                    new Storage.VolumeAttachment(resource).IsAttached ? "true" : "false"
+                ),
+            ],
             "RuntimeClass.node.k8s.io" => [Text("HANDLER", "handler")],
             "RoleBinding.rbac.authorization.k8s.io" or "ClusterRoleBinding.rbac.authorization.k8s.io" =>
             [

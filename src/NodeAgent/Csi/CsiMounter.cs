@@ -1,8 +1,10 @@
 using Grpc.Core;
+using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes.External;
+using Unit = Orchestrator.NodeAgent.Csi.Protocol.VolumeUsage.Types.Unit;
 
 namespace Orchestrator.NodeAgent.Csi;
 
@@ -75,6 +77,34 @@ sealed class CsiMounter(PluginRegistry plugins, KubeletDirectory kubelet, Conten
             throw new IOException($"CSI driver {plugin.Name} can't expand volumes on a node");
         var request = new CsiRequests(volume, plugin, contents).Expand(record, bytes);
         await plugin.CallAsync("NodeExpandVolume", (node, call) => node.NodeExpandVolumeAsync(request, call), cancel);
+    }
+
+    /// <summary>Null if the driver does not tell.</summary>
+    public async Task<VolumeMetrics?> MeasureAsync(MountRecord record, CancellationToken cancel)
+    {
+        if (plugins.Get(record.Driver) is not { Measures: true } plugin)
+            return null;
+        Protocol.NodeGetVolumeStatsRequest request = new()
+        {
+            VolumeId = record.Handle,
+            VolumePath = record.Target,
+            StagingTargetPath = record.Staging ?? "",
+        };
+        var stats = await plugin.CallAsync(
+            "NodeGetVolumeStats",
+            (node, call) => node.NodeGetVolumeStatsAsync(request, call),
+            cancel
+        );
+        return stats.Usage.FirstOrDefault(each => each.Unit == Unit.Bytes) is { } bytes
+            ? new VolumeMetrics
+            {
+                Volume = record.Volume,
+                UsedBytes = bytes.Used,
+                LimitBytes = bytes.Total,
+                AvailableBytes = bytes.Available,
+                UsedInodes = stats.Usage.FirstOrDefault(each => each.Unit == Unit.Inodes)?.Used ?? 0,
+            }
+            : null;
     }
 
     public async Task UnmountAsync(MountRecord record, bool isLast, CancellationToken cancel)

@@ -18,6 +18,8 @@ sealed record CsiPlugin(string Name, string Socket)
 
     public bool Expands => Capabilities.Contains(Capability.ExpandVolume);
 
+    public bool Measures => Capabilities.Contains(Capability.GetVolumeStats);
+
     public bool KnowsSingleWriters => Capabilities.Contains(Capability.SingleNodeMultiWriter);
 
     /// <summary>Whether it applies a pod's fsGroup itself.</summary>

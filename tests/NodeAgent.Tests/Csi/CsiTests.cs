@@ -181,6 +181,9 @@ public sealed class CsiTests
             Assert.Single(node.Driver.Requests<NodeExpandVolumeRequest>()).CapacityRange.RequiredBytes
         );
 
+        var usage = await Eventually.GetAsync(() => node.Control.Metrics?.Volumes.FirstOrDefault(), "its usage");
+        Assert.Equal(("pvc-1", 7, 9), (usage.Volume, usage.UsedBytes, usage.LimitBytes));
+
         var data = node.Driver.DataOf("disk-7");
         Mounts.Detach(node.Driver.Requests<NodePublishVolumeRequest>()[0].TargetPath);
         await File.WriteAllTextAsync(Path.Combine(data, "stop"), "");

@@ -86,7 +86,7 @@ sealed class TestDriver(string storage) : Node.NodeBase, IAsyncDisposable
             {
                 Capabilities =
                 {
-                    new[] { Capability.StageUnstageVolume, Capability.ExpandVolume }.Select(
+                    new[] { Capability.StageUnstageVolume, Capability.ExpandVolume, Capability.GetVolumeStats }.Select(
                         type => new NodeServiceCapability { Rpc = new() { Type = type } }
                     ),
                 },
@@ -163,6 +163,25 @@ sealed class TestDriver(string storage) : Node.NodeBase, IAsyncDisposable
         Require(MountTable.IsMountPoint(request.VolumePath), "it is not published");
         return Task.FromResult(new NodeExpandVolumeResponse());
     }
+
+    public override Task<NodeGetVolumeStatsResponse> NodeGetVolumeStats(
+        NodeGetVolumeStatsRequest request,
+        ServerCallContext context
+    ) =>
+        Task.FromResult(
+            new NodeGetVolumeStatsResponse
+            {
+                Usage =
+                {
+                    new VolumeUsage
+                    {
+                        Unit = VolumeUsage.Types.Unit.Bytes,
+                        Used = 7,
+                        Total = 9,
+                    },
+                },
+            }
+        );
 
     void Begin(string method, object request)
     {

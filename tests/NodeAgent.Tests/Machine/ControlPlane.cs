@@ -47,6 +47,8 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     /// <summary>What the node last said of its drivers and volumes.</summary>
     public StorageReport? Storage { get; private set; }
 
+    public NodeMetrics? Metrics { get; private set; }
+
     /// <summary>Completes when a heartbeat has come that was sent after now.</summary>
     public Task NextBeatAsync()
     {
@@ -199,6 +201,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
 
     void Take(AgentMessage message, Channel<ServerMessage> outgoing)
     {
+        Metrics = message.Metrics ?? Metrics;
         if (message.Hello is { } hello)
             LastHello = hello;
         if (message.Beat is { } told)

@@ -10,7 +10,7 @@ using Orchestrator.NodeAgent.Pods;
 namespace Orchestrator.NodeAgent.Volumes.External;
 
 /// <summary>
-/// Looks after mounted volumes: grows them, republishes them, and unmounts those whose pod a power cut has undone. Makes
+/// Looks after mounted volumes: grows, republishes and measures them, and unmounts those whose pod a power cut has undone. Makes
 /// the storage report of each heartbeat.
 /// </summary>
 sealed partial class VolumeUpkeep(
@@ -25,12 +25,21 @@ sealed partial class VolumeUpkeep(
 {
     static readonly TimeSpan Period = TimeSpan.FromSeconds(1),
         Retry = TimeSpan.FromSeconds(15),
+        MeasureEvery = TimeSpan.FromSeconds(15),
         RepublishEvery = TimeSpan.FromMinutes(1);
 
     readonly ConcurrentDictionary<string, ExpandedClaim> _expanded = [];
+    readonly ConcurrentDictionary<string, VolumeMetrics> _usage = [];
 
     /// <summary>For each record. A driver that hangs holds up no other volume.</summary>
     readonly Dictionary<string, Upkeep> _work = [];
+
+    /// <summary>Of the PersistentVolumes that are mounted.</summary>
+    public IEnumerable<VolumeMetrics> Usage =>
+        volumes
+            .Records.All.Select(record => _usage.GetValueOrDefault(record.Id))
+            .OfType<VolumeMetrics>()
+            .DistinctBy(each => each.Volume);
 
     /// <summary>Null until the node's drivers are known.</summary>
     public StorageReport? Report() =>
@@ -73,6 +82,7 @@ sealed partial class VolumeUpkeep(
                 {
                     _work.Remove(id);
                     _expanded.TryRemove(id, out _);
+                    _usage.TryRemove(id, out _);
                 }
 
                 foreach (var record in all.Values)
@@ -119,12 +129,59 @@ sealed partial class VolumeUpkeep(
                 await RepublishAsync(volume, record, work, cancel);
                 await ExpandAsync(volume, record, cancel);
             }
+
+            await MeasureAsync(record, work, cancel);
+            work.Problem = null;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            LogFailed(log, record.Names[0], record.PodUid, e.Message);
+            if (work.Problem != e.Message)
+                LogFailed(log, record.Names[0], record.PodUid, e.Message);
+            work.Problem = e.Message;
+            _usage.TryRemove(record.Id, out _);
             await Task.Delay(Retry, time, cancel);
         }
+    }
+
+    async Task MeasureAsync(MountRecord record, Upkeep work, CancellationToken cancel)
+    {
+        if (
+            record is not { IsReady: true, Volume: not null }
+            || (work.Measured is { } last && time.GetElapsedTime(last) < MeasureEvery)
+        )
+            return;
+        VolumeMetrics? usage = null;
+        if (record.Kind == MountKind.Csi)
+            await volumes.WhileMountedAsync(record, async () => usage = await csi.MeasureAsync(record, cancel), cancel);
+        if (usage is null && !record.IsBlock && MountPoints.IsMounted(record.Target))
+        {
+            // On a thread of its own, which hangs while an NFS server is down.
+            usage = await Task
+                .Factory.StartNew(
+                    () => Filesystem(record),
+                    cancel,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                )
+                .WaitAsync(cancel);
+        }
+
+        work.Measured = time.GetTimestamp();
+        if (usage is not null)
+            _usage[record.Id] = usage;
+    }
+
+    static VolumeMetrics Filesystem(MountRecord record)
+    {
+        DriveInfo drive = new(record.Target);
+        var size = drive.TotalSize;
+        return new VolumeMetrics
+        {
+            Volume = record.Volume,
+            UsedBytes = size - drive.TotalFreeSpace,
+            LimitBytes = size,
+            AvailableBytes = drive.AvailableFreeSpace,
+        };
     }
 
     async Task RepublishAsync(PodVolume volume, MountRecord record, Upkeep work, CancellationToken cancel)
@@ -190,5 +247,10 @@ sealed partial class VolumeUpkeep(
         public Task Running { get; set; } = Task.CompletedTask;
 
         public long Published { get; set; }
+
+        public long? Measured { get; set; }
+
+        /// <summary>Logged once.</summary>
+        public string? Problem { get; set; }
     }
 }
