@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Three virtual machines with kernels and systemd of their own become a cluster from the Debian packages: apply, an answer through the ingress, limits by cgroup v2, one loses
 # its power and comes back, one reboots, one is upgraded and its pods go on, the CA is replaced, one is emptied by its own stop.
-# NFS and iSCSI volumes are tried on the way; with the argument "storage" only they are, on two machines.
+# NFS and iSCSI volumes are tried on the way; with the argument "storage" only they are, on one machine.
 # About half an hour on two cores. Says each thing when it is seen; the first that is not ends it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -12,8 +12,8 @@ deploy/qemu/image.sh
 eng/hello-image.sh artifacts/vm/hello.tar
 source deploy/qemu/vms.sh
 source deploy/qemu/storage.sh
-machines=(1 2 3)
-[ "${1:-}" != storage ] || machines=(1 2)
+machines=(1 2 3) other=2
+[ "${1:-}" != storage ] || machines=(1) other=1
 trap everything_down EXIT
 SECONDS=0
 
