@@ -288,7 +288,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
         Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
-        Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name) is { } claim
+        Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name)
+            is { } claim
             ? ExternalClaims.Reconcile(state, claim, now) ?? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
         Controller.Attachments => Attachments.Reconcile(state, Name, now, nodeLease, ids),
         Controller.EphemeralClaims => state.Find<Pod>(Pod.KindName, Namespace, Name) is { } pod

@@ -75,8 +75,10 @@ static class VolumeValidation
 
         findings.Require(volume.IsStatic() || volume.HasOtherSource() || PersistentVolume.IsProvisioned(volume.Name),
             "spec", "needs a source, such as hostPath: {path: /mnt/disk1}");
-        if (!volume.IsUsable() && !volume.IsExternal() && (spec.Local is null || spec.NodeAffinity?.Required is not null))
-            findings.Warnings.Add(("spec", "no claim is bound to this volume: only csi, nfs, iscsi, filesystems with hostPath, "
+        if (!volume.IsUsable() && !volume.IsExternal()
+            && (spec.Local is null || spec.NodeAffinity?.Required is not null))
+            findings.Warnings.Add(("spec",
+                "no claim is bound to this volume: only csi, nfs, iscsi, filesystems with hostPath, "
                 + $"and local with {OneNode}, are supported"));
         if (!volume.IsStatic() && spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Recycle)
             findings.Warnings.Add(("spec.persistentVolumeReclaimPolicy", "Recycle is deprecated, and taken as Retain"));

@@ -105,7 +105,7 @@ public static class NodeStorage
         return [new UpdateStatus(claim with { Status = status })];
     }
 
-    static JsonNode ResizeError(string message, DateTimeOffset now) =>
+    static JsonObject ResizeError(string message, DateTimeOffset now) =>
         new JsonObject
         {
             ["type"] = "NodeResizeError",

@@ -55,21 +55,23 @@ sealed class VolumePlaces(ClusterState state)
         foreach (var key in ClaimsOf(pod))
         {
             if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"claim {key.Name} not found");
-            if (!pod.Uses(claim)) return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
+            if (!pod.Uses(claim))
+                return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
             var users = _users.GetValueOrDefault(key) ?? [];
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
             var named = NamedBy(claim);
             if (named?.IsExternal() == true)
             {
                 // Beside a pod that has it attached, unless that one is leaving.
-                if (!claim.IsShared() && users.Find(user => Stays(key, user.Pod)).Node is { } beside) places.Add(beside);
+                if (!claim.IsShared() && users.Find(user => Stays(key, user.Pod)).Node is { } beside)
+                    places.Add(beside);
                 allowed.Add(named.IsOn);
                 continue;
             }
 
             var provider = claim.Spec.VolumeName is null ? ExternalStorage.ExternalClassOf(state, claim) : null;
             if (claim.Spec.VolumeName is null && BindsFirst(claim, provider))
-                return new([], $"claim {key.Name} waits for its volume from {provider?.Provisioner ?? "those that are free"}");
+                return new([], $"claim {key.Name} waits for a volume from {provider?.Provisioner ?? "its class"}");
             var isShared = claim.IsShared() && named is { Spec.HostPath: not null };
             var first = isShared ? null : users.FirstOrDefault().Node;
             if ((claim.NodeName() ?? named?.NodeName() ?? first ?? Selected(claim)) is { } place) places.Add(place);
