@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Three virtual machines with kernels and systemd of their own become a cluster from the Debian packages: apply, an answer through the ingress, limits by cgroup v2, one loses
 # its power and comes back, one reboots, one is upgraded and its pods go on, the CA is replaced, one is emptied by its own stop.
-# NFS and iSCSI volumes are tried on the way; with the argument "storage" only they are, on one machine.
+# NFS and iSCSI volumes are tried at the end; with the argument "storage" only they are, on one machine.
 # About half an hour on two cores. Says each thing when it is seen; the first that is not ends it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -50,10 +50,11 @@ orch get nodes -o wide
 on 1 'cat >/root/hello.tar' <artifacts/vm/hello.tar
 on 1 'cat >/root/hello.yaml' <manifests/hello.yaml
 orch image import /root/hello.tar
-nfs_steps
-iscsi_steps
-[ "${1:-}" != storage ] || exit 0
-
+if [ "${1:-}" = storage ]; then
+  nfs_steps
+  iscsi_steps
+  exit 0
+fi
 orch apply -f /root/hello.yaml
 hold 240 "three pods are ready" ready 3
 hold 60 "the page comes through vm1" page 1 1
@@ -132,4 +133,6 @@ left=$(on 3 'ls -d /var/lib/orchd /run/orchd /etc/orchd /sys/fs/cgroup/orch /usr
 [ -z "$left" ] || { echo "NOT SEEN: nothing left on vm3: $left"; exit 1; }
 echo "ok  the purge has left nothing on vm3"
 hold 120 "three pods and more are ready on the other two" ready 6
+nfs_steps
+iscsi_steps
 echo "all of it was seen, in $((SECONDS / 60)) minutes"

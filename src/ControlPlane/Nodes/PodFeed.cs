@@ -55,7 +55,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
             if (KnowsRuntimeClasses)
                 references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
-            List<Pod> mounting = KnowsExternalVolumes ? placed : [];
+            var mounting = KnowsExternalVolumes ? placed : [];
             if (KnowsExternalVolumes) references.UnionWith(StorageFeed.References(state, node, mounting));
 
             // First, so that no pod begins without what it refers to.

@@ -25,7 +25,7 @@ sealed record ContainerDevice(string Path, DeviceNode Node, bool ReadOnly)
         }
     }
 
-    JsonNode Json(params (string Name, JsonNode Value)[] more)
+    JsonObject Json(params (string Name, JsonNode Value)[] more)
     {
         JsonObject json = new()
         {
