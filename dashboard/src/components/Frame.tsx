@@ -115,7 +115,7 @@ function trouble(state: typeof connection.value, cluster: Cluster): string | und
   if (state === "closed") return "Disconnected from orch dashboard. Is it still running? What you see may be outdated.";
   if (cluster?.error?.code === "forbidden") return `The cluster rejects your credentials: ${cluster.error.message}`;
   if (cluster?.error)
-    return `Disconnected from the cluster; retrying. What you see may be outdated. ${cluster.error.message}`;
+    return `Disconnected from the cluster, so what you see may be outdated. Retrying after: ${cluster.error.message}`;
   return cluster?.leader === ""
     ? "The cluster has no leader. Changes fail until a quorum of servers is back."
     : undefined;

@@ -56,7 +56,7 @@ export function PlanView({ plan }: { plan: Plan }) {
       {plan.diffs.map((diff) => (
         <DiffView key={`${diff.kind}/${diff.name}`} diff={diff} />
       ))}
-      {plan.pods && (
+      {plan.pods && (plan.pods.length > 0 || !plan.diffs.some((diff) => diff.action === "deleted")) && (
         <>
           <h3>
             Effect on pods <span class="muted">{totals.map((each) => each.join(" ")).join(", ")}</span>

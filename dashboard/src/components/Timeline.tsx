@@ -55,7 +55,7 @@ function Entry({ entry, isCompact }: { entry: TimelineEntry; isCompact: boolean 
         <div class="entry-head">
           <span class="entry-title">
             <strong>{entry.author}</strong> {entry.action}{" "}
-            <ObjectLink to={entry} withKind={!isCompact || entry.kind.length <= "Deployment".length} />
+            <ObjectLink to={entry} withKind={!isCompact || kindName(entry.kind).length <= "Deployment".length} />
             {entry.namespace && !isCompact && <span class="muted"> in {entry.namespace}</span>}
           </span>
           {!isCompact && (

@@ -20,7 +20,7 @@ function pairs(values: Record<string, string> = {}): ComponentChildren {
 }
 
 const isCondition = (value: unknown): value is Condition =>
-  typeof value === "object" && value !== null && "type" in value && "status" in value;
+  typeof value === "object" && value !== null && "type" in value && typeof value.type === "string";
 
 function Conditions({ conditions }: { conditions: Condition[] }) {
   const since = (condition: Condition) => Date.parse(condition.lastTransitionTime ?? "");
@@ -28,7 +28,7 @@ function Conditions({ conditions }: { conditions: Condition[] }) {
     <Card title="Conditions">
       <Table
         list={{ rows: conditions, isLoading: false }}
-        keyOf={(condition) => `${condition.type}`}
+        keyOf={(condition) => condition.type}
         empty={["No conditions"]}
         columns={[
           { title: "Type", value: (condition) => condition.type },
