@@ -47,6 +47,7 @@ export function NodeCard(props: { node: NodeRow; pods: PodRow[]; usage?: Usage; 
   const use = (pod: PodRow) => usage?.pods[idOf(pod)]?.[index] ?? 0;
   const [capacity, requested] = [node[options.resource], sum(pods, request)];
   const used = usage?.nodes[node.name]?.[index];
+  const share = (part: number) => `${Math.round((100 * part) / (capacity || 1))}%`;
   const percent = (part: number, whole: number) => `${(100 * part) / whole}%`;
   return (
     <article class={`card node ${node.ready ? "" : "down"}`} aria-label={node.name}>
@@ -73,7 +74,7 @@ export function NodeCard(props: { node: NodeRow; pods: PodRow[]; usage?: Usage; 
                   "--used": percent(use(pod), Math.max(request(pod), use(pod), 1)),
                 }}
               >
-                {x1 - x0 > 30 && y1 - y0 > 20 && (pod.workload?.split("/")[1] ?? pod.name)}
+                {x1 - x0 > 38 && y1 - y0 > 20 && (pod.workload?.split("/")[1] ?? pod.name)}
               </a>
             ),
         )}
@@ -81,8 +82,7 @@ export function NodeCard(props: { node: NodeRow; pods: PodRow[]; usage?: Usage; 
       <footer>
         <Meter total={capacity} behind={requested} value={used ?? 0} />
         <span class="muted">
-          {used ? `${format(used)} used · ` : ""}
-          {format(requested)} requested of {format(capacity)}
+          {format(capacity)} · {share(requested)} requested{used ? ` · ${share(used)} used` : ""}
         </span>
       </footer>
     </article>
