@@ -158,10 +158,16 @@ static class WorkloadEvents
                 $"Provisioned volume {claim.Spec.VolumeName} on node {claim.NodeName()}"
             );
         const string asked = Csi.ExternalClaims.ProvisionerAnnotation;
-        if (before?.Metadata.Annotations.ContainsKey(asked) == false
-            && claim.Metadata.Annotations.TryGetValue(asked, out var provisioner))
-            yield return Occurrence.Normal(claim, "persistentvolume-controller", "ExternalProvisioning",
-                $"Waiting for the external provisioner {provisioner} to create a volume");
+        if (
+            before?.Metadata.Annotations.ContainsKey(asked) == false
+            && claim.Metadata.Annotations.TryGetValue(asked, out var provisioner)
+        )
+            yield return Occurrence.Normal(
+                claim,
+                "persistentvolume-controller",
+                "ExternalProvisioning",
+                $"Waiting for the external provisioner {provisioner} to create a volume"
+            );
     }
 
     static IEnumerable<Occurrence> OfEndpoints(Unstructured endpoints, string author)

@@ -32,7 +32,8 @@ public static class Fencing
     public static bool IsPinned(Pod pod) =>
         pod.Spec.Volumes.Any(volume =>
             (volume.PersistentVolumeClaim is not null && !pod.Status.MovableVolumes)
-            || Model.Storage.ExternalSource.Of(volume, "") is Model.Storage.IscsiSource);
+            || Model.Storage.ExternalSource.Of(volume, "") is Model.Storage.IscsiSource
+        );
 
     /// <summary>Whether the pod would go to another node when its own is lost.</summary>
     public static bool CanMove(Pod pod) =>
