@@ -15,9 +15,11 @@ namespace Orchestrator.ControlPlane.Volumes;
 /// </summary>
 sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
 {
-    const int MaxAttempts = 5;
+    const int MaxAttempts = 8;
 
-    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    /// <summary>Retries back off, because a node that restarts stays Ready for a while without a session.</summary>
+    static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2),
+        LongestRetry = TimeSpan.FromMinutes(1);
 
     /// <summary>Each report is a write to the store.</summary>
     static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
@@ -34,6 +36,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
     /// <summary>Returns when the operation has finished or was deleted.</summary>
     public async Task RunAsync(CancellationToken token)
     {
+        var delay = FirstRetry;
         for (string? interruption = null; IsActive(cluster.Current()); )
         {
             try
@@ -44,8 +47,16 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             catch (Exception failure) when (!token.IsCancellationRequested)
             {
                 interruption = failure.Reason();
-                if (IsActive(cluster.Current()) && !await TryRecordAsync(failure, token))
-                    await Task.Delay(RetryDelay, cluster.Clock, token);
+                if (!IsActive(cluster.Current()) || await TryRecordAsync(failure, token))
+                    return;
+                // While pods are stopped, the write that releases them is retried soon.
+                var isHeld =
+                    cluster.Current().Find(key) is IVolumeOperation
+                    {
+                        Status.Phase: Phase.Stopping or Phase.Finalizing
+                    };
+                await Task.Delay(isHeld ? FirstRetry : delay, cluster.Clock, token);
+                delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, LongestRetry.Ticks));
             }
         }
     }

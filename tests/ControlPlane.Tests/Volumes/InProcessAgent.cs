@@ -14,7 +14,7 @@ using Orchestrator.Reconcile.Pods;
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 
 /// <summary>The agent's real volume code on a real directory, reached without a network.</summary>
-sealed class InProcessAgent
+sealed class InProcessAgent : IDisposable
 {
     readonly VolumeCalls _calls;
     readonly VolumeDiscard _discard;
@@ -55,6 +55,8 @@ sealed class InProcessAgent
 
     /// <summary>Breaks off all its calls. It takes new ones at once.</summary>
     public void Kill() => _ = Interlocked.Exchange(ref _life, new()).CancelAsync();
+
+    public void Dispose() => _life.Dispose();
 
     public Task DiscardAsync(DiscardVolume request) => _discard.ServeAsync(request, CancellationToken.None);
 

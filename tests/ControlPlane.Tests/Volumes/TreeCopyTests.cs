@@ -10,7 +10,7 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 
 /// <summary>GNU tar judges the copies: equal trees give equal archives.</summary>
-public sealed class TreeCopyTests : IAsyncLifetime
+public sealed class TreeCopyTests : IDisposable
 {
     readonly TempDirectory _directory = new();
     readonly TreeSender _sender;
@@ -28,12 +28,12 @@ public sealed class TreeCopyTests : IAsyncLifetime
 
     string Copy => _directory["copy"];
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync()
+    public void Dispose()
     {
         _receiver.Dispose();
-        return Shell.RunAsync("rm", "-rf", _directory.Path); // .NET can't name a file that is not UTF-8
+        NodeAgent.Syscalls.Tree.Delete(Source); // .NET can't name a file that is not UTF-8
+        NodeAgent.Syscalls.Tree.Delete(Copy);
+        _directory.Dispose();
     }
 
     [Fact]

@@ -180,6 +180,8 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
         await _leadership.CancelAsync();
         await Task.WhenAll([.. _leaders]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Agents.Values.Select(agent => agent.Idle));
+        foreach (var agent in Agents.Values)
+            agent.Dispose();
         Directory.Delete(Root, recursive: true);
     }
 

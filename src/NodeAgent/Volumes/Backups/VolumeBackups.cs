@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
@@ -152,7 +153,7 @@ sealed class VolumeBackups(
     // A volume that no container has open needs no hook.
     async Task HookAsync(
         string name,
-        IReadOnlyList<string> command,
+        RepeatedField<string> command,
         NodeVolume volume,
         BackupVolume request,
         CancellationToken cancel

@@ -36,7 +36,7 @@ sealed class TreeEntry : IDisposable
     TreeEntry(int descriptor, TreeEntry? parent, ByteString name)
     {
         (Handle, _parent, Name, _depth) = (new(descriptor, ownsHandle: true), parent, name, parent?._depth + 1 ?? 0);
-        Check(Libc.Statx(Handle, "", Libc.AtEmptyPath, Libc.StatxBasicStats, out Libc.FileStatus status), "statx");
+        Check(Libc.Statx(Handle, "", Libc.AtEmptyPath, Libc.StatxBasicStats, out var status), "statx");
         Status = status;
     }
 
