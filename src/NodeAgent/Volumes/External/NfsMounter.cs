@@ -5,6 +5,8 @@ namespace Orchestrator.NodeAgent.Volumes.External;
 /// <summary>Mounts an NFS export for each pod, with the host's mount.nfs(8).</summary>
 sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
 {
+    static readonly TimeSpan UnmountTimeout = TimeSpan.FromSeconds(15);
+
     static readonly string[] Helpers = ["/sbin/mount.nfs", "/usr/sbin/mount.nfs"];
 
     public MountRecord Plan(PodVolume volume, MountRecord record) =>
@@ -36,12 +38,19 @@ sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
     // Lazily, and without a look at the path, so that a pod can be deleted while its server is down.
     public async Task UnmountAsync(MountRecord record, bool isLast, CancellationToken cancel)
     {
-        if (MountPoints.IsMounted(record.Target))
-            await MountPoints.RunAsync(
-                options,
-                ["umount", "--lazy", "--no-canonicalize", "--internal-only", record.Target],
-                cancel
-            );
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(UnmountTimeout);
+        try
+        {
+            string[] command = ["umount", "--lazy", "--no-canonicalize", "--internal-only", record.Target];
+            if (MountPoints.IsMounted(record.Target))
+                await MountPoints.RunAsync(options, command, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // It detaches the mount first, and then waits for the server to end the session. Remove checks the former.
+        }
+
         MountPoints.Remove(record.Target, parents: 1);
     }
 }
