@@ -40,6 +40,7 @@ static class RequestPipeline
             proxy.UseMiddleware<CorsMiddleware>();
             proxy.UseMiddleware<TimeoutMiddleware>();
             proxy.UseMiddleware<AuthenticationMiddleware>();
+            proxy.UseMiddleware<BodyLimitMiddleware>();
 
             proxy.UseMiddleware<ConcurrencyMiddleware>();
             proxy.Use(MissingServices.Use);

@@ -14,7 +14,7 @@ static class SmallBody
 
     public static bool IsSmall(HttpRequest request) => request.ContentLength is > 0 and <= MaxBytes;
 
-    /// <summary>Bodies that a mirror records or that exceed the route's limit are left to YARP.</summary>
+    /// <summary>Bodies that a mirror records are left to YARP.</summary>
     public static bool CanForward(HttpContext context) =>
         context.Request is var request
         && IsSmall(request)
@@ -23,8 +23,7 @@ static class SmallBody
             || HttpMethods.IsPut(request.Method)
             || HttpMethods.IsPatch(request.Method)
         )
-        && context.Entry().Route is { Mirrors.Count: 0 } route
-        && (route.BodyLimit <= 0 || request.ContentLength <= route.BodyLimit);
+        && context.Entry().Route.Mirrors.Count == 0;
 
     /// <summary>Waits for the whole body and copies it.</summary>
     /// <exception cref="IOException">The client sent less than it declared.</exception>
