@@ -36,7 +36,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch compose config -f compose.yaml -f prod.yaml",
         "orch compose convert > shop.yaml",
         "orch compose down --volumes",
-        "orch compose logs -f --tail 20 web",
+        "orch compose logs --follow --tail 20 web",
         "orch compose ps web",
         "orch compose up --wait",
         "orch compose up -d",

@@ -29,7 +29,7 @@ public sealed class MemberTests
         await dead.KillAsync();
         (await OrchAsync(lan, "cluster", "remove", dead.Name)).Succeeded();
         var status = (await OrchAsync(lan, "cluster", "status")).Succeeded();
-        Assert.Contains("3 of 3 voting servers respond; quorum needs 2, 1 more may fail", status.Output, StringComparison.Ordinal);
+        Assert.Contains("3 of 3 servers that vote respond; quorum needs 2, 1 more may fail", status.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(dead.Address, status.Output, StringComparison.Ordinal);
 
         // The removed one does not come back by itself: it hears that it is no member, and stops.

@@ -1,4 +1,3 @@
-using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

@@ -39,7 +39,7 @@ static class ClusterCommand
             var votes = members.Zip(statuses).Where(each => each.First.Role != MemberRole.Learner).ToList();
             var alive = votes.Count(each => each.Second is { Failure.Length: 0 });
             var majority = (votes.Count / 2) + 1;
-            Console.WriteLine($"{alive} of {votes.Count} voting servers respond; quorum needs {majority}, {int.Max(0, alive - majority)} more may fail");
+            Console.WriteLine($"{alive} of {votes.Count} servers that vote respond; quorum needs {majority}, {int.Max(0, alive - majority)} more may fail");
             return alive >= majority ? 0 : 1;
         });
         return command;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Schema;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;

@@ -26,7 +26,7 @@ public sealed class FullDiskTests : IDisposable
         {
             for (; written < 2000; written++) Assert.IsType<Applied>(await store.WriteAsync(Creating($"r{written}")));
         });
-        Assert.Contains("nothing is written until there is room", full.Message, StringComparison.Ordinal);
+        Assert.Contains("writes fail until space is freed", full.Message, StringComparison.Ordinal);
         Assert.False(store.Failed.IsCompleted, "the log itself never ran into the end of the disk");
         Assert.Equal(written, (await store.ReadAsync()).Count);
         Assert.IsType<Applied>(await store.WriteAsync(Command(new Delete(new ResourceKey(Record.KindName, "", "r0")))));
