@@ -62,7 +62,8 @@ static class PrecedingChange
             Kind = key.Kind,
             Namespace = key.Namespace,
             Name = key.Name,
-            SpecOnly = true, Limit = Entries,
+            SpecOnly = true,
+            Limit = Entries,
         };
         try
         {

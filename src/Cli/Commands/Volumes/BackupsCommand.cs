@@ -22,10 +22,7 @@ static class BackupsCommand
         };
         var output = new Option<string>("--output", "-o") { Description = "json" };
         output.AcceptOnlyFromAmong("json");
-        var command = new Command(
-            "backups",
-            "List the backups of a namespace's claims, oldest first.\nExample: orch volume backups data-postgres-0"
-        )
+        var command = new Command("backups", "List the backups of a namespace's claims, oldest first.")
         {
             claim,
             location,

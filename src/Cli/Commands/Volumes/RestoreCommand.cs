@@ -30,10 +30,7 @@ static class RestoreCommand
         {
             Description = "replace the claim's volume and restart its pods; the old volume is kept",
         };
-        var command = new Command(
-            "restore",
-            "Restore a backup to a claim.\nExample: orch volume restore data-postgres-0 --overwrite"
-        )
+        var command = new Command("restore", "Restore a backup to a claim.")
         {
             claim,
             snapshot,

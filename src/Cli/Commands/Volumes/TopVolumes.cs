@@ -23,17 +23,7 @@ static class TopVolumes
         var (selector, bare) = (TopCommand.Selector(), TopCommand.NoHeaders());
         var sort = new Option<string>("--sort-by") { Description = "used, the most first; by name when left out" };
         sort.AcceptOnlyFromAmong("used");
-        var command = new Command(
-            "volumes",
-            "Show the disk usage of claims.\nExample: orch top volumes -A --sort-by used"
-        )
-        {
-            names,
-            all,
-            selector,
-            sort,
-            bare,
-        };
+        var command = new Command("volumes", "Show the disk usage of claims.") { names, all, selector, sort, bare };
         command.Aliases.Add("volume");
         command.Aliases.Add("pvc");
         command.SetAction(

@@ -6,10 +6,7 @@ namespace Orchestrator.Cli.Commands.Volumes;
 static class VolumeCommand
 {
     public static Command Create(SharedOptions shared) =>
-        new(
-            "volume",
-            "Move, back up and restore the data of claims.\nExample: orch volume move data-postgres-0 --to n2"
-        )
+        new("volume", "Move, back up and restore the data of claims.")
         {
             MoveCommand.Create(shared),
             VolumeBackupCommand.Create(shared),
