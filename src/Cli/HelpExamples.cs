@@ -109,6 +109,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch user ls",
         "orch user revoke deploy",
         "orch version --client",
+        "orch volume backup data-postgres-0 --schedule \"0 3 * * *\" --keep-daily 7",
         "orch volume backups data-postgres-0",
         "orch volume move data-postgres-0 --to n2",
         "orch volume restore data-postgres-0 --overwrite",

@@ -17,8 +17,7 @@ static class MoveCommand
         var dryRun = DryRun.Option("check the move, print its size and target, and change nothing");
         var command = new Command(
             "move",
-            "Move a claim's data to another node. Its pods run during the copy, and restart there.\n"
-                + "Example: orch volume move data-postgres-0 --to n2"
+            "Move a claim's data to another node. Its pods run during the copy, and restart there."
         )
         {
             claim,

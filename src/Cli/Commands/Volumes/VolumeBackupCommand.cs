@@ -38,11 +38,7 @@ static class VolumeBackupCommand
             Keep("weekly", "weeks"),
             Keep("monthly", "months")
         );
-        var command = new Command(
-            "backup",
-            "Back up a claim's data with restic, now or on a schedule.\n"
-                + "Example: orch volume backup data-postgres-0 --schedule \"0 3 * * *\" --keep-daily 7"
-        )
+        var command = new Command("backup", "Back up a claim's data with restic, now or on a schedule.")
         {
             claim,
             location,
