@@ -73,7 +73,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch image push web:1 registry.example.com/shop/web:1",
         "orch image rm web:1",
         "orch image token --ca-file certs/ca.crt | podman login --cert-dir certs -u orch --password-stdin 10.0.0.1:6440",
-        "orch kubeconfig --merge && kubectl get nodes",
+        "orch kubeconfig --merge",
         "orch label node n1 disk=ssd",
         "orch logs deployment/web -f --tail 20",
         "orch node rm n1",
