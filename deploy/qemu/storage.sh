@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # Sourced by run.sh: NFS and iSCSI volumes, served by vm1 to itself and to the machine $other. That is vm1 too if it is
 # the only one.
 

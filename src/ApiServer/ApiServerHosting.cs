@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Metrics;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Prometheus;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.ApiServer.Streams;
 

@@ -1,4 +1,4 @@
-using Orchestrator.ApiServer.Metrics;
+using Orchestrator.ApiServer.Prometheus;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ApiServer.Tests;

@@ -6,8 +6,8 @@ using Orchestrator.ApiMachinery.Discovery;
 using Orchestrator.ApiMachinery.OpenApi;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
-using Orchestrator.ApiServer.Metrics;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Prometheus;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;

@@ -3,7 +3,7 @@ using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.Model.State;
 
-namespace Orchestrator.ApiServer.Metrics;
+namespace Orchestrator.ApiServer.Prometheus;
 
 /// <summary>What one scrape is computed from.</summary>
 sealed record MetricSource(ClusterState State, MetricsReply Usage);

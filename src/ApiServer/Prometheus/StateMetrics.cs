@@ -6,7 +6,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 
-namespace Orchestrator.ApiServer.Metrics;
+namespace Orchestrator.ApiServer.Prometheus;
 
 /// <summary>The state of objects, under the names and labels of kube-state-metrics 2.</summary>
 static class StateMetrics

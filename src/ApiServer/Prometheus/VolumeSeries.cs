@@ -3,7 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Storage.Operations;
 
-namespace Orchestrator.ApiServer.Metrics;
+namespace Orchestrator.ApiServer.Prometheus;
 
 /// <summary>The usage of claims, under the kubelet's names, and the state of their backups.</summary>
 static class VolumeSeries

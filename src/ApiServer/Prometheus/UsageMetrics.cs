@@ -2,7 +2,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 
-namespace Orchestrator.ApiServer.Metrics;
+namespace Orchestrator.ApiServer.Prometheus;
 
 /// <summary>What agents measure, under the names and labels of cAdvisor and the kubelet.</summary>
 static class UsageMetrics

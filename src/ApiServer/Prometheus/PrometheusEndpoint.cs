@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Store;
 
-namespace Orchestrator.ApiServer.Metrics;
+namespace Orchestrator.ApiServer.Prometheus;
 
 /// <summary>The whole cluster's metrics, from any server. It has a path of its own, so that RBAC grants it by itself.</summary>
 sealed class PrometheusEndpoint(ClusterStore store, IClusterMetrics metrics)
