@@ -123,6 +123,18 @@ public sealed class TreeCopyTests : IDisposable
         await AssertEqualAsync();
     }
 
+    [Fact]
+    public async Task A_renamed_file_is_not_sent_again()
+    {
+        await InSourceAsync("mkdir wal; head -c 1M /dev/urandom >wal/1; head -c 1M /dev/urandom >wal/2");
+        Assert.Equal(2 << 20, Pass());
+
+        await InSourceAsync("mv wal/1 wal/3; mv wal/2 wal/4; echo changed | dd of=wal/4 conv=notrunc status=none");
+
+        Assert.Equal(8192, Pass());
+        await AssertEqualAsync();
+    }
+
     [Theory]
     [InlineData("..")]
     [InlineData("../outside")]

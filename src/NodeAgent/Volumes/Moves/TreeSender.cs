@@ -31,6 +31,7 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
         void SendDirectory(TreeEntry entry, Sent sent)
         {
             var names = entry.List();
+            LinkRenamed(entry, sent, names);
             // First, so that a volume that is nearly full fits its copy.
             foreach (var gone in sent.Children.Keys.Except(names).ToList())
                 Remove(sent, gone);
@@ -46,6 +47,26 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
             }
 
             send(new CopyChange { Close = EntryAttributes.Read(entry) });
+        }
+
+        // Databases recycle their log files by renaming them, PostgreSQL up to a gigabyte as it shuts down. The inode is
+        // only a hint: the content is compared as usual.
+        void LinkRenamed(TreeEntry entry, Sent sent, List<ByteString> names)
+        {
+            var gone = sent
+                .Children.Keys.Except(names)
+                .Where(name => sent.Children[name].Type == TreeEntry.FileType)
+                .DistinctBy(name => sent.Children[name].Inode)
+                .ToDictionary(name => sent.Children[name].Inode);
+            foreach (var name in names.Where(name => gone.Count > 0 && !sent.Children.ContainsKey(name)))
+            {
+                using var child = entry.Child(name);
+                if (child?.Type != TreeEntry.FileType || !gone.Remove(child.Status.Inode, out var old))
+                    continue;
+                CopyHardLink link = new() { Name = name, Target = { entry.Names.Append(old) } };
+                send(new CopyChange { Link = link });
+                (sent.Children[name] = sent.Children[old]).Version = null;
+            }
         }
 
         Sent SendEntry(TreeEntry entry, Sent? before, long now)
@@ -77,6 +98,7 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
 
             var isPatched = before?.Type == entry.Type && (isDirectory || entry.Type == TreeEntry.FileType);
             var sent = isPatched ? before! : new Sent(entry.Type); // it has a type
+            sent.Inode = status.Inode;
             var open = entry.Describe();
             open.Replace = !isPatched;
             send(new CopyChange { Open = open });
@@ -107,6 +129,8 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
         public static Sent HardLink { get; } = new(0);
 
         public uint Type => type;
+
+        public ulong Inode { get; set; }
 
         /// <summary>Null if it must be read again whatever its status says.</summary>
         public (ulong, ulong, long, long, uint)? Version { get; set; }
