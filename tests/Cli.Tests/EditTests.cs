@@ -233,7 +233,7 @@ public sealed class EditTests
                 job.Metadata.Behavior
             )
         );
-        Assert.Contains("is no CronJob", await cluster.ErrorAsync("create job x --from deploy/web"));
+        Assert.Contains("is not a CronJob", await cluster.ErrorAsync("create job x --from deploy/web"));
     }
 
     [CondaTheory(Kubectl.Program)]

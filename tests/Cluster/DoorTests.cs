@@ -21,6 +21,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["Access"] = ([User], "ListTokens"),
         ["Builds"] = ([User], "Build"),
         ["ImageRegistry"] = ([User], "List"),
+        ["VolumeData"] = ([User], "PlanMove"),
         ["Maintenance"] = ([User, Server], "Status"),
         ["Nodes"] = ([Agent, Server], "Withdrawn"),
         ["Routes"] = ([Ingress, Server], "Watch"),

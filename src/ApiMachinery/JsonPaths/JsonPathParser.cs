@@ -122,13 +122,13 @@ public sealed class JsonPathParser(string text, int depth)
             [var index] => new PathStep.Slice(index ?? 0, index is -1 ? null : (index ?? 0) + 1, 1),
             [var start, var end] => new PathStep.Slice(start ?? 0, end, 1),
             [var start, var end, null or > 0] bounds => new PathStep.Slice(start ?? 0, end, bounds[2] ?? 1),
-            _ => throw Invalid($"[{inner}] is no slice with a positive step"),
+            _ => throw Invalid($"[{inner}] is not a slice with a positive step"),
         };
 
         int? Bound(string number) =>
             number.Length == 0 ? null
             : int.TryParse(number, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value
-            : throw Invalid($"[{inner}] is no index; a name goes in single quotes");
+            : throw Invalid($"[{inner}] is not an index; a name goes in single quotes");
     }
 
     PathStep.Filter Filter(string condition)
@@ -139,7 +139,7 @@ public sealed class JsonPathParser(string text, int depth)
         var comparison = new string([.. condition.Skip(at).TakeWhile("!<>=".Contains)]);
         return comparison is "==" or "!=" or "<" or "<=" or ">" or ">="
             ? new(Nested(condition[..at]), comparison, Nested(condition[(at + comparison.Length)..]))
-            : throw Invalid($"{comparison} is no comparison");
+            : throw Invalid($"{comparison} is not a comparison");
     }
 
     string Quoted(char quote)
@@ -158,7 +158,7 @@ public sealed class JsonPathParser(string text, int depth)
                         'x' => Hexadecimal(2),
                         'u' => Hexadecimal(4),
                         ('\\' or '"' or '\'') and var plain => plain,
-                        var other => throw Invalid($"\\{other} is no escape"),
+                        var other => throw Invalid($"\\{other} is not an escape"),
                     }
             );
         }

@@ -23,7 +23,7 @@ public abstract record PathStep
         values
             .OfType<JsonNode>()
             .Select(value =>
-                value as JsonArray ?? throw ApiException.BadRequest($"JSONPath: {value.GetPath()} is no list")
+                value as JsonArray ?? throw ApiException.BadRequest($"JSONPath: {value.GetPath()} is not a list")
             );
 
     public sealed record Literal(JsonNode Value) : PathStep

@@ -72,7 +72,7 @@ public sealed class MetricsApiClient(ExtensionServers servers, TimeProvider cloc
         foreach (var item in list["items"] as JsonArray ?? [])
         {
             if (item is not JsonObject fields || !Quantity.TryParse($"{fields["value"]}", out var value))
-                return MetricValues.Failed("the metrics API returned an item whose value is no quantity");
+                return MetricValues.Failed("the metrics API returned an item whose value is not a quantity");
             values.Add(($"{(fields["describedObject"] as JsonObject)?["name"]}", value.Value));
         }
 

@@ -33,7 +33,7 @@ static class ListOptions
         request.Query("resourceVersion") is not { Length: > 0 } text
             ? null
             : ResourceVersion.Parse(text)
-                ?? throw Invalid("resourceVersion", $"Invalid value: \"{text}\": is no resource version");
+                ?? throw Invalid("resourceVersion", $"Invalid value: \"{text}\": is not a resource version");
 
     /// <summary>A state that is at least as new as the request asks. Only one without a version needs the leader.</summary>
     /// <exception cref="FutureRevisionException">The version is newer than the cluster.</exception>

@@ -114,7 +114,7 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         if (draft.Origin == Origin.Orch && text == live.Metadata.ResourceVersion)
             return; // gRPC shows plain revisions
         var version = ResourceVersion.Parse(text)
-            ?? throw Invalid("metadata.resourceVersion", $"Invalid value: \"{text}\": is no resource version");
+            ?? throw Invalid("metadata.resourceVersion", $"Invalid value: \"{text}\": is not a resource version");
         if (version.Revision != live.Metadata.Revision())
             throw ApiException.Conflict(Kind, target.Name, Modified);
     }

@@ -53,7 +53,7 @@ static class CreateJobCommand
     )
     {
         if (!source.Contains('/') || Target.Read([source]) is not [{ Kind.StorageName: CronJob.KindName } target])
-            throw new CliException($"--from {source} is no CronJob; write cronjob/NAME");
+            throw new CliException($"--from {source} is not a CronJob; write cronjob/NAME");
         using var cluster = shared.Connect(parsed);
         return await cluster.ReadAsync(target.KeyIn(shared.Namespace(parsed)), token);
     }

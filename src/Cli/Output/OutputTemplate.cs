@@ -34,7 +34,7 @@ abstract class OutputTemplate
     static (string Head, string Path) ColumnOf(string text) =>
         text.Split(':', 2) is [var head, [_, ..] path]
             ? (head, path)
-            : throw new CliException($"\"{text}\" is no custom column; write HEAD:.path.to.field");
+            : throw new CliException($"\"{text}\" is not a custom column; write HEAD:.path.to.field");
 
     static IEnumerable<(string Head, string Path)> ColumnsIn(string path) =>
         File.ReadLines(path)

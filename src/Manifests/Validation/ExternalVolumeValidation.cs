@@ -55,7 +55,7 @@ static class ExternalVolumeValidation
         findings.Supported(
             source is not NfsSource || !spec.IsBlock(),
             "spec.volumeMode",
-            "an nfs volume is no block device, so its pods wait"
+            "an nfs volume is not a block device, so its pods wait"
         );
         findings.Supported(
             source is not null

@@ -166,7 +166,7 @@ public static class PodUpdateRules
             findings.Require(
                 changed.Count == 0 || spec.Lasting().Contains(container),
                 path,
-                "Forbidden: an init container that is no sidecar can't be resized"
+                "Forbidden: an init container that is not a sidecar can't be resized"
             );
             findings.Require(
                 old.Limits.Keys.All(now.Limits.ContainsKey),

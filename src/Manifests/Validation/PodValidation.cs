@@ -104,7 +104,7 @@ static class PodValidation
     static void HostAddress(Findings findings, string path, string text)
     {
         if (!System.Net.IPAddress.TryParse(text, out var address))
-            findings.Supported(false, path, "is no address, so the port is not opened");
+            findings.Supported(false, path, "is not an address, so the port is not opened");
         else if (address.Equals(System.Net.IPAddress.IPv6Loopback))
             findings.Warnings.Add((path, "no host port is opened on ::1; use 127.0.0.1"));
     }

@@ -15,7 +15,7 @@ static class QuotaValidation
             findings.Require(
                 QuotaUsage.IsKnown(name),
                 $"spec.hard.{name}",
-                "is no quota name; write one such as pods, limits.cpu, requests.storage or count/jobs.batch"
+                "is not a quota name; write one such as pods, limits.cpu, requests.storage or count/jobs.batch"
             );
         }
 

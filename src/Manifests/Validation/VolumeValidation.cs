@@ -146,7 +146,7 @@ static class VolumeValidation
         Findings asName = new();
         Names.Subdomain(asName, path, name);
         findings.Require(name.Length > 0, path, "is required");
-        findings.Supported(name.Length == 0 || asName.All.Count == 0, path, "is no valid name of a claim, so the pod waits");
+        findings.Supported(name.Length == 0 || asName.All.Count == 0, path, "is not a valid name of a claim, so the pod waits");
     }
 
     // What begins with two dots is how an update is put in place at once.

@@ -27,7 +27,7 @@ public static partial class LinearRegex
         }
         catch (RegexParseException invalid)
         {
-            return $"is no regular expression: {invalid.Error} at character {invalid.Offset}";
+            return $"is not a regular expression: {invalid.Error} at character {invalid.Offset}";
         }
     }
 

@@ -121,7 +121,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
         );
         var problem =
             info.Type != "CSIPlugin" ? $"plugins of type {info.Type} are not supported"
-            : !DriverName().IsMatch(info.Name) ? $"\"{info.Name}\" is no valid name of a CSI driver"
+            : !DriverName().IsMatch(info.Name) ? $"\"{info.Name}\" is not a valid name of a CSI driver"
             : !info.SupportedVersions.Any(version => version.TrimStart('v').Split('.')[0] == "1")
                 ? $"CSI driver {info.Name} supports no version 1.x of the specification"
             : null;

@@ -116,7 +116,7 @@ sealed class VolumeCopies(ContainerPlace place, string directory, string memory,
         using var content = path is null ? null : Open(image, path);
         if (content is null && volume is { ConfigMap: null, Secret: null })
             throw new ContainerConfigException(
-                $"{ContainerAnnotations.CopyVolumes}: {volume.Name} is no ConfigMap or Secret volume"
+                $"{ContainerAnnotations.CopyVolumes}: {volume.Name} is not a ConfigMap or Secret volume"
             );
         var source =
             content is not null ? ImageVolumes.PathOf(content)

@@ -40,7 +40,7 @@ public sealed class ImportSource : IDisposable
         {
             source.Dispose();
             if (failure is ImageException { Fault: ImageFault.Invalid })
-                throw new ImageException(ImageFault.Invalid, $"the file is no intact tar archive: {failure.Message}");
+                throw new ImageException(ImageFault.Invalid, $"the file is not an intact tar archive: {failure.Message}");
             throw;
         }
     }

@@ -32,6 +32,9 @@ public sealed class BuiltInResourcesTests(ReferenceServer reference)
         Assert.Equal(
             [
                 "APIService",
+                "CSIDriver",
+                "CSINode",
+                "CSIStorageCapacity",
                 "CertificateSigningRequest",
                 "ClusterRole",
                 "ClusterRoleBinding",
@@ -49,6 +52,8 @@ public sealed class BuiltInResourcesTests(ReferenceServer reference)
                 "ValidatingAdmissionPolicy",
                 "ValidatingAdmissionPolicyBinding",
                 "ValidatingWebhookConfiguration",
+                "VolumeAttachment",
+                "VolumeAttributesClass",
             ],
             UpstreamRequests
                 .StoredResources.Where(each =>

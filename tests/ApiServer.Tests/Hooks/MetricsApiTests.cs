@@ -41,7 +41,7 @@ public sealed class MetricsApiTests
                 "AverageValue",
                 "1"
             ),
-            "ask for 4"
+            "recommend 4"
         ),
         (
             Metric("Object", "'name':'hits'", "Value", "20", "'apiVersion':'apps/v1','kind':'Deployment','name':'web'"),
@@ -56,7 +56,7 @@ public sealed class MetricsApiTests
             "ask for 5"
         ),
         (Metric("External", "'name':'huge'", "Value", "1n"), $"ask for {int.MaxValue}"),
-        (Metric("External", "'name':'garbled'", "Value", "1"), "whose value is no quantity"),
+        (Metric("External", "'name':'garbled'", "Value", "1"), "whose value is not a quantity"),
         (Metric("External", "'name':'empty'", "Value", "1"), "returned no values"),
         (Metric("External", "'name':'unknown'", "Value", "1"), "responded with status 404"),
     ];

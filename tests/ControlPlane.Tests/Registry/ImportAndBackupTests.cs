@@ -49,7 +49,7 @@ public sealed class ImportAndBackupTests : IAsyncLifetime
         [
             (Layout(new("a", Architecture: "arm64"), "web:1"), "web:1 is for linux/arm64"),
             (altered, "does not match its digest"),
-            (good[..1300], "no intact tar archive"),
+            (good[..1300], "not an intact tar archive"),
         ];
         foreach (var (archive, message) in cases)
             Assert.Contains(

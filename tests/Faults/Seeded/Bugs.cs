@@ -54,7 +54,7 @@ static class Bugs
         {
             Answered = result => result is Applied { Revision: > 1 } applied && chance.OneIn(20) ? applied with { Revision = applied.Revision - 1 } : result,
         },
-        ["a revision is answered that does not exist yet"] = chance => new Bug(Check.Witness)
+        ["a revision is answered that is not there yet"] = chance => new Bug(Check.Witness)
         {
             Answered = result => result is Applied applied && chance.OneIn(20) ? applied with { Revision = applied.Revision + 1 } : result,
         },

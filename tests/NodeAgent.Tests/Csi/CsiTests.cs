@@ -260,7 +260,7 @@ public sealed class CsiTests
         node.PutClaim(source: "'nfs':{'server':'-oremount','path':'/'}");
         var pod = Claims.Mounting(Stays);
         node.Control.Want(pod);
-        await node.WaitsForAsync(pod, "\"-oremount\" is no host name or address");
+        await node.WaitsForAsync(pod, "\"-oremount\" is not a host name or address");
         await node.DeleteAsync(pod);
     }
 

@@ -223,7 +223,7 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
             text.Split(':', 2) switch
             {
                 [""] or ["", _] or [_, ""] => throw new CliException(
-                    $"\"{text}\" is no path; write a local one, or pod:path"
+                    $"\"{text}\" is not a path; write a local one, or pod:path"
                 ),
                 [[not ('.' or '/'), ..] pod, var path] => pod.Split('/') switch
                 {

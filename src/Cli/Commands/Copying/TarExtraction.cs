@@ -132,7 +132,7 @@ sealed class TarExtraction(string name, string destination)
         Directory.CreateDirectory(Path.GetDirectoryName(path) ?? "/");
         // The framework can't tell a device from a file, and root could unlink /dev/null.
         if (Path.GetDirectoryName(path) == "/dev" || (Directory.Exists(path) && !IsLink(path)))
-            throw new CliException($"{path} is no regular file and is not replaced");
+            throw new CliException($"{path} is not a regular file and is not replaced");
         File.Delete(path);
     }
 

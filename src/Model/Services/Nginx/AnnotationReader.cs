@@ -102,7 +102,7 @@ sealed partial class AnnotationReader(Ingress ingress)
             if (address is not null && IPNetwork.TryParse($"{address}/{length}", out var range))
                 ranges.Add(range.ToString());
             else
-                Reject<string>(name, $"has \"{text}\", which is no address or range such as 192.0.2.0/24");
+                Reject<string>(name, $"has \"{text}\", which is not an address or range such as 192.0.2.0/24");
         }
 
         return ranges;

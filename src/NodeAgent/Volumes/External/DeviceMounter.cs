@@ -35,7 +35,7 @@ sealed class DeviceMounter(NodeAgentOptions options, IscsiSessions iscsi) : IVol
             ? await iscsi.LoginAsync(target, cancel)
             : ((DeviceSource)volume.Source).Path;
         if (DeviceNode.At(device) is not { IsBlock: true })
-            throw new IOException($"{device} is no block device");
+            throw new IOException($"{device} is not a block device");
         if (volume.IsBlock)
         {
             PrivateDirectory.Make(MountPoints.ParentOf(record.Target));

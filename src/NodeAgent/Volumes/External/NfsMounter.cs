@@ -11,7 +11,7 @@ sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
 
     public MountRecord Plan(PodVolume volume, MountRecord record) =>
         volume.IsBlock
-            ? throw new IOException("an nfs volume is no block device")
+            ? throw new IOException("an nfs volume is not a block device")
             : record with
             {
                 Target = MountPoints.TargetOf(options, volume),
@@ -21,7 +21,7 @@ sealed class NfsMounter(NodeAgentOptions options) : IVolumeMounter
     {
         var source = (NfsSource)volume.Source;
         if (Uri.CheckHostName(source.Server) == UriHostNameType.Unknown || source.Server[0] == '-')
-            throw new IOException($"the NFS server \"{source.Server}\" is no host name or address");
+            throw new IOException($"the NFS server \"{source.Server}\" is not a host name or address");
         if (!Helpers.Any(File.Exists))
             throw new IOException("the node has no mount.nfs; install the package nfs-common or nfs-utils");
         var server =

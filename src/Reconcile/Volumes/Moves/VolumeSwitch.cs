@@ -84,7 +84,7 @@ public static class VolumeSwitch
                 return $"claim {replacement.Claim} was deleted";
             var old = Find(state, replacement.From);
             if ((claim.IsBound() ? claim.Spec.VolumeName : null) != replacement.From || old?.IsBoundTo(claim) == false)
-                return $"claim {replacement.Claim} got another volume meanwhile";
+                return $"claim {replacement.Claim} was bound to another volume";
             var incoming = Find(state, replacement.To);
             if (incoming?.Spec.ClaimRef?.Uid != operation.Metadata.Uid || incoming?.IsBeingDeleted() != false)
                 return $"the new volume {replacement.To} was deleted";
