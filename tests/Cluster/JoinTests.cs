@@ -78,7 +78,7 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
     public async Task A_clock_that_is_days_off_is_to_be_set_first(string offset, string said)
     {
         var token = await cluster.TokenAsync("agent");
-        await RefusedAsync(await cluster.Newcomer.Namespace.TryAsync(WrongClock.Around(offset, Command("--join", cluster.Address, "--token", token))), $"the clock of this machine is {said}", "set it");
+        await RefusedAsync(await cluster.Newcomer.Namespace.TryAsync(WrongClock.Around(offset, Command("--join", cluster.Address, "--token", token))), $"the clock of this machine is {said}", "synchronize it");
     }
 
     [Theory]
