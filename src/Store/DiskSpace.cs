@@ -23,7 +23,7 @@ sealed class DiskSpace(string directory, string server, long minFreeBytes, TimeP
     {
         var free = Free(bytes);
         if (free < minFreeBytes)
-            throw new DiskFullException($"The disk of server {server} is full ({directory} has {free >> 20} MiB left, and {minFreeBytes >> 20} are kept back): nothing is written until there is room. Reads go on, and so do deletions and status for a while.");
+            throw new DiskFullException($"The disk of server {server} is full ({directory} has {free >> 20} MiB left, and {minFreeBytes >> 20} are reserved): writes fail until space is freed. Reads still work, and so do deletions and status updates for a while.");
     }
 
     /// <summary>The log must not run out of room because of a backup.</summary>
