@@ -71,12 +71,13 @@ sealed class ObjectGenerator(Random random, double density)
     {
         // Upstream defaults these two if they are absent, but if they are empty only once they have been stored.
         var isZero = density < 1 && random.Next(6) == 0 && name is not ("allocatable" or "policies");
+        var isResources = name is "requests" or "limits";
         return schema.Type switch
         {
             SchemaType.Struct => Struct(schema),
             SchemaType.Map => new JsonObject(
                 Keys.Where((_, index) => !isZero && (index == 0 || random.Next(2) == 0))
-                    .Select(key => KeyValuePair.Create(key, Value(schema.Items!, "")))
+                    .Select(key => KeyValuePair.Create(key, Value(schema.Items!, isResources ? name : "")))
             ),
             SchemaType.Array => new JsonArray([
                 .. Enumerable
@@ -98,7 +99,10 @@ sealed class ObjectGenerator(Random random, double density)
             SchemaType.Integer32 => isZero ? 0 : Pick(1, 7, -3, 70_000, int.MaxValue),
             SchemaType.Integer64 => isZero ? 0 : Pick(1, 7, -3, 70_000, long.MaxValue),
             SchemaType.Number => isZero ? 0 : Pick(1, -2.5, 1000),
-            SchemaType.Quantity => random.Next(8) == 0 ? JsonNode.Parse(Pick("2", "0.25", "1e3")) : Quantity(),
+            // Validation rejects negative requests and limits, so how a pod's defaults add them up does not matter.
+            SchemaType.Quantity => random.Next(8) == 0 ? JsonNode.Parse(Pick("2", "0.25", "1e3"))
+            : isResources ? Quantity().TrimStart('-')
+            : Quantity(),
             SchemaType.IntOrString => random.Next(2) == 0 ? (isZero ? 0 : 8080) : (isZero ? "" : "25%"),
             SchemaType.Time => Pick("2024-02-29T23:59:59Z", "2025-01-01T00:30:00.987654321+02:00"),
             SchemaType.MicroTime => Pick("2024-02-29T23:59:59.120000Z", "1969-12-31T20:00:00.000001-03:30"),

@@ -45,17 +45,17 @@ public sealed class MetricsApiTests
         ),
         (
             Metric("Object", "'name':'hits'", "Value", "20", "'apiVersion':'apps/v1','kind':'Deployment','name':'web'"),
-            "ask for 3"
+            "recommend 3"
         ),
         (
             Metric("Object", "'name':'hits'", "AverageValue", "5", "'kind':'Namespace','name':'kube-system'"),
-            "ask for 8"
+            "recommend 8"
         ),
         (
             Metric("External", "'name':'depth','selector':{'matchLabels':{'queue':'work'}}", "AverageValue", "10"),
-            "ask for 5"
+            "recommend 5"
         ),
-        (Metric("External", "'name':'huge'", "Value", "1n"), $"ask for {int.MaxValue}"),
+        (Metric("External", "'name':'huge'", "Value", "1n"), $"recommend {int.MaxValue}"),
         (Metric("External", "'name':'garbled'", "Value", "1"), "whose value is not a quantity"),
         (Metric("External", "'name':'empty'", "Value", "1"), "returned no values"),
         (Metric("External", "'name':'unknown'", "Value", "1"), "responded with status 404"),
