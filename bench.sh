@@ -21,6 +21,10 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
   dashboard the first view in Chromium with 100 nodes and 5,000 pods   (root; ROUNDS=7)
+  kubernetes  one machine beside real Kubernetes 1.34: idle memory and CPU, Helm, replicas, the REST API   (root; ROUNDS=3)
+  kubelet   that Kubernetes node with orun below containerd   (root)
+  growth [PART ...]
+            ours alone: an idle agent, REST, delete -f, memory under pod churn, 1,000 hollow nodes   (root; agent, api, delete, churn, nodes)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
@@ -61,6 +65,14 @@ dashboard() {
   need chromium iproute2 nftables util-linux; need_dotnet; ./build.sh; eng/dashboard.sh check
   dotnet run --project bench/Dashboard -c Release -- "$PWD/artifacts/bench/dashboard.json" "${ROUNDS:-7}"
 }
+whole_system() { # MODE NAME ARGUMENT...
+  need containerd runc containernetworking-plugins iptables nftables iproute2 busybox-static openssl curl util-linux; need_dotnet
+  need_test_programs; ./build.sh
+  dotnet run --project bench/Kubernetes -c Release -- "$1" "$PWD/artifacts/bench/$2.json" "${@:3}"
+}
+kubernetes() { whole_system compare kubernetes "${ROUNDS:-3}"; }
+kubelet() { whole_system orun kubelet; }
+growth() { whole_system growth growth "$@"; }
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }
 scheduler() { need_dotnet; dotnet run --project bench/Placing -c Release -- "$PWD/artifacts/bench/scheduler.json"; }
 chaos() { need iproute2 nftables faketime e2fsprogs util-linux gcc libc6-dev busybox-static curl skopeo umoci; need_dotnet; bench/chaos.sh "$@"; }
@@ -79,11 +91,14 @@ case "${1:-all}" in
   volumes) volumes ;;
   load) shift; load "$@" ;;
   dashboard) dashboard ;;
+  kubernetes) kubernetes ;;
+  kubelet) kubelet ;;
+  growth) shift; growth "$@" ;;
   pure) pure ;;
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; ingress; images; volumes; service; load; dashboard; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; ingress; images; volumes; service; load; dashboard; kubernetes; kubelet; growth; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac

@@ -48,7 +48,7 @@ fi
 
 need_dotnet || exit 1
 need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman pebble chromium restic btrfs-progs attr || exit 1
-need_conda conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4 kubernetes-helm=4.2 k9s=0.50 stern=1.34 traefik=3 docker-compose=5 crane oras || exit 1
+need_test_programs || exit 1
 need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
 ! $full || need_conda conda-s3 seaweedfs=4 || exit 1
 unpack firewalld || exit 1

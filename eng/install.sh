@@ -61,3 +61,8 @@ need_conda() { # FOLDER PACKAGE=VERSION...
   rm -rf "$prefix"
   micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" >/dev/null && echo "$*" >"$prefix/.packages"
 }
+
+# One list for tests and benchmarks, which share the folder.
+need_test_programs() {
+  need_conda conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4 kubernetes-helm=4.2 k9s=0.50 stern=1.34 traefik=3 docker-compose=5 crane oras
+}

@@ -16,6 +16,10 @@ sealed class SimulatedNode(Lan lan, int number)
 
     readonly ConcurrentDictionary<string, PodMetrics> _pods = [];
     readonly ConcurrentQueue<PodReport> _reports = [];
+    readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the server has accepted the session.</summary>
+    public Task Connected => _connected.Task;
 
     string Name => $"node-{number}";
 
@@ -102,6 +106,9 @@ sealed class SimulatedNode(Lan lan, int number)
         var random = new Random(number);
         await foreach (var message in server.ReadAllAsync(token))
         {
+            _connected.TrySetResult();
+            foreach (var uid in message.Pods?.Removed ?? [])
+                _pods.TryRemove(uid, out _);
             foreach (var pod in message.Pods?.Pods_ ?? [])
             {
                 var uid = (string)JsonNode.Parse(pod.Json.Span)!["metadata"]!["uid"]!; // every pod has one
@@ -133,7 +140,8 @@ sealed class SimulatedNode(Lan lan, int number)
         );
         var status = $$"""
             {
-              "phase": "Running", "startTime": "{{now}}", "podIP": "10.244.{{number}}.{{_pods.Count + 1}}",
+              "phase": "Running", "startTime": "{{now}}", "podIP": "10.{{128 + (number >> 8)}}.{{number
+                & 255}}.{{_pods.Count + 1}}",
               "conditions": [{{string.Join(',', conditions)}}],
               "containerStatuses": [{
                 "name": "main", "image": "app:1", "ready": true, "started": true,

@@ -1,0 +1,131 @@
+using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Json.Nodes;
+using Orchestrator.Testing;
+using Orchestrator.Testing.Clusters;
+using Orchestrator.Testing.Kubernetes;
+
+namespace Orchestrator.Bench;
+
+/// <summary>A cluster of one machine, ours or Kubernetes, with the demo's image. Clients know only its kubeconfig.</summary>
+sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable owner) : IAsyncDisposable
+{
+    public Lan Lan => lan;
+
+    public ApiClient Api => api;
+
+    public static async Task<Machine> StartOursAsync()
+    {
+        var cluster = await TestCluster.StartAsync(hosts: 1);
+        return await ConnectAsync(cluster.Lan, cluster, () => cluster.KubeconfigAsync());
+    }
+
+    /// <param name="runtime">The OCI runtime below containerd.</param>
+    public static async Task<Machine> StartPeerAsync(string runtime = "runc")
+    {
+        var peer = await PeerCluster.StartAsync(runtime);
+        return await ConnectAsync(peer.Lan, peer, peer.KubeconfigAsync);
+    }
+
+    public static async Task<Machine> ConnectAsync(Lan lan, IAsyncDisposable owner, Func<Task<string>> kubeconfig)
+    {
+        try
+        {
+            var path = await kubeconfig();
+            return new Machine(lan, path, new ApiClient(await ClientAsync(lan, path)), owner);
+        }
+        catch
+        {
+            await owner.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Runs kubectl or helm against the cluster.</summary>
+    public Task<ShellResult> RunAsync(string program, params IReadOnlyList<string> arguments) =>
+        lan.Outer.RunAsync([
+            "env",
+            $"HOME={lan.Directory}",
+            $"KUBECONFIG={kubeconfig}",
+            CondaPrograms.PathOf(program),
+            .. arguments,
+        ]);
+
+    /// <summary>Creates a namespace, and waits for the service account that Kubernetes demands of its pods.</summary>
+    public async Task CreateNamespaceAsync(string name)
+    {
+        await api.CreateNamespaceAsync(name);
+        await Eventually.HoldsAsync(
+            async () => (await api.SendAsync("GET", $"/api/v1/namespaces/{name}/serviceaccounts/default")).Code == 200,
+            $"the service account of {name}"
+        );
+    }
+
+    /// <summary>Polls a Deployment until that many pods exist and are ready.</summary>
+    public async Task AwaitReplicasAsync(string path, int count)
+    {
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < TimeSpan.FromMinutes(5); await Task.Delay(50))
+        {
+            var status = (await api.GetAsync(path))["status"];
+            if (((int?)status?["readyReplicas"] ?? 0) == count && ((int?)status?["replicas"] ?? 0) == count)
+                return;
+        }
+
+        throw new TimeoutException($"{path} does not have {count} ready replicas\n{lan.LogTails()}");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        api.Dispose();
+        await owner.DisposeAsync();
+    }
+
+    static async Task<HttpClient> ClientAsync(Lan lan, string kubeconfig)
+    {
+        var view = await Shell.RunAsync(
+            CondaPrograms.PathOf("kubectl"),
+            $"--kubeconfig={kubeconfig}",
+            "config",
+            "view",
+            "--raw",
+            "--flatten",
+            "--output=json"
+        );
+        var config = JsonNode.Parse(view.Output)!; // kubectl has printed a kubeconfig, with a cluster and a user
+        var (cluster, user) = (config["clusters"]![0]!["cluster"]!, config["users"]![0]!["user"]!);
+        var handler = lan.Outer.Handler();
+        handler.EnableMultipleHttp2Connections = true;
+        handler.PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5);
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPem(
+            Pem(cluster["certificate-authority-data"])
+        );
+        if (user["client-key-data"] is { } key)
+        {
+            var certificate = X509Certificate2.CreateFromPem(Pem(user["client-certificate-data"]), Pem(key));
+            handler.SslOptions.ClientCertificates = [certificate];
+        }
+
+        var http = new HttpClient(new Http2(handler)) { BaseAddress = new Uri((string)cluster["server"]!) };
+        if ((string?)user["token"] is { } token)
+            http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        return http;
+
+        static string Pem(JsonNode? data) => Encoding.ASCII.GetString(Convert.FromBase64String((string?)data ?? ""));
+    }
+
+    /// <summary>As client-go does.</summary>
+    sealed class Http2(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken token)
+        {
+            request.Version = System.Net.HttpVersion.Version20;
+            return base.SendAsync(request, token);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+// Measures whole systems: ours beside real Kubernetes, and ours as it grows.
+using System.Globalization;
+using Orchestrator.Bench;
+
+switch (args)
+{
+    case ["compare", var file, var rounds]:
+        Result.Write(await Comparison.RunAsync(int.Parse(rounds, CultureInfo.InvariantCulture)), file);
+        return 0;
+    case ["orun", var file]:
+        Result.Write(await OrunBelowKubelet.RunAsync(), file);
+        return 0;
+    case ["growth", var file, .. var parts]:
+        Result.Write(await Growth.RunAsync(parts), file);
+        return 0;
+    default:
+        Console.Error.WriteLine("usage: compare FILE ROUNDS | orun FILE | growth FILE [PART ...]");
+        return 2;
+}
