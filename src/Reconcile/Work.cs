@@ -57,7 +57,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         .. state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName).Select(each => new Work(Controller.Claims, each.Namespace, each.Name)),
         .. state.All<Service>(Service.KindName).Select(each => new Work(Controller.Endpoints, each.Namespace, each.Name)),
         .. Policies(state, static _ => true),
-        .. state.All<Pod>(Pod.KindName).Where(DependencyReconciler.Waits).Select(pod => Waiting(pod.Namespace)).Distinct(),
+        .. DependencyReconciler.Waiting(state).Select(pod => Waiting(pod.Namespace)).Distinct(),
         .. Adoption.Namespaces(state).Select(name => new Work(Controller.Adoption, name, "")),
         .. Each(state, ResourceQuota.KindName, Controller.Quotas),
         .. Each(state, PodDisruptionBudget.KindName, Controller.Budgets),

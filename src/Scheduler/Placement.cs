@@ -13,8 +13,8 @@ public static class Placement
     /// <summary>The pods that wait for a node, oldest first.</summary>
     public static IReadOnlyList<Pod> Pending(ClusterState state) =>
     [
-        .. state.All<Pod>(Pod.KindName)
-            .Where(pod => pod.Spec.NodeName is null && pod.Spec.SchedulingGates.Count == 0 && !pod.IsTerminal() && !pod.IsBeingDeleted() && !HasOtherScheduler(pod))
+        .. state.UnboundPods()
+            .Where(pod => pod.Spec.SchedulingGates.Count == 0 && !pod.IsTerminal() && !pod.IsBeingDeleted() && !HasOtherScheduler(pod))
             .OrderBy(pod => pod.Metadata.CreationTimestamp)
             .ThenBy(pod => pod.Metadata.Revision())
             .ThenBy(pod => pod.Key),

@@ -13,6 +13,7 @@ public sealed class IndexProperties
     static readonly string[] Names = ["m", "m-0", "n", "z"];
     static readonly string[] Uids = ["u1", "u2", "u3"];
     static readonly string[] Nodes = ["n1", "n2"];
+    static readonly string[] Gates = ["g1", "g2"];
     static readonly string[] StorageKinds = [Pod.KindName, "Widget.example.com", TransientKinds.Lease];
 
     [Fact]
@@ -48,12 +49,12 @@ public sealed class IndexProperties
     }
 
     [Fact]
-    public void A_null_owner_reference_does_not_fail_a_command()
+    public void A_null_owner_reference_or_gate_does_not_fail_a_command()
     {
         var pod = ModelJson.DecodeResource(
             """
             {"apiVersion":"v1","kind":"Pod","metadata":{"name":"p","ownerReferences":
-              [null,{"apiVersion":"v1","kind":"Pod","name":"o","uid":null}]}}
+              [null,{"apiVersion":"v1","kind":"Pod","name":"o","uid":null}]},"spec":{"schedulingGates":[null,{"name":null}]}}
             """u8
         );
 
@@ -86,6 +87,13 @@ public sealed class IndexProperties
             Same(all.Where(each => OwnersOf(each).Contains(uid)), state.OwnedBy(uid));
         foreach (var node in Nodes)
             Same(all.OfType<Pod>().Where(pod => pod.Spec.NodeName == node), state.PodsOn(node));
+        var unbound = all.OfType<Pod>().Where(pod => pod.Spec.NodeName is null).ToList();
+        Same(unbound.Where(pod => pod.Spec.SchedulingGates.Count == 0), state.UnboundPods());
+        foreach (var gate in Gates)
+            Same(
+                unbound.Where(pod => pod.Spec.SchedulingGates.Any(each => each.Name == gate)),
+                state.UnboundPods(gate)
+            );
         Same(all, all.Select(each => state.Find(each.Key)));
         Same(Namespaces.Where(name => all.Exists(each => each.Namespace == name)), Namespaces.Where(state.IsInUse));
         Same(Uids.Intersect(all.SelectMany(OwnersOf)), state.OwnerUids());
@@ -102,7 +110,17 @@ public sealed class IndexProperties
     {
         Resource resource = random.Next(3) switch
         {
-            0 => new Pod { Spec = new PodSpec { NodeName = Nodes.ElementAtOrDefault(random.Next(3)) } },
+            0 => new Pod
+            {
+                Spec = new PodSpec
+                {
+                    NodeName = Nodes.ElementAtOrDefault(random.Next(3)),
+                    SchedulingGates =
+                    [
+                        .. random.GetItems(Gates, random.Next(3)).Select(name => new PodSchedulingGate(name)),
+                    ],
+                },
+            },
             1 => new Unstructured("example.com/v1", "Widget"),
             _ => new Unstructured("coordination.k8s.io/v1", "Lease"),
         };

@@ -77,6 +77,11 @@ public sealed record ClusterState
     public IEnumerable<Pod> PodsOn(string node) =>
         Objects.TryGetValue(Pod.KindName, out var pods) ? Indexes.Pods[node].Select(key => (Pod)pods[key]) : [];
 
+    /// <summary>The pods without a node that have this scheduling gate or, for null, no gate. Sorted by key.</summary>
+    public IEnumerable<Pod> UnboundPods(string? gate = null) => Objects.TryGetValue(Pod.KindName, out var pods)
+        ? Indexes.Unbound[gate ?? ObjectIndexes.NoGate].Select(key => (Pod)pods[key])
+        : [];
+
     /// <summary>Every node name that a pod is bound to, sorted. The node need not exist.</summary>
     public IEnumerable<string> NodesWithPods() => Indexes.Pods.Values.Order(StringComparer.Ordinal);
 

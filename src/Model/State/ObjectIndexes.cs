@@ -7,24 +7,31 @@ namespace Orchestrator.Model.State;
 /// <param name="Dependents">By the uid of each owner.</param>
 /// <param name="TransientDependents">The same for <see cref="TransientKinds"/>, apart so that history can drop them at once.</param>
 /// <param name="Pods">By node.</param>
-sealed record ObjectIndexes(KeyIndex Dependents, KeyIndex TransientDependents, KeyIndex Pods)
+/// <param name="Unbound">Pods that wait for a node, by each scheduling gate, or under <see cref="NoGate"/>.</param>
+sealed record ObjectIndexes(KeyIndex Dependents, KeyIndex TransientDependents, KeyIndex Pods, KeyIndex Unbound)
 {
-    public static ObjectIndexes Empty { get; } = new(KeyIndex.Empty, KeyIndex.Empty, KeyIndex.Empty);
+    /// <summary>No valid name of a gate.</summary>
+    public const string NoGate = " ";
+
+    public static ObjectIndexes Empty { get; } = new(KeyIndex.Empty, KeyIndex.Empty, KeyIndex.Empty, KeyIndex.Empty);
 
     public static ObjectIndexes From(IEnumerable<KeyValuePair<ResourceKey, Resource>> objects)
     {
         List<(string, ResourceKey)> dependents = [],
             transient = [],
-            pods = [];
+            pods = [],
+            unbound = [];
         foreach (var (key, resource) in objects)
         {
             foreach (var uid in OwnerUids(resource))
                 (TransientKinds.Has(key) ? transient : dependents).Add((uid, key));
             if (NodeOf(resource) is { } node)
                 pods.Add((node, key));
+            foreach (var gate in GatesOf(resource))
+                unbound.Add((gate, key));
         }
 
-        return new(KeyIndex.From(dependents), KeyIndex.From(transient), KeyIndex.From(pods));
+        return new(KeyIndex.From(dependents), KeyIndex.From(transient), KeyIndex.From(pods), KeyIndex.From(unbound));
     }
 
     /// <summary>The indexes after one object replaced another; null stands for none.</summary>
@@ -33,19 +40,42 @@ sealed record ObjectIndexes(KeyIndex Dependents, KeyIndex TransientDependents, K
         var next = this;
         if (NodeOf(before) != NodeOf(after))
             next = next with { Pods = Pods.Without(NodeOf(before), key).With(NodeOf(after), key) };
+        var (gatesBefore, gatesAfter) = (GatesOf(before), GatesOf(after));
+        if (!gatesBefore.SequenceEqual(gatesAfter))
+            next = next with { Unbound = Moved(Unbound, key, gatesBefore, gatesAfter) };
         if (
             ReferenceEquals(before?.Metadata.OwnerReferences, after?.Metadata.OwnerReferences)
             || OwnerUids(before).SequenceEqual(OwnerUids(after))
         )
             return next;
 
-        var index = TransientKinds.Has(key) ? TransientDependents : Dependents;
-        foreach (var uid in OwnerUids(before))
-            index = index.Without(uid, key);
-        foreach (var uid in OwnerUids(after))
-            index = index.With(uid, key);
+        var index = Moved(
+            TransientKinds.Has(key) ? TransientDependents : Dependents,
+            key,
+            OwnerUids(before),
+            OwnerUids(after)
+        );
         return TransientKinds.Has(key) ? next with { TransientDependents = index } : next with { Dependents = index };
     }
+
+    static KeyIndex Moved(KeyIndex index, ResourceKey key, IEnumerable<string> from, IEnumerable<string> to)
+    {
+        foreach (var value in from)
+            index = index.Without(value, key);
+        foreach (var value in to)
+            index = index.With(value, key);
+        return index;
+    }
+
+    static IEnumerable<string> GatesOf(Resource? resource) =>
+        resource switch
+        {
+            Pod { Spec: { NodeName: null, SchedulingGates: [] } } => [NoGate],
+            Pod { Spec: { NodeName: null, SchedulingGates: var gates } } => gates
+                .Select(static gate => gate?.Name)
+                .OfType<string>(),
+            _ => [],
+        };
 
     static string? NodeOf(Resource? resource) => (resource as Pod)?.Spec.NodeName;
 

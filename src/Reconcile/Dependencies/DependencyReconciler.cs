@@ -13,7 +13,7 @@ public static class DependencyReconciler
         var operations = new List<Operation>();
         var because = new List<string>();
         var noted = new HashSet<ResourceKey>();
-        foreach (var pod in state.In<Pod>(Pod.KindName, @namespace).Where(Waits))
+        foreach (var pod in Waiting(state).Where(pod => pod.Namespace == @namespace))
         {
             var revision = RevisionOf(state, pod);
             var met = revision?.Metadata.Annotations.ContainsKey(Model.Pods.Dependencies.Met) == true;
@@ -41,6 +41,9 @@ public static class DependencyReconciler
         not null when TemplateRevisions.NameOn(pod) is { } name => state.Find<ControllerRevision>(ControllerRevision.KindName, pod.Namespace, name),
         _ => null,
     };
+
+    /// <summary>The pods that are held back for others.</summary>
+    public static IEnumerable<Pod> Waiting(ClusterState state) => state.UnboundPods(Model.Pods.Dependencies.Gate).Where(Waits);
 
     /// <summary>Whether a pod is held back for others.</summary>
     public static bool Waits(Pod pod) => pod.Spec.NodeName is null && !pod.IsBeingDeleted() && pod.Spec.SchedulingGates.Any(gate => gate.Name == Model.Pods.Dependencies.Gate);
