@@ -6,16 +6,17 @@ namespace Orchestrator.Bench;
 /// <summary>Loads an API server through REST, in JSON. A scheduling gate keeps the pods away from the node.</summary>
 sealed class ApiLoad(Machine machine)
 {
-    public const int PodCount = 10_000;
-    public const int Watchers = 1000;
+    public const string Namespace = "load";
 
-    const int Clients = 16,
+    const int PodCount = 10_000,
+        Watchers = 1000,
+        Clients = 16,
         Changes = 3000,
         WatchedChanges = 200,
         Lists = 5;
 
-    const string Pods = "/api/v1/namespaces/load/pods";
-    const string ConfigMaps = "/api/v1/namespaces/load/configmaps";
+    const string Pods = $"/api/v1/namespaces/{Namespace}/pods";
+    const string ConfigMaps = $"/api/v1/namespaces/{Namespace}/configmaps";
 
     ApiClient Api => machine.Api;
 
@@ -48,11 +49,11 @@ sealed class ApiLoad(Machine machine)
         return count / watch.Elapsed.TotalSeconds;
     }
 
-    public async Task<double> CreatesAsync()
-    {
-        await machine.CreateNamespaceAsync("load");
-        return await RateAsync(PodCount, number => SendAsync("POST", Pods, Pod($"pod-{number}"), ApiClient.Json));
-    }
+    /// <param name="half">0 or 1. During the first, our runtime is still compiling.</param>
+    public Task<double> CreatesAsync(int half) =>
+        RateAsync(PodCount / 2, number =>
+            SendAsync("POST", Pods, Pod($"pod-{(half * PodCount / 2) + number}"), ApiClient.Json)
+        );
 
     public Task<double> PatchesAsync() =>
         RateAsync(Changes, number =>

@@ -57,7 +57,9 @@ static class Comparison
     static async IAsyncEnumerable<Row> ApiRowsAsync(Machine machine)
     {
         var load = new ApiLoad(machine);
-        yield return new("creates", await load.CreatesAsync(), "/s", AtLeast: 2);
+        await machine.CreateNamespaceAsync(ApiLoad.Namespace);
+        yield return new("the first 5,000 creates", await load.CreatesAsync(half: 0), "/s", AtLeast: 2);
+        yield return new("the next 5,000 creates", await load.CreatesAsync(half: 1), "/s", AtLeast: 2);
         yield return new("patches", await load.PatchesAsync(), "/s", AtLeast: 2);
         yield return new("server-side applies", await load.AppliesAsync(), "/s", AtLeast: 2);
         yield return new("list of 10,000 pods", await load.ListAsync(""), "s", AtMost: 0.5);

@@ -96,6 +96,7 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
         var (cluster, user) = (config["clusters"]![0]!["cluster"]!, config["users"]![0]!["user"]!);
         var handler = lan.Outer.Handler();
         handler.EnableMultipleHttp2Connections = true;
+        handler.InitialHttp2StreamWindowSize = 4 << 20; // as client-go
         handler.PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5);
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
         {

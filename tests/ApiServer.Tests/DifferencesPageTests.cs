@@ -77,8 +77,7 @@ public sealed class DifferencesPageTests
         schema
             .Fields.Values.Where(field => field.Name is not ("apiVersion" or "kind" or "status"))
             .SelectMany(field =>
-                ExactValues.RecordAt(record, field.Name) is { } inner
-                    ? Undeclared(field.Schema.Items ?? field.Schema, inner)
+                record.RecordAt(field.Name) is { } inner ? Undeclared(field.Schema.Items ?? field.Schema, inner)
                 : record.Properties.Any(property => property.Name == field.Name)
                 || ExtensionFieldsAttribute.Has(record.Type, field.Name)
                     ? []

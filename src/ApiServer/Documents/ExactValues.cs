@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Orchestrator.Model;
 
 namespace Orchestrator.ApiServer.Documents;
 
@@ -36,7 +35,7 @@ static class ExactValues
         {
             if (JsonNode.DeepEquals(shown[name], wanted[name]) || JsonNode.DeepEquals(stored[name], wanted[name]))
                 continue;
-            switch (RecordAt(record, name), stored[name], shown[name], wanted[name])
+            switch (record.RecordAt(name), stored[name], shown[name], wanted[name])
             {
                 case ({ } inner, JsonObject have, JsonObject show, JsonObject want):
                     noted |= Note(have, show, want, inner);
@@ -65,7 +64,7 @@ static class ExactValues
     {
         foreach (var (name, value) in stored)
         {
-            if (value is JsonValue || RecordAt(record, name) is not { } inner)
+            if (value is JsonValue || record.RecordAt(name) is not { } inner)
                 continue;
             foreach (var item in (value as JsonArray ?? Enumerable.Repeat(value, 1)).OfType<JsonObject>())
                 Resolve(item, inner, apply);
@@ -89,16 +88,5 @@ static class ExactValues
     {
         if (value is not null)
             (stored[note] ??= new JsonObject())[name] = value.DeepClone();
-    }
-
-    /// <summary>The record of a field or of its elements; null for maps, scalars and undeclared fields.</summary>
-    internal static JsonTypeInfo? RecordAt(JsonTypeInfo record, string name)
-    {
-        if (record.Properties.FirstOrDefault(each => each.Name == name && !each.IsExtensionData) is not { } property)
-            return null;
-        var type = ModelJson.SchemaOf(property.PropertyType);
-        if (type is { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } element })
-            type = ModelJson.SchemaOf(element);
-        return type.Kind == JsonTypeInfoKind.Object ? type : null;
     }
 }

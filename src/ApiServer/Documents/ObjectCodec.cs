@@ -50,7 +50,10 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             return StoreCustom(document, live?.Resource);
         var wanted = Convert(document, _stored);
         var before = live is null ? null : Convert(live.Value.Document, _stored);
-        var json = live is null ? wanted : KeepUnchanged(wanted, before!, Raw(live.Value.Resource), _stored.Schema); // both or neither
+        var liveJson = live is null ? [] : ModelJson.Encode(live.Value.Resource);
+        var json = live is null
+            ? wanted
+            : KeepUnchanged(wanted, before!, Raw(live.Value.Resource, liveJson), _stored.Schema); // both or neither
         var name = (string?)document["metadata"]?["name"] ?? "";
         var read = StoredForm.Check(json, _stored, out var problems)
             ?? throw ApiException.Invalid(
@@ -68,18 +71,19 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         [
             .. Parts.Where(part => wanted[part] is null || JsonNode.DeepEquals(wanted[part], before?[part])),
         ];
-        if (live is not null && untouched.Contains("spec") && Encoded(live.Value.Resource).Remove("spec", out var spec))
+        if (live is not null && untouched.Contains("spec") && Parse(liveJson).Remove("spec", out var spec))
             read["spec"] = spec;
         var typed = Deserialize(read);
-        var stored = Encoded(typed);
-        return ExactValues.Note(stored, Show(typed, Raw(typed)), wanted, record, ["metadata", .. untouched])
+        var typedJson = ModelJson.Encode(typed);
+        var stored = Parse(typedJson);
+        return ExactValues.Note(stored, Show(typed, Raw(typed, typedJson)), wanted, record, ["metadata", .. untouched])
             ? Deserialize(stored)
             : typed;
 
         Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(record)!; // it is an object
     }
 
-    static JsonObject Encoded(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(); // a record is an object
+    static JsonObject Parse(byte[] record) => JsonNode.Parse(record)!.AsObject(); // a record is an object
 
     /// <summary>Decodes and defaults, as upstream does with whatever it reads.</summary>
     public static JsonObject Normalize(JsonObject json, ResourceDefinition kind)
@@ -100,10 +104,11 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             ? document
             : Normalize(VersionConversion.Convert(document, to.ApiVersion), to);
 
-    static JsonObject Raw(Resource resource)
+    static JsonObject Raw(Resource resource) => Raw(resource, ModelJson.Encode(resource));
+
+    static JsonObject Raw(Resource resource, byte[] bytes)
     {
-        var bytes = ModelJson.Encode(resource);
-        var json = JsonNode.Parse(bytes)!.AsObject(); // a record is an object
+        var json = Parse(bytes);
         if (resource is not Unstructured && ExactValues.MayBeIn(bytes))
             ExactValues.Resolve(json, ModelJson.SchemaOf(resource.GetType()), apply: true);
         return SourceForm.Restore(resource, json);

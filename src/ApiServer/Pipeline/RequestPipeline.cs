@@ -65,7 +65,8 @@ public sealed class RequestPipeline(
         {
             for (var attempt = 1; ; attempt++)
             {
-                var state = await store.ReadAsync(token);
+                // Requests that share a read barrier would otherwise be decided one after the other, on its thread.
+                var state = await store.ReadAsync(token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 var earlier = EarlierResult(state, request.RequestId);
                 var decision = await DecideAsync(request, state, isRepeat: earlier is not null, token);
                 if (earlier is not null)

@@ -67,18 +67,20 @@ sealed class ObjectView
         await PrepareAsync(resource);
         await _request.Http.Response.WriteJsonAsync(
             _request.Subresource == "scale"
-                ? ScaleWriter.Present(_request.Codec.Present(resource), _request.Kind)
-                : Of(resource, version),
+                ? EncodedObjects.Encode(ScaleWriter.Present(_request.Codec.Present(resource), _request.Kind))
+                : Encode(resource, version),
             code
         );
     }
 
-    public JsonObject Of(Resource resource, ResourceVersion? version = null) =>
+    public byte[] Encode(Resource resource, ResourceVersion? version = null) =>
         _as switch
         {
-            TableKind => TableOf(version ?? ResourceVersion.Of(resource), Row(resource, version)),
-            MetadataKind => MetadataOf(resource, version),
-            _ => _request.Codec.Present(resource, version),
+            TableKind => EncodedObjects.Encode(
+                TableOf(version ?? ResourceVersion.Of(resource), Row(resource, version))
+            ),
+            MetadataKind => EncodedObjects.Encode(MetadataOf(resource, version)),
+            _ => EncodedObjects.Of(_request.Codec, resource, version),
         };
 
     /// <summary>An object that carries nothing but a position.</summary>
@@ -120,7 +122,7 @@ sealed class ObjectView
         long flushed = 0;
         foreach (var resource in items)
         {
-            Item(resource).WriteTo(writer);
+            writer.WriteRawValue(Item(resource), skipInputValidation: true);
             if (writer.BytesCommitted + writer.BytesPending - flushed < FlushBytes)
                 continue;
             await writer.FlushAsync(_request.Token);
@@ -133,16 +135,10 @@ sealed class ObjectView
         writer.WriteEndObject();
     }
 
-    JsonObject Item(Resource resource)
+    byte[] Item(Resource resource)
     {
-        var item = _as == TableKind ? Row(resource, null) : Of(resource);
-        if (IsWhole && _request.Kind.IsBuiltIn)
-        {
-            item.Remove("kind");
-            item.Remove("apiVersion");
-        }
-
-        return item;
+        var json = _as == TableKind ? EncodedObjects.Encode(Row(resource, null)) : Encode(resource);
+        return IsWhole && _request.Kind.IsBuiltIn ? EncodedObjects.WithoutType(json) : json;
     }
 
     JsonObject MetadataOf(Resource resource, ResourceVersion? version)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -26,17 +27,23 @@ public static class Responses
         string contentType = "application/json"
     ) => (response.StatusCode, response.ContentType) = (code, contentType);
 
-    public static async Task WriteJsonAsync(
+    public static Task WriteJsonAsync(
         this HttpResponse response,
         JsonNode body,
+        int code = StatusCodes.Status200OK,
+        string contentType = "application/json"
+    ) => response.WriteJsonAsync(EncodedObjects.Encode(body), code, contentType);
+
+    public static Task WriteJsonAsync(
+        this HttpResponse response,
+        byte[] json,
         int code = StatusCodes.Status200OK,
         string contentType = "application/json"
     )
     {
         response.BeginJson(code, contentType);
-        await using (var writer = new Utf8JsonWriter(response.BodyWriter, JsonOptions))
-            body.WriteTo(writer);
-        await response.WriteAsync("\n");
+        response.BodyWriter.Write(json);
+        return response.WriteAsync("\n");
     }
 
     public static Task WriteStatusAsync(this HttpResponse response, ApiException failure)

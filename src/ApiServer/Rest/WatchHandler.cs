@@ -1,10 +1,7 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
-using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
@@ -24,12 +21,6 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
     static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
 
     const int FlushBytes = 64 << 10;
-
-    /// <summary>Larger objects are encoded for each watcher, which bounds the cache.</summary>
-    const int MaxCachedBytes = 32 << 10;
-
-    /// <summary>The latest encoded objects, by identity: all watchers of a kind send the same one at about the same time.</summary>
-    readonly Encoded?[] _cache = new Encoded?[128];
 
     public bool IsLongRunning => true;
 
@@ -57,7 +48,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
         await using var definition = new DefinitionWatch(store, resources, request.Kind);
         using var late = new CancellationTokenSource(timeout, clock);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Token, late.Token);
-        var stream = new EventStream(this, request, view, ended.Token);
+        var stream = new EventStream(request, view, ended.Token);
         request.Http.Response.BeginJson();
         try
         {
@@ -154,34 +145,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
             await stream.FlushAsync();
     }
 
-    byte[] Encode(RestRequest request, ObjectView view, Resource resource, ResourceVersion version)
-    {
-        var slot = RuntimeHelpers.GetHashCode(resource) % _cache.Length;
-        if (
-            view.IsWhole
-            && _cache[slot] is { } known
-            && ReferenceEquals(known.Resource, resource)
-            && ReferenceEquals(known.Kind, request.Kind)
-            && known.Version == version
-        )
-            return known.Json;
-        var json = Encode(view.Of(resource, version));
-        if (view.IsWhole && json.Length <= MaxCachedBytes)
-            _cache[slot] = new Encoded(resource, request.Kind, version, json);
-        return json;
-    }
-
-    static byte[] Encode(JsonNode json)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions))
-            json.WriteTo(writer);
-        return bytes.WrittenSpan.ToArray();
-    }
-
-    sealed record Encoded(Resource Resource, ResourceDefinition Kind, ResourceVersion Version, byte[] Json);
-
-    sealed class EventStream(WatchHandler handler, RestRequest request, ObjectView view, CancellationToken token)
+    sealed class EventStream(RestRequest request, ObjectView view, CancellationToken token)
     {
         readonly bool _takesBookmarks = request.Flag("allowWatchBookmarks");
         long _pending;
@@ -200,7 +164,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
 
         public Task WriteAsync(WatchEventType type, Resource resource, ResourceVersion version)
         {
-            Write(type.ToString().ToUpperInvariant(), handler.Encode(request, view, resource, version));
+            Write(type.ToString().ToUpperInvariant(), view.Encode(resource, version));
             return _pending < FlushBytes ? Task.CompletedTask : FlushAsync();
         }
 
@@ -211,10 +175,10 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
             var bookmark = view.Bookmark(version);
             if (endsInitialEvents)
                 bookmark["metadata"]?["annotations"] = new JsonObject { ["k8s.io/initial-events-end"] = "true" };
-            Write("BOOKMARK", Encode(bookmark));
+            Write("BOOKMARK", EncodedObjects.Encode(bookmark));
         }
 
-        public void Error(ApiException failure) => Write("ERROR", Encode(failure.ToStatus()));
+        public void Error(ApiException failure) => Write("ERROR", EncodedObjects.Encode(failure.ToStatus()));
 
         public async Task FlushAsync()
         {

@@ -23,12 +23,9 @@ static class IneffectiveFields
                 && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
             if (isEnvelope || value is null or JsonObject { Count: 0 })
                 continue;
-            if (
-                !record.Properties.Any(property => property.Name == name)
-                && !ExtensionFieldsAttribute.Has(record.Type, name)
-            )
+            if (!record.Declares(name) && !ExtensionFieldsAttribute.Has(record.Type, name))
                 yield return (prefix + name, value.ToJsonString());
-            if (ExactValues.RecordAt(record, name) is not { } inner)
+            if (record.RecordAt(name) is not { } inner)
                 continue;
             var items = value is JsonArray list ? list.Select((item, i) => (item, $"{name}[{i}]")) : [(value, name)];
             foreach (var (item, path) in items)

@@ -1,0 +1,57 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>
+/// The JSON that clients get of an object. Records are immutable, so it is made once for the response to a write, all
+/// watchers and later lists, and is collected with its record.
+/// </summary>
+static class EncodedObjects
+{
+    /// <summary>Larger objects are mostly data, which is cheap to encode and expensive to hold twice.</summary>
+    const int MaxCachedBytes = 32 << 10;
+
+    static readonly ConditionalWeakTable<Resource, Encoded> Cache = [];
+
+    /// <param name="version">In place of the object's own.</param>
+    public static byte[] Of(ObjectCodec codec, Resource resource, ResourceVersion? version)
+    {
+        var shown = version ?? (resource.Metadata.ResourceVersion is null ? null : ResourceVersion.Of(resource));
+        if (
+            Cache.TryGetValue(resource, out var known)
+            && ReferenceEquals(known.Kind, codec.Served)
+            && known.Version == shown
+        )
+            return known.Json;
+        var json = Encode(codec.Present(resource, version));
+        if (json.Length <= MaxCachedBytes)
+            Cache.AddOrUpdate(resource, new Encoded(codec.Served, shown, json));
+        return json;
+    }
+
+    /// <summary>Without kind and apiVersion, as in a list of a built-in kind, whose objects begin with those two.</summary>
+    public static byte[] WithoutType(byte[] json)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        while (reader.Read() && (reader.ValueTextEquals("kind"u8) || reader.ValueTextEquals("apiVersion"u8)))
+            reader.Skip();
+        return [(byte)'{', .. json.AsSpan((int)reader.TokenStartIndex)];
+    }
+
+    public static byte[] Encode(JsonNode json)
+    {
+        var bytes = new ArrayBufferWriter<byte>(4096);
+        using (var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions))
+            json.WriteTo(writer);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    sealed record Encoded(ResourceDefinition Kind, ResourceVersion? Version, byte[] Json);
+}
