@@ -99,6 +99,8 @@ sealed class ApiCluster : IAsyncDisposable
         }
     }
 
+    public long Revision => _store.Current.Revision;
+
     public string Url => _app.Urls.Single();
 
     public Task<Orch.Outcome> TryAsync(string line) => RunAsync(Url, line);

@@ -33,7 +33,10 @@ static class DeleteCommand
             var doomed = await FindAsync();
             if (doomed is null) return 1;
             List<ResourceMessage> leaving = [];
-            var exit = await Failures.EachAsync(doomed, async each =>
+            var hasOptions = parsed.GetValue(cascade) is not null || parsed.GetValue(force) || parsed.GetValue(grace) >= 0;
+            var keys = doomed.Select(each => new Model.Meta.ResourceKey(each.Kind.StorageName, each.Namespace, each.Name));
+            var deleted = hasOptions ? 0 : await BulkDeletion.DeleteAsync(cluster, keys, leaving, token);
+            var exit = await Failures.EachAsync(doomed.Skip(deleted), async each =>
             {
                 var (kind, space, name) = each;
                 var request = new DeleteRequest { Kind = kind.StorageName, Namespace = space, Name = name, RequestId = Guid.NewGuid().ToString("N") };
