@@ -17,6 +17,9 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
 
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    /// <summary>Kept, because parsing a key every second is costly for an idle server.</summary>
+    ((string, string, string) Pem, Credential Credential)? _parsed;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (options.AdminFile is not { } path) return;
@@ -54,7 +57,9 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
         try
         {
             if (!File.Exists(path) || Contexts.Parse(File.ReadAllText(path)).ByName.GetValueOrDefault(ContextName) is not { Certificate: { } certificate, Key: { } key, Roots: { } roots } context) return false;
-            var credential = Credential.FromPem(certificate, key, roots);
+            var pem = (certificate, key, roots);
+            var credential = _parsed is { } known && known.Pem == pem ? known.Credential : Credential.FromPem(certificate, key, roots);
+            _parsed = (pem, credential);
             return roots == record.RootsPem && servers.SequenceEqual(context.Servers) && !UserRecord.IsRevoked(store.Current, credential.Identity)
                 && Credential.Judge(credential.Certificate, [record.Signer], out _) is not null && clock.GetUtcNow() < Renewal.Due(credential.Certificate, Renewal.Middle);
         }

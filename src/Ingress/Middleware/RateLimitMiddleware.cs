@@ -11,7 +11,10 @@ namespace Orchestrator.Ingress.Middleware;
 /// </summary>
 sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
 {
-    readonly PartitionedRateLimiter<Limit> _limiter = PartitionedRateLimiter.Create<Limit, Limit>(Partition);
+    /// <summary>Its timer wakes the process ten times a second, so it is made when a route first needs it.</summary>
+    readonly Lazy<PartitionedRateLimiter<Limit>> _limiter = new(() =>
+        PartitionedRateLimiter.Create<Limit, Limit>(Partition)
+    );
 
     public Task InvokeAsync(HttpContext context) =>
         // The limiter has one lock for all, so other routes keep away from it.
@@ -20,7 +23,11 @@ sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
             ? next(context)
             : LimitAsync(context, context.Entry());
 
-    public void Dispose() => _limiter.Dispose();
+    public void Dispose()
+    {
+        if (_limiter.IsValueCreated)
+            _limiter.Value.Dispose();
+    }
 
     static RateLimitPartition<Limit> Partition(Limit limit) =>
         limit.PeriodSeconds == 0
@@ -55,7 +62,7 @@ sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
         {
             foreach (var limit in limits)
             {
-                leases.Add(_limiter.AttemptAcquire(limit));
+                leases.Add(_limiter.Value.AttemptAcquire(limit));
                 if (leases[^1].IsAcquired)
                     continue;
                 context.Response.StatusCode = limit.Status;
