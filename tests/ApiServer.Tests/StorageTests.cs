@@ -90,6 +90,27 @@ public sealed class StorageTests
         Assert.DoesNotMatch(@"\$omitted|\$restored|managedFields", stored.ToUserMessage().Json.ToStringUtf8());
     }
 
+    [Theory]
+    [InlineData("""{"$omitted":1}""", "data.$omitted")]
+    [InlineData("""{"spec":{"$restored":{"a":1}}}""", "data.spec.$restored")]
+    [InlineData("""{"other":{"$omitted":1}}""", null)]
+    public async Task A_reserved_field_name_in_free_form_data_is_rejected_or_kept(string data, string? rejected)
+    {
+        await using var server = await TestApiServer.StartAsync();
+
+        var created = await server.Api.SendAsync(
+            "POST",
+            "/apis/apps/v1/namespaces/default/controllerrevisions",
+            $$"""{"apiVersion":"apps/v1","kind":"ControllerRevision","metadata":{"name":"a"},"revision":1,"data":{{data}}}"""
+        );
+
+        Assert.Equal(rejected is null ? 201 : 422, created.Code);
+        if (rejected is null)
+            Assert.Equal(data, created.Body["data"]?.ToJsonString());
+        else
+            Assert.Equal(rejected, created.Body.At("details.causes.0.field"));
+    }
+
     [Fact]
     public async Task Orch_apply_keeps_finalizers_and_takes_over_the_fields_that_it_changes()
     {

@@ -19,6 +19,22 @@ static class ExactValues
     public static bool MayBeIn(ReadOnlySpan<byte> json) =>
         json.IndexOf("\"$omitted\""u8) >= 0 || json.IndexOf("\"$restored\""u8) >= 0;
 
+    /// <summary>
+    /// The paths in a client's object that would be mistaken for notes. Decoding drops unknown fields, so only a field
+    /// that upstream leaves free-form can have them, such as a ControllerRevision's data.
+    /// </summary>
+    public static IEnumerable<string> ReservedIn(JsonNode? wanted, JsonTypeInfo? record, string path = "") =>
+        (wanted, record) switch
+        {
+            (JsonArray items, not null) => items.SelectMany((item, i) => ReservedIn(item, record, $"{path}[{i}]")),
+            (JsonObject fields, not null) => fields.SelectMany(field =>
+                field.Key is Omitted or Restored
+                    ? [$"{path}.{field.Key}".TrimStart('.')]
+                    : ReservedIn(field.Value, record.RecordAt(field.Key), $"{path}.{field.Key}")
+            ),
+            _ => [],
+        };
+
     /// <summary>Notes in <paramref name="stored"/> what it takes to show <paramref name="wanted"/>.</summary>
     /// <param name="shown">What would be shown without notes.</param>
     /// <returns>Whether anything was noted.</returns>

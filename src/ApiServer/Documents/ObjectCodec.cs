@@ -75,6 +75,13 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             read["spec"] = spec;
         var typed = Deserialize(read);
         var typedJson = ModelJson.Encode(typed);
+        if (ExactValues.MayBeIn(typedJson) && ExactValues.ReservedIn(wanted, record).FirstOrDefault() is { } reserved)
+            throw ApiException.Invalid(
+                served.Group,
+                served.Kind,
+                name,
+                [FieldErrors.From(reserved, "this field name is reserved; rename the field")]
+            );
         var stored = Parse(typedJson);
         return ExactValues.Note(stored, Show(typed, Raw(typed, typedJson)), wanted, record, ["metadata", .. untouched])
             ? Deserialize(stored)
