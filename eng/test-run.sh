@@ -39,8 +39,8 @@ run_projects() { # PROJECT...
 run_tests() { # NAME PROJECT FILTER
   local report=$reports/$1 began=$SECONDS limit=$((${ORCH_FULL:-0} ? 6600 : 3300))
   local isolated=()
-  # These serve real clients on loopback, in the test process.
-  [[ $2 != Api*.Tests ]] || isolated=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
+  # These listen on loopback, where another lane could take a port between its pick and its use.
+  [[ $2 != Api*.Tests && $2 != ControlPlane.Tests && $2 != Faults ]] || isolated=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
   "${isolated[@]}" nice -n "${niceness:-0}" timeout --foreground --kill-after=10 "$limit" \
     dotnet test "tests/$2/bin/Release/net10.0/$2.dll" --nologo --filter "$3" \
     --logger "console;verbosity=minimal" --logger "trx;LogFileName=$report.trx" >"$report.log" 2>&1

@@ -22,8 +22,9 @@ static class Ports
             var endpoint = new IPEndPoint(IPAddress.Loopback, First + (Interlocked.Increment(ref _next) % (Last - First)));
             try
             {
-                using var listener = new TcpListener(endpoint);
-                listener.Start();
+                // No listen: a child forked at this moment holds the socket until it execs, and a listener would block the port.
+                using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                probe.Bind(endpoint);
                 return endpoint;
             }
             catch (SocketException)
