@@ -14,8 +14,8 @@ public static class Cases
 
     public static int Or(int quick, int full) => Or(Full ? full : quick);
 
-    /// <summary>The same for all tests of a run. ORCH_SEED repeats one.</summary>
-    public static int Seed { get; } = int.TryParse(Environment.GetEnvironmentVariable("ORCH_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : Random.Shared.Next();
+    /// <summary>Fixed in a quick run, so that its result depends on the change alone; random in a full one. ORCH_SEED sets it.</summary>
+    public static int Seed { get; } = int.TryParse(Environment.GetEnvironmentVariable("ORCH_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : Full ? Random.Shared.Next() : 1;
 
     /// <summary>
     /// The cases for one row of a theory. A full run gives every row all of them; a quick one deals them to the rows, so each case runs once.
