@@ -35,7 +35,7 @@ public sealed class DatabaseMoveTests
 
             Figures.Note("downtime of a drain, s", (await load.StopAfterProgressAsync()).TotalSeconds);
             Figures.Note("committed rows", await load.AssertNoRowLostAsync());
-            Figures.Note("of it, from the stop until the switch, s", await PauseSecondsAsync(cluster, "volumemoves"));
+            Figures.Note("from eviction until the switch, s", await PauseSecondsAsync(cluster, "volumemoves"));
         }
 
         var second = await HostAsync(cluster);
