@@ -5,12 +5,13 @@ cd "$(dirname "$0")" || exit
 
 usage() {
   cat <<'USAGE'
-usage: ./test.sh [--golden] [--full | --conformance | --upgrade=COMMIT | --vm] [PROJECT ...]
+usage: ./test.sh [--golden] [--full | --conformance | --upgrade=COMMIT | --vm[=storage]] [PROJECT ...]
   --golden          rewrite the expected outputs; their diff is the review
   --full            repeat the fault and property tests more often, and upgrade a live cluster from each release
   --conformance     other projects' suites and engines on our runtime, and the long soaks: about half an hour
   --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
-  --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about half an hour
+  --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about an hour
+  --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
   PROJECT           only these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
 }
@@ -23,6 +24,7 @@ for argument in "$@"; do
     --conformance) conformance=true ;;
     --upgrade=?*) upgrades+=("${argument#*=}") ;;
     --vm) exec deploy/qemu/run.sh ;;
+    --vm=storage) exec deploy/qemu/run.sh storage ;;
     -h | --help) usage; exit 0 ;;
     -*) usage >&2; exit 2 ;;
     *) [ -f "tests/$argument/$argument.csproj" ] || { echo "there is no test project $argument" >&2; exit 2; }; projects+=("$argument") ;;

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Three virtual machines with kernels and systemd of their own become a cluster from the Debian packages: apply, an answer through the ingress, limits by cgroup v2, one loses
 # its power and comes back, one reboots, one is upgraded and its pods go on, the CA is replaced, one is emptied by its own stop.
-# NFS and iSCSI volumes are tried at the end; with the argument "storage" only they are, on one machine.
-# About half an hour on two cores. Says each thing when it is seen; the first that is not ends it.
+# NFS and iSCSI volumes are tried at the end; with the argument "storage" only they are, on two machines.
+# About an hour on two cores. Says each thing when it is seen; the first that is not ends it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source eng/install.sh
@@ -12,8 +12,8 @@ deploy/qemu/image.sh
 eng/hello-image.sh artifacts/vm/hello.tar
 source deploy/qemu/vms.sh
 source deploy/qemu/storage.sh
-machines=(1 2 3) other=2
-[ "${1:-}" != storage ] || machines=(1) other=1
+machines=(1 2 3)
+[ "${1:-}" != storage ] || machines=(1 2)
 trap everything_down EXIT
 SECONDS=0
 
@@ -30,7 +30,8 @@ ready() { [ "$(orch get pods -l app=hello --no-headers | grep -c '1/1 *Running')
 nodes_ready() { [ "$(orch get nodes --no-headers | grep -c ' Ready ')" = "$1" ]; }
 only_on_two() { [ "$(orch get pods -l app=hello --no-headers -o wide | grep '1/1 *Running' | grep -c -v vm3)" = 3 ]; }
 page() { on "$1" "curl -sf --max-time 3 -H 'Host: hello.example' http://10.79.0.$2/" | grep -q 'Hello from pod'; }
-pids() { on "$1" "pgrep -f '[h]ttpd -f -p 8080' | sort | tr '\n' ' '"; }
+# Only the containers' own processes: httpd forks for each request, a probe's too.
+pids() { on "$1" "pgrep -P \"\$(pgrep -d, -f '^orun .* shim ')\" -f '[h]ttpd -f -p 8080' | sort | tr '\n' ' '"; }
 
 echo "${#machines[@]} machines: kernel $(basename "$vm"/vmlinuz-* | sed s/vmlinuz-//), Debian $(. /etc/os-release && echo "$VERSION_ID"), without KVM, on $(nproc) cores"
 network_up
@@ -38,13 +39,13 @@ for n in "${machines[@]}"; do boot $n; done
 for n in "${machines[@]}"; do hold 240 "vm$n has booted" on $n true; done
 on 1 'stat -f -c "cgroups: %T" /sys/fs/cgroup'
 
-# A processor that is emulated is so slow that a living node would now and then count as lost.
-provision 1 --server --with-agent --with-ingress --set node-lease=20
-hold 120 "the first server has made its cluster" orch token ls
+# On an emulated processor an agent takes most of a minute to restart, and must not count as lost meanwhile.
+provision 1 --server --with-agent --with-ingress --set node-lease=90
+hold 400 "the first server has made its cluster" orch token ls
 for n in "${machines[@]:1}"; do
   provision $n --agent --join 10.79.0.1 --token "$(orch token create --role agent --once -q)"
 done
-hold 180 "all nodes are ready" nodes_ready "${#machines[@]}"
+hold 400 "all nodes are ready" nodes_ready "${#machines[@]}"
 orch get nodes -o wide
 
 on 1 'cat >/root/hello.tar' <artifacts/vm/hello.tar
@@ -91,7 +92,7 @@ rebooted() {
   now=$(on 2 cat /proc/sys/kernel/random/boot_id) && [ -n "$now" ] && [ "$now" != "$before" ]
 }
 hold 240 "vm2 has rebooted" rebooted
-hold 120 "its agent is up" on 2 systemctl -q is-active orchd-agent
+hold 400 "its agent is up" on 2 systemctl -q is-active orchd-agent
 hold 240 "three nodes are ready" nodes_ready 3
 hold 240 "three pods are ready" ready 3
 
@@ -104,8 +105,8 @@ deploy/qemu/next-version.sh artifacts/packages "$started/next" 0.1.1
 on 1 'rm -rf /root/new && mkdir /root/new && tar -C /root/new --no-same-owner -xf -' < <(tar -cf - -C "$started/next" .)
 on 1 'dpkg -i /root/new/*.deb' | tail -n 3
 upgraded() { [ "$(on 1 dpkg-query -W -f '\${Version}' orchd)" = 0.1.1 ] && on 1 systemctl -q is-active orchd-server; }
-hold 180 "vm1 runs what the new packages brought" upgraded
-hold 180 "three nodes are ready" nodes_ready 3
+hold 400 "vm1 runs what the new packages brought" upgraded
+hold 400 "three nodes are ready" nodes_ready 3
 [ "$(pids 1)" = "$before" ] || { echo "NOT SEEN: the same processes of pods on vm1: $before, now $(pids 1)"; exit 1; }
 echo "ok  the pods of vm1 are the same processes as before: $before"
 hold 60 "the page comes through vm1" page 1 1
@@ -116,20 +117,20 @@ hold 60 "three nodes are ready" nodes_ready 3
 
 echo "vm2 stops, with drain-on-stop"
 on 2 "printf 'drain-on-stop: true\n' >>/etc/orchd/config.yaml && systemctl restart orchd-agent"
-hold 180 "three nodes are ready" nodes_ready 3
+hold 400 "three nodes are ready" nodes_ready 3
 on 2 systemctl stop orchd-agent
 none_on_two() { [ "$(orch get pods -l app=hello --no-headers -o wide | grep -c vm2)" = 0 ]; }
 none_on_two || { echo "NOT SEEN: vm2 without pods when its agent has stopped"; exit 1; }
 echo "ok  its pods had moved when it had stopped: $(on 2 "systemctl show -p Result --value orchd-agent")"
 hold 60 "six pods are ready" ready 6
 on 2 systemctl start orchd-agent
-hold 180 "vm2 takes pods again: three nodes are ready" nodes_ready 3
+hold 400 "vm2 takes pods again: three nodes are ready" nodes_ready 3
 
 echo "vm3 leaves"
 orch drain vm3 || true
 orch delete node vm3
 on 3 dpkg --purge orchd orun orch | tail -n 3
-left=$(on 3 'ls -d /var/lib/orchd /run/orchd /etc/orchd /sys/fs/cgroup/orch /usr/lib/orchd 2>/dev/null; ip -br link | grep orch; nft list tables | grep orch; pgrep -a orun; grep -E "orchd|orun" /proc/mounts' || true)
+left=$(on 3 'ls -d /var/lib/orchd /run/orchd /etc/orchd /sys/fs/cgroup/orch /usr/lib/orchd 2>/dev/null; ip -br link | grep orch; nft list tables | grep orch; pgrep -af ^orun; grep -E "orchd|orun" /proc/mounts' || true)
 [ -z "$left" ] || { echo "NOT SEEN: nothing left on vm3: $left"; exit 1; }
 echo "ok  the purge has left nothing on vm3"
 hold 120 "three pods and more are ready on the other two" ready 6
