@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Hosting;
@@ -27,6 +29,14 @@ sealed partial class BlobReplicas(
     /// <summary>Hashing more before a response would make its client time out. The daily scrub covers these.</summary>
     const long MaxVerifiedOnRead = 1L << 30;
 
+    /// <summary>A server that has just joined, restarted or stalled can't copy at the first request.</summary>
+    static readonly TimeSpan[] RetryDelays =
+    [
+        TimeSpan.FromMilliseconds(200),
+        TimeSpan.FromSeconds(1),
+        TimeSpan.FromSeconds(2),
+    ];
+
     readonly ConcurrentDictionary<ContentDigest, Lazy<Task>> _fetching = new();
 
     /// <summary>
@@ -41,16 +51,24 @@ sealed partial class BlobReplicas(
         if (copies >= majority)
             return;
         List<string> failures = [];
+        using CancellationTokenSource retries = new();
         var asked = peers
             .Others()
             .Where(server => server.Votes(store))
-            .Select(server => AskAsync(server, digest, size));
-        await foreach (var done in Task.WhenEach(asked).WithCancellation(token))
+            .Select(server => AskAsync(server, digest, size, retries.Token));
+        try
         {
-            if (await done is { } failure)
-                failures.Add(failure);
-            else if (++copies == majority)
-                return;
+            await foreach (var done in Task.WhenEach(asked).WithCancellation(token))
+            {
+                if (await done is { } failure)
+                    failures.Add(failure);
+                else if (++copies == majority)
+                    return;
+            }
+        }
+        finally
+        {
+            await retries.CancelAsync(); // BlobSync brings the rest up to date
         }
 
         throw RegistryException.Retry(
@@ -112,10 +130,23 @@ sealed partial class BlobReplicas(
         }
 
         _ = RepairAsync(entry);
+        List<string> failures = [];
         foreach (var server in Shuffled())
-            if (await TryRequestAsync(server, HttpMethod.Get, entry.Digest, entry.Size, offset, token) is { } response)
+        {
+            var response = await TryRequestAsync(
+                server,
+                HttpMethod.Get,
+                entry.Digest,
+                entry.Size,
+                offset,
+                failures,
+                token
+            );
+            if (response is not null)
                 return await response.Content.ReadAsStreamAsync(token); // disposing it ends the response
-        throw Lost(entry.Digest);
+        }
+
+        throw Lost(entry.Digest, failures);
     }
 
     /// <exception cref="RegistryException">No server in reach has it.</exception>
@@ -152,7 +183,7 @@ sealed partial class BlobReplicas(
     {
         foreach (var server in servers)
         {
-            using var response = await TryRequestAsync(server, HttpMethod.Head, entry.Digest, entry.Size, 0, token);
+            using var response = await TryRequestAsync(server, HttpMethod.Head, entry.Digest, entry.Size, 0, [], token);
             if (response is not null)
                 return true;
         }
@@ -176,10 +207,13 @@ sealed partial class BlobReplicas(
     {
         var token = lifetime.ApplicationStopping;
         files.RequireRoom(size);
-        List<string> failures = [];
+        // A server that has just joined may not have applied the source's record yet.
+        if (source is not null && peers.Others().All(server => server.Name != source))
+            await store.ReadAsync(token);
+        (List<string> failures, List<string> misses) = ([], []);
         foreach (var server in Shuffled().OrderByDescending(server => server.Name == source))
         {
-            using var response = await TryRequestAsync(server, HttpMethod.Get, digest, size, 0, token);
+            using var response = await TryRequestAsync(server, HttpMethod.Get, digest, size, 0, misses, token);
             if (response is null)
                 continue;
             using var incoming = new IncomingBlob(files);
@@ -201,7 +235,7 @@ sealed partial class BlobReplicas(
         }
 
         throw failures.Count == 0
-            ? Lost(digest)
+            ? Lost(digest, misses)
             : RegistryException.Retry($"copying blob {digest} failed {string.Join("; ", failures)}");
 
         void CheckLength(long length)
@@ -212,12 +246,14 @@ sealed partial class BlobReplicas(
     }
 
     /// <summary>Null if the server is unreachable or lacks the blob.</summary>
+    /// <param name="failures">Gets the reason.</param>
     async Task<HttpResponseMessage?> TryRequestAsync(
         ServerInfo server,
         HttpMethod method,
         ContentDigest digest,
         long size,
         long offset,
+        List<string> failures,
         CancellationToken token
     )
     {
@@ -228,33 +264,56 @@ sealed partial class BlobReplicas(
             var response = await peers.SendAsync(request, RegistryPeers.ResponseTimeout, token);
             if (response.IsSuccessStatusCode)
                 return response;
+            failures.Add($"server {server.Name}: {response.ReasonPhrase}");
             response.Dispose();
-            return null;
         }
-        catch (HttpRequestException)
+        catch (HttpRequestException failure)
         {
-            return null; // the caller fails if no server is left
+            failures.Add($"server {server.Name}: {failure.Message}");
         }
+
+        return null;
     }
 
     /// <returns>Null when the server has the blob, else why not.</returns>
-    async Task<string?> AskAsync(ServerInfo server, ContentDigest digest, long size)
+    async Task<string?> AskAsync(ServerInfo server, ContentDigest digest, long size, CancellationToken retries)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            var (failure, isTransient) = await AskOnceAsync(server, digest, size);
+            if (!isTransient || attempt == RetryDelays.Length)
+                return failure;
+            await Task.Delay(RetryDelays[attempt], retries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (retries.IsCancellationRequested)
+                return failure;
+        }
+    }
+
+    async Task<(string? Failure, bool IsTransient)> AskOnceAsync(ServerInfo server, ContentDigest digest, long size)
     {
         var url = $"{UrlOf(server, digest, size)}&source={Uri.EscapeDataString(peers.Self)}";
         using HttpRequestMessage request = new(HttpMethod.Post, url);
         var timeout = TimeSpan.FromSeconds(30 + (size / MinBytesPerSecond));
+        var started = Stopwatch.GetTimestamp();
         try
         {
             using var response = await peers.SendAsync(request, timeout, lifetime.ApplicationStopping);
             if (response.IsSuccessStatusCode)
-                return null;
+                return (null, false);
             var body = await response.Content.ReadAsStringAsync(lifetime.ApplicationStopping);
             var why = body.StartsWith('{') ? JsonNode.Parse(body)?["errors"]?[0]?["message"] : null;
-            return $"server {server.Name}: {why ?? response.ReasonPhrase}";
+            return (
+                $"server {server.Name}: {why ?? response.ReasonPhrase}",
+                response.StatusCode == HttpStatusCode.ServiceUnavailable
+            );
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
         {
-            return $"server {server.Name}: {failure.Message}";
+            // A request that timed out has used up the push's time.
+            return (
+                $"server {server.Name}: {failure.Message}",
+                failure is HttpRequestException && Stopwatch.GetElapsedTime(started) < timeout
+            );
         }
     }
 
@@ -263,9 +322,10 @@ sealed partial class BlobReplicas(
     static string UrlOf(ServerInfo server, ContentDigest digest, long size) =>
         $"{server.Api}{PathPrefix}{digest}?size={size}";
 
-    static RegistryException Lost(ContentDigest digest) =>
+    static RegistryException Lost(ContentDigest digest, List<string> failures) =>
         RegistryException.Retry(
-            $"no reachable server has blob {digest}; bring the other servers back, or push the image again"
+            $"no reachable server has blob {digest}{(failures.Count > 0 ? $" ({string.Join("; ", failures)})" : "")}; "
+                + "bring the other servers back, or push the image again"
         );
 
     [LoggerMessage(

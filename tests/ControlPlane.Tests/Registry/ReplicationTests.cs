@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Oci;
 using Orchestrator.Testing;
@@ -22,6 +25,27 @@ public sealed class ReplicationTests
         (await client.GetAsync($"web/blobs/{blob.Digest}")).Is(NotFound);
         (await client.SendAsync("PUT", "web/manifests/2", Content.Index(image.Manifest))).Is(ServiceUnavailable);
         (await client.GetAsync("web/manifests/2")).Is(NotFound);
+    }
+
+    [Fact]
+    public async Task A_push_waits_for_a_server_whose_first_copy_fails()
+    {
+        await using var servers = await RegistryServers.StartAsync(2);
+        using TcpListener wrong = new(IPAddress.Loopback, 0);
+        wrong.Start();
+        await AdvertiseAsync(servers[0].Info with { Api = $"https://{wrong.LocalEndpoint}" });
+        var blob = Content.Of("a");
+        var push = servers.Client().PutBlobAsync("web", blob);
+        using (await wrong.AcceptSocketAsync())
+            await AdvertiseAsync(servers[0].Info);
+        (await push).Is(Created);
+        Assert.Equal(blob.Bytes, File.ReadAllBytes(servers[1].PathOf(blob.Digest)));
+
+        await AdvertiseAsync(servers[0].Info with { Api = "https://127.0.0.1:1" });
+        var refused = (await servers.Client().PutBlobAsync("web", Content.Of("b"))).Is(ServiceUnavailable);
+        Assert.Contains("(server s0: Connection refused", refused.Text);
+
+        Task AdvertiseAsync(ServerInfo info) => servers.WriteAsync(info.Put(servers[0].Store.Current)!);
     }
 
     [Fact]
