@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Model.State;
@@ -23,17 +22,16 @@ public sealed class Vocabulary
 
     // A type's words and the types of what is below them. "=Always" is a value, and "kind=Pod" the member of a union whose kind is Pod.
     readonly SortedDictionary<string, SortedDictionary<string, string>> _types;
-    readonly string _root;
 
-    Vocabulary(SortedDictionary<string, SortedDictionary<string, string>> types, string root)
+    Vocabulary(SortedDictionary<string, SortedDictionary<string, string>> types)
     {
-        (_types, _root) = (types, root);
+        _types = types;
         Text = new JsonObject(types.Select(static type => KeyValuePair.Create(type.Key, (JsonNode?)WordsOf(type.Value)))).ToJsonString();
         Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)).AsSpan(..IdBytes));
     }
 
-    /// <summary>That of this program.</summary>
-    public static Vocabulary Own { get; } = OfProgram();
+    /// <summary>That of this program. A test generates it from the model, so that a server starts without building the schemas of kinds that it does not use.</summary>
+    public static Vocabulary Own { get; } = Embedded();
 
     /// <summary>The same for the same words.</summary>
     public string Id { get; }
@@ -45,7 +43,7 @@ public sealed class Vocabulary
     public static Vocabulary Parse(string text)
     {
         var types = JsonNode.Parse(text) as JsonObject ?? throw new JsonException("a vocabulary is an object");
-        return new Vocabulary(new(types.ToDictionary(type => type.Key, type => Words(type.Value)), StringComparer.Ordinal), nameof(Command));
+        return new Vocabulary(new(types.ToDictionary(type => type.Key, type => Words(type.Value)), StringComparer.Ordinal));
 
         static SortedDictionary<string, string> Words(JsonNode? words) =>
             new((words as JsonObject ?? throw new JsonException("a type's words are an object")).ToDictionary(word => word.Key, word => word.Value?.GetValue<string>() ?? Anything), StringComparer.Ordinal);
@@ -57,42 +55,16 @@ public sealed class Vocabulary
     {
         var json = JsonNode.Parse(ModelJson.Encode(command))!; // an object, never null
         Reading reading = new(_types);
-        reading.Take(json, _root, "");
+        reading.Take(json, nameof(Command), "");
         return (reading.Unknown, reading.Unknown.Count == 0 ? command : reading.IsUnsayable ? null : ModelJson.Decode<Command>(Encoding.UTF8.GetBytes(json.ToJsonString())));
     }
 
     static JsonObject WordsOf(SortedDictionary<string, string> words) => new(words.Select(static word => KeyValuePair.Create(word.Key, (JsonNode?)word.Value)));
 
-    static Vocabulary OfProgram()
+    static Vocabulary Embedded()
     {
-        SortedDictionary<string, SortedDictionary<string, string>> types = new(StringComparer.Ordinal);
-        return new Vocabulary(types, Add(typeof(Command), types));
-    }
-
-    static string Add(Type type, SortedDictionary<string, SortedDictionary<string, string>> types)
-    {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        var schema = ModelJson.SchemaOf(type);
-        if (schema.Kind == JsonTypeInfoKind.Enumerable) return Add(schema.ElementType!, types); // a list's schema has an element type
-        var name = schema.Kind == JsonTypeInfoKind.Dictionary ? $"of {Add(schema.ElementType!, types)}" : type.Name; // and so has a map's
-        if (types.ContainsKey(name)) return name;
-        SortedDictionary<string, string> words = new(StringComparer.Ordinal);
-        if (type == typeof(Resource) || type.IsEnum || schema.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary) types[name] = words; // before what is below it, which may hold it again
-        else return Anything;
-        if (type == typeof(Resource)) Kinds.All.Select(kind => (kind.Name, kind.Schema.Type)).Append((Any, typeof(Unstructured))).ToList().ForEach(kind => words[$"kind={kind.Item1}"] = Add(kind.Item2, types));
-        else if (type.IsEnum) Enum.GetNames(type).ToList().ForEach(value => words[$"={value}"] = Anything);
-        else if (schema.PolymorphismOptions is { } union) union.DerivedTypes.ToList().ForEach(member => words[$"{union.TypeDiscriminatorPropertyName}={member.TypeDiscriminator}"] = Member(member.DerivedType, union, types));
-        else if (schema.Kind == JsonTypeInfoKind.Dictionary) words[Any] = Add(schema.ElementType!, types);
-        else schema.Properties.ToList().ForEach(property => words[property.IsExtensionData ? Any : property.Name] = property.IsExtensionData ? Anything : Add(property.PropertyType, types));
-        return name;
-    }
-
-    // The member's own schema does not name the field that tells it from the others.
-    static string Member(Type type, JsonPolymorphismOptions union, SortedDictionary<string, SortedDictionary<string, string>> types)
-    {
-        var name = Add(type, types);
-        types[name][union.TypeDiscriminatorPropertyName] = Anything;
-        return name;
+        using StreamReader text = new(typeof(Vocabulary).Assembly.GetManifestResourceStream("vocabulary.json")!); // the project embeds it
+        return Parse(text.ReadToEnd());
     }
 
     /// <summary>Goes through a command, and takes out what is not among the words.</summary>

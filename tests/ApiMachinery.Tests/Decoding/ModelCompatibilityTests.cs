@@ -15,7 +15,7 @@ public sealed class ModelCompatibilityTests
             from kind in Kinds.All
             let schema = UpstreamSchemas.Find(kind.ApiVersion, kind.Name)
             where schema is not null
-            from mismatch in Mismatches(kind.Schema.Type, schema, kind.Name)
+            from mismatch in Mismatches(kind.Type, schema, kind.Name)
             select mismatch
         );
 
