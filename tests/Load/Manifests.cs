@@ -6,7 +6,7 @@ namespace Orchestrator.Load;
 /// <summary>What the scenarios put into the cluster.</summary>
 static class Manifests
 {
-    public static string Site(string name, int replicas, string image = "hello:1", string? tls = null) => """
+    public static string Site(string name, int replicas, string image = "hello:1", string? tls = null, int graceSeconds = 10) => """
         apiVersion: apps/v1
         kind: Deployment
         metadata: {name: NAME}
@@ -17,7 +17,7 @@ static class Manifests
           template:
             metadata: {labels: {app: NAME}}
             spec:
-              terminationGracePeriodSeconds: 10
+              terminationGracePeriodSeconds: GRACE
               containers:
                 - name: web
                   image: IMAGE
@@ -36,7 +36,7 @@ static class Manifests
         spec:
           tls: [TLS]
           rules: [{host: NAME.example, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: NAME, port: {number: 80}}}}]}}]
-        """.Replace("NAME", name, StringComparison.Ordinal).Replace("IMAGE", image, StringComparison.Ordinal)
+        """.Replace("NAME", name, StringComparison.Ordinal).Replace("IMAGE", image, StringComparison.Ordinal).Replace("GRACE", graceSeconds.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
         .Replace("[TLS]", tls is null ? "[]" : $"[{{hosts: [{name}.example], secretName: {tls}}}]", StringComparison.Ordinal).Replace("REPLICAS", replicas.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
 
     /// <summary>

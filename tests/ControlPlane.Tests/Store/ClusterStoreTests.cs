@@ -237,7 +237,7 @@ public sealed class ClusterStoreTests
     async Task<ClusterStore> OpenAsync(Func<StoreOptions, StoreOptions>? change = null)
     {
         ImmutableArray<StoreMember> members = [new(ScriptedLog.Here, new Uri("http://127.0.0.1:1"))];
-        var options = new StoreOptions("/nowhere", ScriptedLog.Here, members);
+        var options = new StoreOptions("/nowhere", ScriptedLog.Here, members) { OperationTimeout = TimeSpan.FromMinutes(1) };
         return await ClusterStore.OpenAsync(
             change?.Invoke(options) ?? options,
             _ => throw new InvalidOperationException("there is no other server"),

@@ -21,6 +21,9 @@ sealed class Hitless(TimeSpan length) : Scenario
 
     const int DownloadBytes = 1_000_000, Messages = 20, MostOvertimeSeconds = 240;
 
+    /// <summary>A pod is killed after this, with the websockets it still has. On a busy machine one lasts far longer than its two seconds.</summary>
+    const int GraceSeconds = 30;
+
     static readonly TimeSpan BetweenMessages = TimeSpan.FromMilliseconds(100);
 
     readonly List<(RunningProgram Daemon, string Data)> _ingresses = [];
@@ -47,7 +50,7 @@ sealed class Hitless(TimeSpan length) : Scenario
         await Shell.RunAsync("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", $"/CN={Domain}",
             "-addext", $"subjectAltName=DNS:{Domain}", "-keyout", $"{directory}/site.key", "-out", $"{directory}/site.pem");
         await cluster.Cluster.OrchAsync("create", "secret", "tls", Site, "--cert", $"{directory}/site.pem", "--key", $"{directory}/site.key");
-        await cluster.Cluster.ApplyAsync(Manifests.Site(Site, replicas: 6, image: TestImage.Backend.Name, tls: Site));
+        await cluster.Cluster.ApplyAsync(Manifests.Site(Site, replicas: 6, image: TestImage.Backend.Name, tls: Site, graceSeconds: GraceSeconds));
         await cluster.RolledOutAsync(Site);
         foreach (var host in cluster.Cluster.Hosts.Take(2)) await StartIngressAsync(cluster, host, token);
         foreach (var client in _clients)
@@ -55,6 +58,10 @@ sealed class Hitless(TimeSpan length) : Scenario
             foreach (var version in (Version[])[HttpVersion.Version11, HttpVersion.Version20])
                 await Eventually.HoldsAsync(async () => (await TryAsync(() => PageAsync(client, version, token))).Ok, "a page of the site", lan.LogTails);
         }
+
+        // Ingresses and clients compile these paths now, not under the first seconds of load.
+        var first = await Task.WhenAll(_clients.SelectMany(client => new[] { DownloadAsync(client, token), EchoAsync(client, token) }));
+        if (!first.All(outcome => outcome.Ok)) throw new InvalidOperationException($"a warm-up request failed: {string.Join(", ", first.Select(outcome => outcome.Status))}");
     }
 
     public override Task<Outcome> StepAsync(LoadedCluster cluster, long number, CancellationToken token)

@@ -11,8 +11,11 @@ public sealed class Lan : IAsyncDisposable
     /// <summary>Cgroups of tests stand below this one, in every hierarchy.</summary>
     const string CgroupParent = "/orch-test";
 
-    /// <summary>Sixteen cores' worth (kernel documentation, sched-design-CFS).</summary>
-    const string PodShares = "16384";
+    /// <summary>
+    /// About the weight of the tests and their daemons together. That is sixteen threads' (kernel documentation, sched-design-CFS), or one
+    /// where autogroup schedules a whole session as one task: more would let a busy pod starve every daemon and test.
+    /// </summary>
+    static readonly string PodShares = IsAutogrouped() ? "1024" : "16384";
 
     readonly List<LanHost> _hosts = [];
     readonly List<string> _namespaces = [];
@@ -95,6 +98,14 @@ public sealed class Lan : IAsyncDisposable
             System.IO.Directory.CreateDirectory(hierarchy + CgroupRoot);
             foreach (var group in new[] { CgroupParent, CgroupRoot }) File.WriteAllText($"{hierarchy}{group}/cpu.shares", PodShares);
         }
+    }
+
+    // Autogroup applies only in the root CPU cgroup (sched(7)).
+    static bool IsAutogrouped()
+    {
+        const string Enabled = "/proc/sys/kernel/sched_autogroup_enabled";
+        return File.Exists(Enabled) && File.ReadAllText(Enabled).Trim() == "1"
+            && File.ReadLines("/proc/self/cgroup").Any(line => line.Split(':') is [_, var controllers, "/"] && controllers.Split(',').Contains("cpu"));
     }
 
     async Task AddHostAsync(int number)
