@@ -84,12 +84,13 @@ start_lane run_projects NodeAgent.Tests
 start_lane run_projects Ingress.Tests Runtime.Tests Compatibility ApiServer.Tests ApiMachinery.Tests
 nice -n 5 ./build.sh || build_failed
 DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster Kubernetes.Conformance # no recompiling either
+start_lane run_projects Cli.Tests
 if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
 start_lane run_projects Faults
-start_lane run_projects Cli.Tests ControlPlane.Tests
+start_lane run_projects ControlPlane.Tests
 wait "${lanes[@]:1}"
 niceness=19 start_lane run_projects Reconcile.Tests Model.Tests Scheduler.Tests Manifests.Tests Dockerfiles.Tests Compose.Tests
 run_projects Load.Tests # its thresholds allow no other cluster beside it

@@ -107,6 +107,7 @@ public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IC
     }
 
     [Fact]
+    [Trait("Run", "full")] // repeats the first test, with the prefix added later
     public async Task A_cluster_gets_its_prefix_while_it_runs_and_pods_get_addresses_of_it_when_they_are_made_anew()
     {
         await using var cluster = await TestCluster.StartAsync(hosts: 1);

@@ -35,15 +35,16 @@ public sealed class ChaosTests(DefaultCluster reusable)
         await cluster.ApplyAsync(Witnessed(witness));
         List<string> told = [];
         await SettledAsync("the beginning");
-        int[] kinds = [.. Enumerable.Range(0, Kinds).OrderBy(_ => random.Next())]; // each once before any is repeated
-        for (var failures = 0; failures < Cases.Or(Kinds * (Along + 1), 200);)
+        // Each once before any is repeated. A quick run leaves killed daemons and leaders to FailoverTests.
+        int[] kinds = [.. Enumerable.Range(0, Kinds).Skip(Cases.Full ? 0 : 2).OrderBy(_ => random.Next())];
+        for (var failures = 0; failures < Cases.Or(kinds.Length * (Along + 1), 200);)
         {
             int[] containers = [.. cluster.Hosts.SelectMany(each => each.FirstProcesses()).Select(first => first.Process)];
             random.Shuffle(containers);
             var killed = containers.Take(Along).ToList();
             foreach (var container in killed) Signals.Send(container, RunningProgram.Kill);
             failures += killed.Count + 1;
-            var what = $"seed {seed}, failure {failures}: {await FailAsync(told.Count < Kinds ? kinds[told.Count] : random.Next(Kinds), cluster.Hosts[random.Next(cluster.Hosts.Count)])}";
+            var what = $"seed {seed}, failure {failures}: {await FailAsync(told.Count < kinds.Length ? kinds[told.Count] : random.Next(Kinds), cluster.Hosts[random.Next(cluster.Hosts.Count)])}";
             told.Add(what);
             await SettledAsync(what);
             Figures.Note("kills of containers, daemons and hosts", killed.Count + 1);

@@ -81,6 +81,7 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
+    [Trait("Run", "full")] // repeats the partitions of ChaosTests and FailoverTests
     public async Task A_host_that_is_only_cut_off_loses_its_pods_to_the_others_and_ends_its_own_when_it_is_back()
     {
         var cluster = await reusable.ResetAsync();

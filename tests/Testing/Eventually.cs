@@ -8,7 +8,7 @@ public static class Eventually
     /// <summary>Long, because it is reached only when something is broken or the machine is very busy.</summary>
     static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20), LongestRest = TimeSpan.FromMilliseconds(400);
+    static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20), LongestRest = TimeSpan.FromMilliseconds(700);
 
     public static Task HoldsAsync(Func<bool> condition, string what, Func<string>? known = null) =>
         HoldsAsync(() => Task.FromResult(condition()), what, known);
@@ -25,7 +25,7 @@ public static class Eventually
 
     /// <summary>The same for looks that are costly: they get rarer the longer it takes, or they would take a processor from what they wait for.</summary>
     public static Task<T> SparinglyAsync<T>(Func<Task<T?>> value, string what, Func<string> known)
-        where T : class => LookAsync(value, what, known, static (waited, look) => look + waited / 8);
+        where T : class => LookAsync(value, what, known, static (waited, look) => 2 * look + waited / 8);
 
     /// <param name="rest">From the time waited so far and the time that the last poll took. Polls that start a process would otherwise keep a core busy.</param>
     static async Task<T> LookAsync<T>(Func<Task<T?>> value, string what, Func<string>? known, Func<TimeSpan, TimeSpan, TimeSpan> rest)

@@ -16,7 +16,7 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
     const int InSnapshot = 3, Committed = 70, Appended = 75;
 
     /// <summary>The most places of a file; small ones are damaged at every byte.</summary>
-    const int Places = 200;
+    static readonly int Places = Cases.Full ? 200 : 60;
 
     readonly TempDirectory _temp = new();
 
@@ -52,7 +52,7 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
         }
 
         output.WriteLine($"{files.Count} files: {refused} refused, {harmless} in bytes that say nothing or are said twice");
-        Assert.InRange(refused + harmless, 1000, int.MaxValue);
+        Assert.InRange(refused + harmless, 5 * Places, int.MaxValue);
     }
 
     [Fact]

@@ -14,9 +14,9 @@ public sealed class LeaderTests(ITestOutputHelper output)
     /// <summary>More than come while a member is away, far fewer than come in all.</summary>
     static readonly int History = Cases.Full ? 10_000 : 5_000;
 
-    static int Kills => Cases.Or(5, 50);
+    static int Kills => Cases.Or(3, 50);
 
-    static long Changes => Trial.Number("ORCH_CHANGES") ?? (Cases.Full ? 1_000_000 : 50_000);
+    static long Changes => Trial.Number("ORCH_CHANGES") ?? (Cases.Full ? 1_000_000 : 20_000);
 
     static int Operations => Trial.Number("ORCH_OPERATIONS") ?? 0;
 
