@@ -89,10 +89,10 @@ if selected ControlPlane.Tests || selected Faults; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
-start_lane run_projects Faults
+start_lane run_projects Faults Model.Tests Scheduler.Tests Manifests.Tests Dockerfiles.Tests Compose.Tests
 start_lane run_projects ControlPlane.Tests
 wait "${lanes[@]:1}"
-niceness=19 start_lane run_projects Reconcile.Tests Model.Tests Scheduler.Tests Manifests.Tests Dockerfiles.Tests Compose.Tests
+niceness=19 start_lane run_projects Reconcile.Tests
 run_projects Load.Tests # its thresholds allow no other cluster beside it
 wait
 

@@ -30,6 +30,7 @@ public sealed class DaemonOutageTests
     }
 
     [Fact]
+    [Trait("Run", "full")] // repeats the lost daemon of FailoverTests, frozen instead of killed
     public async Task A_host_whose_daemon_stands_still_loses_its_pods_and_the_others_none()
     {
         await using var cluster = await TestCluster.StartAsync(options: ["--node-lease", "12"]);
