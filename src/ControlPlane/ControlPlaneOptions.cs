@@ -42,6 +42,12 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>How much longer than its lease a node keeps its pods while its machine answers.</summary>
     public TimeSpan RestartGrace { get; init; } = UsualRestartGrace;
 
+    /// <summary>Upstream's five minutes.</summary>
+    public static TimeSpan UsualToleration => Reconcile.Nodes.NodeFailurePolicy.Default.DefaultToleration;
+
+    /// <summary>How long a pod without a toleration of its own stays on a silent node.</summary>
+    public TimeSpan DefaultToleration { get; init; } = UsualToleration;
+
     /// <summary>How long a certificate of a server, an agent or a user is good.</summary>
     public TimeSpan CertificateLife { get; init; } = TimeSpan.FromDays(90);
 

@@ -85,6 +85,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             && (ExternalIpReconciler.Concerns(exposed) || exposed.Spec.Type == ServiceType.LoadBalancer)))
             yield return ExternalIps;
         foreach (var work in StorageWork.Concerned(change, state)) yield return work;
+        foreach (var work in Nodes.SilentNodeWork.Concerned(change, state)) yield return work;
         if (Adoption.Concerns(change)) yield return new Work(Controller.Adoption, resource.Namespace, "");
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);

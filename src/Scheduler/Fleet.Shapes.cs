@@ -35,7 +35,7 @@ sealed partial class Fleet
         var profile = ProfileOf(pod);
         var its = _settings.Priorities.ClassOf(spec);
         var priority = its?.Value ?? spec.Priority ?? 0;
-        var mayPreempt = (spec.PreemptionPolicy ?? its?.PreemptionPolicy) != PreemptionPolicy.Never;
+        var mayPreempt = (spec.PreemptionPolicy ?? its?.PreemptionPolicy) != PreemptionPolicy.Never && !_settings.IsSubstitute(pod);
         var volumes = _settings.Volumes?.ReachOf(pod);
 
         _signature.Clear().Add(identity.Number).Add(owner).Add(profile).Add(priority).Add(mayPreempt ? 1 : 0);

@@ -164,6 +164,9 @@ sealed record FleetSettings
     public Func<string, IReadOnlyDictionary<string, string>> LabelsOfNamespace { get; init; } =
         static name => Namespace.LabelsOf(name, null);
 
+    /// <summary>A substitute preempts nothing: its original may be back in a moment.</summary>
+    public Func<Model.Pods.Pod, bool> IsSubstitute { get; init; } = static _ => false;
+
     /// <summary>Where pods reach their volumes; null when they do from every node.</summary>
     public Topology.VolumePlaces? Volumes { get; init; }
 

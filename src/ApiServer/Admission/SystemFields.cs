@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
@@ -26,6 +27,8 @@ static class SystemFields
 
     public static Resource ForCreate(Resource wanted, Origin origin, string uid)
     {
+        if (wanted is StatefulSet && origin == Origin.Kubernetes)
+            wanted = AutomaticFailover.AsOptIn(wanted);
         var metadata = wanted.Metadata;
         var hasBehavior = WorkloadTraits.IsWorkload(wanted) || wanted is Service;
         return wanted with
@@ -43,6 +46,12 @@ static class SystemFields
 
     public static Resource ForUpdate(Draft draft, WriteStep step, Resource wanted, Resource live)
     {
+        wanted = (wanted, live) switch
+        {
+            (StatefulSet, _) when AutomaticFailover.IsOptIn(live) => AutomaticFailover.AsOptIn(wanted),
+            (Node node, Node stored) => UnreachableTaints.Without(node, stored),
+            _ => wanted,
+        };
         var updated = Apply.WithOwn(wanted, live) with
         {
             Metadata = wanted.Metadata with

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -22,8 +24,14 @@ static class DerivedFields
             AddToJob(observed.Spec, At(json, "status"));
         if (resource is PersistentVolumeClaim)
             AddDataSource(At(json, "spec"));
+        foreach (var taint in resource is Node node ? UnreachableTaints.Of(node) : [])
+            (At(json, "spec")["taints"] ??= new JsonArray()).AsArray().Add(JsonSerializer.SerializeToNode(taint, ModelJson.SchemaOf(typeof(Taint))));
         switch (resource)
         {
+            case StatefulSet when At(json, "metadata")["annotations"] is JsonObject annotations:
+                if (annotations.Remove(AutomaticFailover.OptInMarker) && annotations.Count == 0)
+                    At(json, "metadata").Remove("annotations");
+                break;
             case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
                 var labels = At(json, "spec", "template", "metadata", "labels");
                 (labels[Job.UidLabel], labels[Job.OldUidLabel]) = (uid, uid);

@@ -16,7 +16,15 @@ static class PodFindings
         if (pod.Spec.NodeName is not { } name)
             return Unscheduled(diagnoser, pod);
         if (diagnoser.View.Find(new(Node.KindName, "", name)) is Node node && !node.IsReady())
-            return new(pod.Key, $"its node {name} is not ready") { Causes = diagnoser.Causes([node]) };
+            return new(pod.Key, $"its node {name} is not ready")
+            {
+                Details = Lines(
+                    pod.IsBeingDeleted()
+                        ? "the pod is deleted, and may run until the node returns"
+                        : pod.Status.Conditions.Find(PodConditions.Ready)?.Message
+                ),
+                Causes = diagnoser.Causes([node]),
+            };
         if (pod.Metadata.DeletionTimestamp is { } deadline)
             return new(pod.Key, "terminating")
             {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Leading;
@@ -32,8 +33,12 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
 
     TimeSpan Now => clock.GetElapsedTime(0);
 
+    /// <summary>The nodes whose heartbeats were overdue at the last look.</summary>
+    readonly ConcurrentDictionary<string, bool> _overdue = new(StringComparer.Ordinal);
+
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
+        _overdue.Clear();
         var (began, looked) = (Now, Now);
         using var timer = new PeriodicTimer(Period, clock);
         Dictionary<string, Watched> nodes = new(StringComparer.Ordinal);
@@ -68,14 +73,21 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
             await Task.WhenAll(nodes.Values.Select(node => node.Judging));
         }
 
-        void Look(Watched watched) => (watched.Looked, watched.Judging) = (Now, JudgeAsync(watched, Now - began < Settling, writer, token));
+        void Look(Watched watched) => (watched.Looked, watched.Judging) = (Now, JudgeAsync(watched, began, writer, token));
     }
 
-    async Task JudgeAsync(Watched watched, bool settling, LeaderWriter writer, CancellationToken token)
+    async Task JudgeAsync(Watched watched, TimeSpan began, LeaderWriter writer, CancellationToken token)
     {
         try
         {
-            if (await ObserveAsync(watched, settling, token) is { } lease) await ActAsync(watched, lease, writer, token);
+            var asked = Now; // a stall from here on is not witnessed
+            if (await ObserveAsync(watched, asked - began < Settling, token) is { } lease)
+            {
+                var since = watched.Lost < began ? began : watched.Lost ?? asked;
+                if (lease.Expired) lease = lease with { Witnessed = asked > since ? asked - since : TimeSpan.Zero, Overdue = _overdue.Keys.ToHashSet() };
+                await ActAsync(watched, lease, writer, token);
+            }
+
             watched.HasFailed = false;
         }
         catch (StoreUnavailableException)
@@ -96,7 +108,10 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         var lease = await sessions.ObserveAsync(watched.Name, token);
         var now = Now;
         watched.Sign = LastSign.After(settling ? null : watched.Sign, lease, asked, now);
-        var suspect = lease?.Expired == true || lease?.Silent >= Suspicious || (watched.IsServer && lease is not { Epoch: > 0 });
+        var isOverdue = lease?.Expired == true || lease?.Silent >= Suspicious;
+        if (isOverdue) _overdue[watched.Name] = true;
+        else _overdue.TryRemove(watched.Name, out _);
+        var suspect = isOverdue || (watched.IsServer && lease is not { Epoch: > 0 });
         watched.Machine = suspect ? KnockAt(watched, token) : null;
         if (lease is null || (settling && lease.Expired)) return null;
         watched.Due = asked + Suspicious - lease.Silent;
@@ -127,7 +142,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
             return;
         }
 
-        var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow());
+        var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow(), new NodeFailurePolicy(options.DefaultToleration));
         if (plan.IsEmpty) return;
         if (await writer.WriteAsync(plan.Operations, Reconcile.Events.ChangeEvents.NodeMonitorAuthor, token) is Applied) Judged(plan.Because);
     }

@@ -2,7 +2,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
-using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.ControlPlane.Scheduling;
@@ -22,6 +21,8 @@ public sealed partial class Foresight
 
     /// <summary>Each Deployment's own time, which only the steps of its canary move.</summary>
     readonly Dictionary<Work, DateTimeOffset> _deploymentClocks = [];
+
+    DateTimeOffset _nodesJudgedAt;
 
     /// <summary>Whether a node is lost, so that nothing starts or stops on it.</summary>
     public static bool IsLost(Node node) => NodeHealth.IsSilent(node) && !node.Serves();
@@ -110,17 +111,15 @@ public sealed partial class Foresight
 
     IEnumerable<DateTimeOffset> TolerationEnds() =>
         from node in State.All<Node>(Node.KindName).Where(IsLost)
-        let since = node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime
-        where since is not null
         from pod in State.PodsOn(node.Name)
-        where !pod.IsTerminal() && !pod.IsBeingDeleted()
-        where !Fencing.WaitsForOperator(node, pod)
-        let end = Tolerance.EndOf(pod, NodeConditions.Unreachable, since.Value)
-        where end is not null
+        where !pod.IsTerminal()
+        let end = NodeFailurePolicy.Default.EvictionOf(State, node, pod).At
+        where end > _nodesJudgedAt
         select end.Value;
 
     void LostNodes()
     {
+        _nodesJudgedAt = _now;
         foreach (var node in State.All<Node>(Node.KindName).Where(IsLost).ToList())
             CarryOut(
                 NodeHealth.Judge(

@@ -44,6 +44,8 @@ static class PodOutcomes
         {
             var owner = pod.Metadata.Controller()?.Kind;
             var isStranded = pod.IsBeingDeleted() ? owner == StatefulSet.KindName : owner != DaemonSet.KindName;
+            if (Reconcile.Nodes.NodeFailurePolicy.NeedsSubstitute(foresight.State, pod))
+                return null; // its substitute is in the plan
             return isStranded ? $"its node {name} is lost, and it is not replaced elsewhere" : null;
         }
 

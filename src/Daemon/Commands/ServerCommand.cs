@@ -22,8 +22,9 @@ static class ServerCommand
         var ingress = new Option<bool>("--ingress") { Description = "also run an ingress on this machine" };
         var learner = new Option<bool>("--learner") { Description = "join as a learner, which replicates but does not vote until `orch cluster promote`" };
         var life = new Option<double>("--certificate-hours") { Description = "the lifetime in hours of the certificates that this server signs", DefaultValueFactory = _ => MaxCertificateHours };
-        var lease = new Option<double>("--node-lease") { Description = "seconds without a heartbeat after which a node is considered lost; the same on all servers", DefaultValueFactory = _ => 3 };
-        var grace = new Option<double>("--restart-grace") { Description = "additional seconds for which a node keeps its pods while its machine is reachable, as during a restart of orchd; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
+        var lease = new Option<double>("--node-lease") { Description = "seconds without a heartbeat after which a node is not ready and traffic leaves its pods; the same on all servers", DefaultValueFactory = _ => 3 };
+        var grace = new Option<double>("--restart-grace") { Description = "additional seconds for which a node's pods keep their traffic while its machine is reachable, as during a restart of orchd; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
+        var toleration = new Option<int>("--default-toleration") { Description = "seconds after which pods are evicted from a silent node, unless they set tolerationSeconds or can run nowhere else; the same on all servers", DefaultValueFactory = _ => (int)ControlPlaneOptions.UsualToleration.TotalSeconds };
         var election = new Option<int>("--election-timeout") { Description = "the Raft election timeout in milliseconds; raise it for slow disks or high latency; the same on all servers", DefaultValueFactory = _ => MinElectionMilliseconds };
         var addresses = new AddressOptions();
         // By the words that Calico has for it, "vxlanMode".
@@ -32,7 +33,7 @@ static class ServerCommand
         var sans = TlsSanOption.Create();
         var command = new Command("server",
             "Run a control plane server. The first creates a cluster; others join it.\n"
-            + "Example: orchd server --name s1 --advertise 10.0.0.1 --agent --ingress") { agent, ingress, learner, life, lease, grace, election, vxlan, sans };
+            + "Example: orchd server --name s1 --advertise 10.0.0.1 --agent --ingress") { agent, ingress, learner, life, lease, grace, toleration, election, vxlan, sans };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var quota = RegistryQuotaOption.Create();
@@ -52,9 +53,11 @@ static class ServerCommand
             if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds)) throw new StartException($"--node-lease {seconds}: must be {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents send a heartbeat every second");
             var longer = parsed.GetValue(grace);
             if (longer is not (>= 0 and <= MaxLeaseSeconds)) throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
+            var tolerated = parsed.GetValue(toleration);
+            if (tolerated < 0) throw new StartException($"--default-toleration {tolerated}: must be 0 or more seconds");
             var milliseconds = parsed.GetValue(election);
             if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds)) throw new StartException($"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds");
-            settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer) };
+            settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer), DefaultToleration = TimeSpan.FromSeconds(tolerated) };
             settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours), TlsSans = parsed.GetValue(sans) ?? [] };
             settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
             if (parsed.GetValue(ingress)) settings = shared.WithIngress(parsed, settings);

@@ -102,6 +102,7 @@ static partial class OrchdHost
                 Version = Version.Text,
                 NodeLease = settings.NodeLease,
                 RestartGrace = settings.RestartGrace,
+                DefaultToleration = settings.DefaultToleration,
                 ClusterCidr = settings.ClusterCidr,
                 Ipv6Prefix = settings.Ipv6Prefix,
                 TunnelsAll = settings.TunnelsAll,

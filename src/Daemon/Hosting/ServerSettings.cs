@@ -129,6 +129,9 @@ sealed record ServerSettings
     /// <inheritdoc cref="ControlPlaneOptions.RestartGrace"/>
     public TimeSpan RestartGrace { get; init; } = ControlPlaneOptions.UsualRestartGrace;
 
+    /// <inheritdoc cref="ControlPlaneOptions.DefaultToleration"/>
+    public TimeSpan DefaultToleration { get; init; } = ControlPlaneOptions.UsualToleration;
+
     /// <summary>The range of all pods' addresses.</summary>
     public IPNetwork ClusterCidr { get; init; } = ControlPlaneOptions.UsualClusterCidr;
 

@@ -23,6 +23,7 @@ static class ObjectValidation
         if (asUpstream) KubernetesMetadata.Check(findings, resource);
         Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);
+        FailoverValidation.Check(findings, resource);
         if (SourceForm.IsIn(resource)) return findings; // its CRD has the rules, and the record only what is implemented
         switch (resource)
         {

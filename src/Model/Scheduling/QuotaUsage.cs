@@ -116,14 +116,18 @@ public static class QuotaUsage
             _ => true,
         };
 
-    // A pod on a lost node, or one that leaves once it is replaced, must make room for its replacement.
+    // A pod on a silent node, or one that leaves once it is replaced, must make room for its replacement.
     static bool IsActive(ClusterState state, Pod pod) =>
         !pod.IsTerminal()
         && (
             pod.IsBeingDeleted()
                 ? state.Find<Node>(Node.KindName, "", pod.Spec.NodeName ?? "")?.IsReady() == true
-                : !(Eviction.IsAsked(pod) && ReplicaOwner.IsReplica(pod))
+                : !(ReplicaOwner.IsReplica(pod) && (Eviction.IsAsked(pod) || IsOnSilentNode(state, pod)))
         );
+
+    static bool IsOnSilentNode(ClusterState state, Pod pod) =>
+        pod.Status.Conditions.IsTrue(PodConditions.PodScheduled) // naming a silent node must not evade the quota
+        && state.Find<Node>(Node.KindName, "", pod.Spec.NodeName ?? "")?.IsReady() == false;
 
     static Quantity OfPod(PodSpec spec, string name)
     {

@@ -55,6 +55,16 @@ public static class WorkloadTraits
             traits.Add(new("Rolls back automatically", rollsBack, Reason(RolloutAnnotations.AutoRollback)));
         }
 
+        if (workload is StatefulSet set)
+        {
+            var reason =
+                set.Spec.Template.Metadata.Annotations.TryGetValue(AutomaticFailover.Annotation, out var chosen)
+                    ? $"annotation {AutomaticFailover.Annotation}={chosen}"
+                : set.FollowsKubernetes() && !AutomaticFailover.IsOptIn(set) ? "created before 0.3"
+                : origin;
+            traits.Add(new("Fences pods that can move", AutomaticFailover.IsOn(set, set.Spec.Template), reason));
+        }
+
         traits.Add(new("Privilege escalation by default", AllowsPrivilegeEscalation(workload), origin));
         return traits;
 

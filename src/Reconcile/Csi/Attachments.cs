@@ -32,8 +32,7 @@ public static class Attachments
                 users.Exists(pod => pod.Spec.NodeName == each.Node)
                     ? InState(each, VolumeAttachment.Wanted)
                     : Release(state, each, now, nodeLease)
-            )
-            .Concat(users.Select(pod => ForgetIfOff(state, pod)));
+            );
         return PlanBatch.Combine(
             volume is null ? plans : plans.Concat(Attach(state, volume, users, present, ids)),
             now
@@ -100,11 +99,6 @@ public static class Attachments
         var fenced = lost + nodeLease + RemovedNodePods.Fence;
         return fenced <= now ? Detach("is lost and fenced") : asking with { NextCheck = fenced };
     }
-
-    static Plan ForgetIfOff(ClusterState state, Pod pod) =>
-        pod.IsBeingDeleted() && state.Find<Node>(Node.KindName, "", $"{pod.Spec.NodeName}") is { } node && IsOff(node)
-            ? new([new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0)], $"{pod.Key}: its node is out of service")
-            : Plan.Nothing;
 
     static bool IsOff(Node node) =>
         LostSince(node) is not null && node.Spec.Taints.Any(each => each.Key == OutOfService);

@@ -1,11 +1,11 @@
 using System.Globalization;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.Reconcile.Deployments;
 
@@ -84,9 +84,9 @@ public static class DeploymentReconciler
     // No rollout begins or progresses in a deleted Deployment, so only its numbers change.
     static Plan Counted(Deployment deployment, DeploymentStatus status) => ModelJson.Same(status, deployment.Status) ? Plan.Nothing : new Plan([new UpdateStatus(deployment with { Status = status })]);
 
-    /// <summary>Whether a pod of the set may still run, also one that was asked to go. Those of a lost node are not waited for.</summary>
+    /// <summary>Whether a pod of the set may still run, also one that was asked to go. Those evicted from a lost node are not waited for.</summary>
     static bool Runs(ClusterState state, ReplicaSet set) => state.ControlledBy<Pod>(Pod.KindName, set)
-        .Any(pod => !pod.IsTerminal() && pod.Spec.NodeName is { } node && state.Find<Node>(Node.KindName, "", node)?.IsReady() == true);
+        .Any(pod => NodeFailurePolicy.BlocksRecreate(state, pod));
 
     // Older servers find the wanted ReplicaSet by this label; its selector and its pods keep the original hash.
     static IReadOnlyDictionary<string, string> Labels(ReplicaSet set, string? hashForOlderServers) =>

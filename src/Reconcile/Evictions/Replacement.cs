@@ -18,6 +18,6 @@ static class Replacement
     public static bool FindsNoNode(ClusterState state, Resource set) => state.ControlledBy<Pod>(Pod.KindName, set)
         .Any(pod => pod.Status.NominatedNodeName is null && pod.Status.Conditions.Find(PodConditions.PodScheduled) is { Status: ConditionStatus.False, Reason: "Unschedulable" });
 
-    static bool IsRecreated(ClusterState state, Resource set) => set.Metadata.Controller() is { Kind: Deployment.KindName } owner
+    public static bool IsRecreated(ClusterState state, Resource set) => set.Metadata.Controller() is { Kind: Deployment.KindName } owner
         && state.Find<Deployment>(Deployment.KindName, set.Namespace, owner.Name)?.Spec.Strategy.Type == DeploymentStrategyType.Recreate;
 }

@@ -41,6 +41,24 @@ public static class Fencing
         && pod.Spec.Tolerations.FirstOrDefault(each => each.Tolerates(NodeConditions.Unreachable))
             is not { TolerationSeconds: null };
 
+    /// <summary>
+    /// Without automatic failover a pod tolerates an unreachable node for ever, which exempts it from the fence on 0.2
+    /// agents and servers too. The first matching toleration counts.
+    /// </summary>
+    internal static IReadOnlyList<Toleration> TolerationsOf(StatefulSet set, PodTemplate template) =>
+        AutomaticFailover.IsOn(set, template)
+            ? template.Spec.Tolerations
+            :
+            [
+                new()
+                {
+                    Key = NodeConditions.Unreachable.Key,
+                    Operator = TolerationOperator.Exists,
+                    Effect = TaintEffect.NoExecute,
+                },
+                .. template.Spec.Tolerations,
+            ];
+
     /// <summary>The strongest promise that stays true while this pod runs without a fence.</summary>
     public static FencePromise WithoutFence(Pod pod) =>
         IsPinned(pod) ? FencePromise.All

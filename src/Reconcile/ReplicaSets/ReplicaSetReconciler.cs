@@ -4,6 +4,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Csi;
 using Orchestrator.Reconcile.Evictions;
 
 namespace Orchestrator.Reconcile.ReplicaSets;
@@ -38,8 +39,10 @@ public static class ReplicaSetReconciler
 
         // Pods that are asked to leave are replaced before they go, by Evictions.
         var staying = living.Where(pod => !Eviction.IsAsked(pod) || !Replacement.ComesFirst(state, set, pod)).ToList();
+        var substitutes = new Substitutes(state, staying, set.Spec.MinReadySeconds, now);
+        staying = substitutes.Originals;
         var missing = Math.Min(BatchSize, wanted - staying.Count);
-        var refusal = missing > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, owner.Namespace)) : null;
+        var refusal = missing > 0 || substitutes.Uncovered.Count > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, owner.Namespace)) : null;
         for (var i = 0; i < missing && refusal is null; i++)
             operations.Add(new Create(NewPods.Of(state, set.Spec.Template, owner, NewName(), ids)));
         if (missing > 0) because.Add($"{staying.Count} of {wanted} pods: {(refusal is null ? $"creates {missing}" : refusal)}");
@@ -50,6 +53,20 @@ public static class ReplicaSetReconciler
             foreach (var pod in LeastUsefulFirst(staying).Take(Math.Min(BatchSize, surplus))) operations.Add(new Delete(pod.Key, pod.Metadata.Uid));
             because.Add($"{staying.Count} of {wanted} pods: deletes {surplus}");
         }
+        else
+        {
+            foreach (var original in substitutes.Uncovered.Take(refusal is null ? BatchSize - missing : 0))
+            {
+                operations.Add(new Create(NewPods.Of(state, set.Spec.Template, owner, NewName(), ids).Annotated((Substitution.Annotation, original.Name))));
+                because.Add($"creates a substitute for {original.Name} on silent node {original.Spec.NodeName}");
+            }
+
+            foreach (var pod in substitutes.Surplus.Take(BatchSize))
+            {
+                operations.Add(new Delete(pod.Key, pod.Metadata.Uid));
+                because.Add($"{pod.Name} is surplus after a node's return");
+            }
+        }
 
         foreach (var pod in pods.Where(pod => pod.IsTerminal() && !pod.IsBeingDeleted()))
         {
@@ -57,7 +74,9 @@ public static class ReplicaSetReconciler
             because.Add($"{pod.Name} has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
         }
 
+        living.RemoveAll(pod => substitutes.Uncounted.Contains(pod.Name));
         var status = Observed(set, living, now, out var nextCheck) with { Conditions = Conditions(set, refusal, now) };
+        nextCheck = new[] { nextCheck, substitutes.NextCheck }.Min();
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set.WithStatus(status)));
         return operations.Count == 0 && nextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), nextCheck);
 

@@ -117,17 +117,22 @@ public static class EndpointSliceReconciler
     // Pods in the order of their creation: a new one goes to the end, so that those before stay where they are until one of them goes.
     static List<EndpointGroup> Wanted(ClusterState state, Service service, IpFamily family)
     {
-        var parts = state.In<Pod>(Pod.KindName, service.Namespace)
+        var chosen = state.In<Pod>(Pod.KindName, service.Namespace)
             .Where(pod => !pod.IsTerminal() && service.Chooses(pod) && pod.Status.AddressOf(family) is { } address && EndpointAddresses.Parse(address) is not null) // a client may write any status
             .Select(pod => (Pod: pod, Ports: PortsOf(service, pod)))
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
+            .ToList();
+        var hasNoneReady = !chosen.Exists(each => each.Pod.IsReady() && !each.Pod.IsBeingDeleted());
+        var parts = chosen
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
             .GroupBy(each => string.Join(',', each.Ports.Select(port => $"{port.Name}={port.Port}/{port.Protocol}")))
             .OrderBy(group => group.Key, StringComparer.Ordinal)
             .Select(group => new EndpointGroup(group.First().Ports,
-                [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod)))]))
+                [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod, IsServing(each.Pod))))]))
             .ToList();
         return parts.Count > 0 ? parts : [new EndpointGroup([], [])];
+
+        bool IsServing(Pod pod) => pod.IsReady() || (hasNoneReady && Nodes.EvictionBrake.PresumesReady(state, pod));
     }
 
     static EndpointSlice Slice(
@@ -167,7 +172,7 @@ public static class EndpointSliceReconciler
         return ports;
     }
 
-    static Endpoint Listed(Service service, IpFamily family, Pod pod)
+    static Endpoint Listed(Service service, IpFamily family, Pod pod, bool isServing)
     {
         var leaves = pod.IsBeingDeleted();
         return new Endpoint
@@ -175,8 +180,8 @@ public static class EndpointSliceReconciler
             Addresses = [pod.Status.AddressOf(family)!], // asked for above
             Conditions = new EndpointConditions
             {
-                Ready = service.Spec.PublishNotReadyAddresses || (!leaves && pod.IsReady()),
-                Serving = pod.IsReady(),
+                Ready = service.Spec.PublishNotReadyAddresses || (!leaves && isServing),
+                Serving = isServing,
                 Terminating = leaves,
             },
             Hostname = pod.Spec.Subdomain == service.Name ? pod.Spec.Hostname : null,

@@ -182,7 +182,7 @@ public static class StatefulSetReconciler
             var others = template.Spec.Volumes.Where(volume => own.TrueForAll(each => each.Name != volume.Name));
             // Not in the revision's template: the name that a pod has below its service is no reason to make it anew.
             var below = string.IsNullOrEmpty(set.Spec.ServiceName) ? template.Spec.Subdomain : set.Spec.ServiceName;
-            return NewPods.Of(state, template with { Spec = template.Spec with { Hostname = name, Subdomain = below, Volumes = [.. others, .. own] } }, set, name, ids);
+            return NewPods.Of(state, template with { Spec = template.Spec with { Hostname = name, Subdomain = below, Tolerations = Nodes.Fencing.TolerationsOf(set, template), Volumes = [.. others, .. own] } }, set, name, ids);
         }
 
         void Remove(Pod pod, string why)

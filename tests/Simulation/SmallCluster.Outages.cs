@@ -1,0 +1,63 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+
+namespace Orchestrator.Simulation;
+
+/// <summary>For tests that play the node monitor and the agents themselves.</summary>
+sealed partial class SmallCluster
+{
+    /// <summary>A copy of this settled cluster, which goes on by another seed.</summary>
+    public SmallCluster Fork(int otherSeed) =>
+        new(otherSeed)
+        {
+            State = State,
+            Now = Now,
+            FenceSeconds = FenceSeconds,
+            PreemptsAndExplains = PreemptsAndExplains,
+            _requests = _requests,
+        };
+
+    public Node NodeNamed(string name) => State.Find<Node>(Node.KindName, "", name)!;
+
+    /// <summary>They have every feature, so no reconciler needs waking.</summary>
+    public void AddServers(params IEnumerable<string> names)
+    {
+        var data = $$"""{"{{ServerFeatures.Field}}":["{{string.Join("\",\"", ServerFeatures.Own)}}"]}""";
+        foreach (var name in names)
+            State = State.With(
+                new Model.Meta.Record
+                {
+                    Metadata = new() { Name = ServerFeatures.RecordPrefix + name },
+                    Data = data,
+                }
+            );
+    }
+
+    /// <param name="monitor">Null while there is no leader.</param>
+    public void Step(Action? monitor, Action agents, int seconds)
+    {
+        foreach (var act in InSomeOrder<Action>(monitor is null ? [agents] : [Controllers, monitor, Schedule, agents]))
+            act();
+        Now = Now.AddSeconds(seconds);
+    }
+
+    public Pod ReportStarted(Pod pod)
+    {
+        var started = pod with
+        {
+            Status = Seen(
+                pod,
+                new()
+                {
+                    Name = pod.Spec.Containers[0].Name,
+                    State = Started(),
+                    Ready = true,
+                }
+            ),
+        };
+        Assert.IsType<Applied>(Write(new UpdateStatus(started)));
+        return started;
+    }
+}
