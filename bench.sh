@@ -11,7 +11,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             the attacks on orun that win only at the right moment, 10,000 tries of each (root; ORUN_RACES=10000)
   store     three members beside three of Debian's etcd: writes, linearizable reads, watches, memory   (root; ROUNDS=3)
   failover-store  leader killed, hung, cut off: until the next acknowledged write   (root; ROUNDS=50)
-  failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7)
+  failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7; CUT_ONLY=1 for the first alone)
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
   ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)

@@ -54,7 +54,7 @@ static class Herd
             new Result("a read ten seconds after it, p99", reads.Order().ElementAt(Reads * 99 / 100), "ms", null, 1_000),
             new Result("new leaders", said.Count(line => line.Contains(" is the leader from ", StringComparison.Ordinal)), "leaders", null, 1),
             new Result("living nodes that were not ready for a while", Judged("AgentSilent"), "nodes"),
-            new Result("living nodes taken for lost", Judged("NodeLost"), "nodes", null, 0),
+            new Result("living nodes taken for lost", Judged("NodeLost") + Judged("EvictionPaused"), "nodes", null, 0),
             new Result("sessions opened", said.Count(line => line.Contains(" has opened session ", StringComparison.Ordinal)), "sessions"),
         ];
 

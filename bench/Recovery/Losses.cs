@@ -70,7 +70,7 @@ static class Losses
         var took = new Loss(clock.Elapsed.TotalSeconds, (await replaced).TotalSeconds);
         await candidate.Lan.ConnectAsync(lost, connected: true);
         await candidate.ReadyAsync();
-        await candidate.UntilAsync(() => Candidate.Running(Service, candidate.Lan.Hosts) == Replicas); // what was cut off has stopped what is no longer its own
+        await candidate.UntilAsync(() => Candidate.Running(Service, candidate.Lan.Hosts) == Replicas); // the surplus has stopped: our substitutes, or Swarm's originals
         return took;
     }
 

@@ -18,6 +18,12 @@ List<Result> results = [];
 await using var swarm = await Swarm.StartAsync();
 Candidate[] candidates = [ours, swarm];
 results.AddRange(await Losses.MeasureAsync(candidates, count));
+if (Environment.GetEnvironmentVariable("CUT_ONLY") == "1")
+{
+    Result.Write(results, file);
+    return 0;
+}
+
 results.AddRange(await Growth.MeasureAsync(candidates, count));
 results.AddRange(await Reattachment.MeasureAsync(ours, count));
 results.AddRange(await FirstAnswer.MeasureAsync(ours, count));

@@ -30,6 +30,24 @@ static class FailoverChecks
     public static IEnumerable<(string, int)> Lives(IEnumerable<PodView> pods) =>
         pods.Select(pod => (pod.Uid, pod.Restarts)).Order();
 
+    /// <summary>Waits until the pods that ran meanwhile, and not before, have no process left.</summary>
+    public static Task SubstitutesEndAsync(
+        TestCluster cluster,
+        IEnumerable<PodView> before,
+        IEnumerable<PodView> meanwhile
+    )
+    {
+        var substitutes = meanwhile.Select(pod => pod.Uid).Except(before.Select(pod => pod.Uid)).ToList();
+        Assert.NotEmpty(substitutes);
+        return cluster.HoldsAsync(
+            () =>
+                Task.FromResult(
+                    substitutes.TrueForAll(uid => cluster.Hosts.All(host => host.Containers(uid).Count == 0))
+                ),
+            "the end of the substitutes"
+        );
+    }
+
     /// <summary>Waits until three pods are ready on other hosts than this one.</summary>
     public static Task<List<PodView>> ElsewhereAsync(TestCluster cluster, string app, LanHost lost) =>
         cluster.GetAsync(

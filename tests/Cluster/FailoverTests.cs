@@ -52,7 +52,7 @@ public sealed class FailoverTests(DefaultCluster reusable)
     }
 
     [Fact]
-    public async Task A_host_that_answers_loses_its_pods_when_its_orchd_does_not_come_back_and_can_be_drained()
+    public async Task A_host_that_answers_gets_substitutes_when_its_orchd_does_not_come_back_and_can_be_drained()
     {
         var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("left", replicas: 3));

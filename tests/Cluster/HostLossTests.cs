@@ -39,18 +39,14 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
         cluster.Start(dead);
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the node's return");
         var settled = await PodView.ReadyAsync(cluster, "moving", 3);
-        Assert.Equal(after.Select(pod => pod.Uid).Order(), settled.Select(pod => pod.Uid).Order());
-        var lost = before.Single(pod => pod.Node == dead.Name);
-        await cluster.HoldsAsync(
-            () => Task.FromResult(dead.Containers(lost.Uid).Count == 0),
-            "the end of the old pod on the returned host"
-        );
+        Assert.Equal(before.Select(pod => pod.Uid).Order(), settled.Select(pod => pod.Uid).Order());
+        await SubstitutesEndAsync(cluster, before, after);
         await PodView.ReadyAsync(cluster, "everywhere", 3);
     }
 
     [Fact]
     [Trait("Run", "full")] // repeats the loss of a host
-    public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_leave_one_too_many()
+    public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_get_more_than_one_substitute_each()
     {
         var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("flapping", replicas: 3));
@@ -76,13 +72,13 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
             () => Task.FromResult(cluster.Hosts.Sum(each => each.FirstProcesses().Count) == 3),
             "no container but theirs"
         );
-        Assert.Superset(pods.Except(its).Select(pod => pod.Uid).ToHashSet(), after.Select(pod => pod.Uid).ToHashSet());
-        await AssertAlwaysAsync(cluster, "flapping", first, least: 3 - its.Count, most: 3);
+        Assert.Equal(pods.Select(pod => pod.Uid).ToHashSet(), after.Select(pod => pod.Uid).ToHashSet());
+        await AssertAlwaysAsync(cluster, "flapping", first, least: 3 - its.Count, most: 3 + its.Count);
     }
 
     [Fact]
     [Trait("Run", "full")] // repeats the partitions of ChaosTests and FailoverTests
-    public async Task A_host_that_is_only_cut_off_loses_its_pods_to_the_others_and_ends_its_own_when_it_is_back()
+    public async Task A_host_that_is_only_cut_off_keeps_its_pods_and_their_substitutes_go_without_a_failed_request()
     {
         var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("parted", replicas: 3));
@@ -93,16 +89,27 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
         var its = before.Single(pod => pod.Node == alone.Name);
 
         await cluster.Lan.ConnectAsync(alone, connected: false);
-        await ElsewhereAsync(cluster, "parted", alone);
-        Assert.NotEmpty(alone.Containers(its.Uid)); // nobody can tell it yet
+        var meanwhile = await ElsewhereAsync(cluster, "parted", alone);
+        Assert.NotEmpty(alone.Containers(its.Uid));
+        await cluster.HoldsAsync(
+            async () =>
+                (await cluster.TryOrchAsync("why", $"pod/{its.Name}")).Output.Contains(
+                    "unless it returns, the pod is evicted at",
+                    StringComparison.Ordinal
+                ),
+            "orch why to name the time of the eviction"
+        );
+        await cluster.HoldsAsync(
+            async () => await cluster.StatusOfPageAsync(cluster.Hosts[0], "parted.example") == "200",
+            "the page"
+        );
 
         await cluster.Lan.ConnectAsync(alone, connected: true);
-        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the node's return");
-        await cluster.HoldsAsync(
-            () => Task.FromResult(alone.Containers(its.Uid).Count == 0),
-            "the end of the pod that was replaced"
-        );
-        await PodView.ReadyAsync(cluster, "parted", 3);
+        var ending = SubstitutesEndAsync(cluster, before, meanwhile);
+        while (await Task.WhenAny(ending, Task.Delay(50)) != ending)
+            Assert.Equal("200", await cluster.StatusOfPageAsync(cluster.Hosts[0], "parted.example"));
+        await ending;
+        Assert.Equal(Lives(before), Lives(await PodView.ReadyAsync(cluster, "parted", 3)));
         Assert.Equal(Lives(daemons), Lives(await PodView.ReadyAsync(cluster, "stays", 3))); // a DaemonSet's is nobody else's to replace
         await cluster.HoldsAsync(
             async () => await cluster.StatusOfPageAsync(alone, "parted.example") == "200",

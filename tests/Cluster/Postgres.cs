@@ -20,20 +20,34 @@ sealed partial class Postgres(LanHost host, PodView pod)
     {
         await cluster.OrchAsync("image", "import", await TestImage.Postgres.ArchiveAsync());
         await cluster.OrchAsync("apply", "-f", RepoRoot.Below("manifests", "postgres.yaml"));
-        var pod = Assert.Single(await PodView.ReadyAsync(cluster, "postgres", 1));
+        return await InitializeAsync(cluster, "postgres", scale: scale);
+    }
+
+    /// <summary>Waits for the database of an app, and creates pgbench's tables in it.</summary>
+    public static async Task<Postgres> InitializeAsync(
+        TestCluster cluster,
+        string app,
+        string @namespace = "default",
+        int scale = 1
+    )
+    {
+        var pod = Assert.Single(await PodView.ReadyAsync(cluster, app, 1, @namespace));
         var database = new Postgres(cluster.Hosts.Single(host => host.Name == pod.Node), pod);
+        await cluster.HoldsAsync(database.AcceptsConnectionsAsync, $"{app} to accept connections");
         (await database.RunAsync("pgbench", "--initialize", "--quiet", $"--scale={scale}")).Succeeded();
         return database;
     }
 
-    /// <summary>Commits transactions over one connection for this long. Fails if the connection breaks.</summary>
-    public async Task LoadAsync(int seconds) => (await TryLoadAsync(seconds)).Succeeded();
+    /// <summary>Commits transactions for this long, over one connection or one each. Fails if a connection breaks.</summary>
+    public async Task LoadAsync(int seconds, bool reconnects = false) =>
+        (await TryLoadAsync(seconds, reconnects)).Succeeded();
 
-    public async Task<ShellResult> TryLoadAsync(int seconds)
+    public async Task<ShellResult> TryLoadAsync(int seconds, bool reconnects = false)
     {
-        var run = await RunAsync("pgbench", "--no-vacuum", "--rate=20", $"--time={seconds}");
+        string[] pace = reconnects ? ["--connect", "--rate=2"] : ["--rate=20"];
+        var run = await RunAsync("pgbench", ["--no-vacuum", .. pace, $"--time={seconds}"]);
         if (Processed().Match(run.Output) is { Success: true } count)
-            _committed += long.Parse(count.Groups[1].Value, CultureInfo.InvariantCulture);
+            Interlocked.Add(ref _committed, long.Parse(count.Groups[1].Value, CultureInfo.InvariantCulture));
         return run;
     }
 

@@ -17,6 +17,7 @@ public sealed class StartTests : IAsyncLifetime
     [Theory]
     [InlineData("--certificate-hours 2161", "at most 2160 (90 days)")]
     [InlineData("--election-timeout 1", "--election-timeout 1: 200 to 4000 milliseconds")]
+    [InlineData("--default-toleration -1", "--default-toleration -1: must be 0 or more seconds")]
     [InlineData("--restart-grace 4000", "--restart-grace 4000: 0 to 3600 seconds")]
     [InlineData("--node-lease 1", "--node-lease 1: must be 2 to 3600 seconds")]
     [InlineData("--label zone", "invalid --label zone; use name=value")]

@@ -15,7 +15,7 @@ public sealed class LoadedCluster : IAsyncDisposable
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    static readonly string[] Odd = [" WRN ", " ERR ", " leads ", "NodeLost", "AgentSilent"];
+    static readonly string[] Odd = [" WRN ", " ERR ", " leads ", "NodeLost", "EvictionPaused", "AgentSilent"];
 
     readonly List<GrpcChannel> _channels = [];
     readonly HttpClient _web;

@@ -23,16 +23,18 @@ public sealed class ConvergenceTests
 
     [Theory]
     [MemberData(nameof(SomeSeeds))]
-    public void The_pods_of_a_lost_node_are_replaced_and_gone_when_it_comes_back(int seed)
+    public void The_pods_of_a_silent_node_get_substitutes_that_are_gone_when_it_comes_back(int seed)
     {
         var cluster = Running(seed, nodes: 3, replicas: 4);
+        var before = cluster.Pods.Select(pod => pod.Name).ToList();
         cluster.Kill("n2");
         cluster.Settle();
         Assert.Equal(4, cluster.Ready.Count);
         Assert.DoesNotContain(cluster.Ready, pod => pod.Spec.NodeName == "n2");
         cluster.Revive("n2");
-        cluster.Settle();
-        Assert.Equal(4, cluster.Pods.Count);
+        cluster.Watched = _ => Assert.InRange(cluster.Ready.Count, 4, 6);
+        cluster.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal(before, cluster.Pods.Select(pod => pod.Name));
     }
 
     [Theory]

@@ -246,7 +246,16 @@ public sealed class CsiTests
         _csi.Install();
         foreach (var node in (string[])["n1", "n2", "n3"])
             _csi.Register(node);
-        _client.Apply(Claim(), new AppManifest(kind, "app") { Replicas = 1, PodSpec = Mounts }.ToString());
+        var failover = kind == StatefulSet.KindName ? $"{AutomaticFailover.Annotation}: 'true'" : "";
+        _client.Apply(
+            Claim(),
+            new AppManifest(kind, "app")
+            {
+                Replicas = 1,
+                PodAnnotations = failover,
+                PodSpec = Mounts,
+            }.ToString()
+        );
         _csi.Provision("data");
         _csi.Attach();
         return OnlyNode!;

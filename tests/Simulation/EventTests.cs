@@ -83,6 +83,9 @@ public sealed class EventTests
             Of("Node")
         );
         Assert.Contains("node-controller Warning NodeNotReady", Of("Pod"));
+        Assert.DoesNotContain("taint-eviction-controller Normal TaintManagerEviction", Of("Pod"));
+        _cluster.Join("n2");
+        _cluster.Advance(TimeSpan.FromMinutes(6));
         Assert.Contains("taint-eviction-controller Normal TaintManagerEviction", Of("Pod"));
     }
 

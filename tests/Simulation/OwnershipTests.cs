@@ -199,7 +199,9 @@ public sealed class OwnershipTests : ControllerScenario
     [InlineData("DaemonSet", 1)]
     public void A_template_may_name_its_node_and_its_pods_do_not_pile_up_when_that_is_lost(string kind, int pods)
     {
-        Api.Apply($"{new AppManifest(kind, "app") { PodSpec = "nodeName: n2" }}");
+        Api.Apply(
+            $"{new AppManifest(kind, "app") { PodSpec = $"nodeName: n2, {NodeFailures.WorkloadShape.Tolerates(0)}" }}"
+        );
         Assert.Equal(Enumerable.Repeat("n2", pods), Cluster.Ready.Select(pod => pod.Spec.NodeName));
 
         Cluster.Kill("n2");

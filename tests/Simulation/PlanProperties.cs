@@ -44,7 +44,7 @@ public sealed class PlanProperties
         var (what, change, happen) = random.Next(8) switch
         {
             0 => ($"drain {node}", Suppositions.Drain(before, node, cluster.Now)!, () => Drain(cluster, node)),
-            1 => ($"lose {node}", Suppositions.Lose(before, Hostname(node), cluster.Now)!, () => cluster.Kill(node)),
+            1 => ($"lose {node}", Suppositions.Lose(before, Hostname(node), cluster.Now)!, () => Lose(cluster, node)),
             2 => ("add a node", Suppositions.Add("1x4c8g")!, () => cluster.Join("new-1")),
             _ => Applied(cluster, changes.Next()),
         };
@@ -72,6 +72,12 @@ public sealed class PlanProperties
     {
         var operations = cluster.Admit(documents);
         return (string.Join('\n', documents), operations, () => Assert.IsType<Applied>(cluster.Write(operations)));
+    }
+
+    static void Lose(SmallCluster cluster, string node)
+    {
+        cluster.Kill(node);
+        cluster.Advance(Reconcile.Nodes.NodeFailurePolicy.Default.DefaultToleration);
     }
 
     // As orch drain --force --ignore-daemonsets does it.
@@ -143,6 +149,7 @@ public sealed class PlanProperties
             pod.Spec.NodeName is { } node
             && !pod.IsTerminal()
             && OwnerOf(pod) != "DaemonSet"
+            && !living.Exists(each => Substitution.OriginalName(each) == pod.Name)
             && (
                 after.Find<Node>(Node.KindName, "", node)!.IsReady()
                     ? Eviction.IsAsked(pod)

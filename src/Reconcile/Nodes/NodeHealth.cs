@@ -86,7 +86,10 @@ public static class NodeHealth
 
         // Either fails if the node's return reaches the log first.
         operations.Insert(0, changes ? new UpdateStatus(judged) : new Expect(node.Key, node.Metadata.Revision()));
-        var evicted = string.Join(", ", operations.OfType<Delete>().Select(each => each.Key.Name));
+        var evicted = string.Join(
+            ", ",
+            operations.OfType<Delete>().Select(each => each.Key.Name + (each.GraceSeconds == 0 ? " (stopped)" : ""))
+        );
         return new Plan(
             operations,
             $"{node.Name}: {present?.Status.ToString() ?? "new"} -> {condition.Status} ({condition.Reason})"

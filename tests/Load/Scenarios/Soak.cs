@@ -81,7 +81,7 @@ sealed class Soak(TimeSpan length) : Scenario
             new("load average of the machine", _samples.Average(sample => sample.Load), "tasks"),
             new("daemons that ended", hosts.Count(host => !host.Runs), "daemons", 0),
             new("containers that ended unasked", _steady.Except(Containers(cluster)).Count(), "containers", 0),
-            new("nodes taken for lost", Lines("NodeLost"), "nodes", 0),
+            new("nodes taken for lost", Lines("NodeLost") + Lines("EvictionPaused"), "nodes", 0),
             new("nodes that were not ready, and kept their pods", Lines("AgentSilent"), "nodes", 0),
             new("errors in the logs", Lines(" ERR "), "lines", 0),
             new("memory of the daemons at the end", Quarter(3, sample => sample.Kibibytes) / 1024, "MiB"),

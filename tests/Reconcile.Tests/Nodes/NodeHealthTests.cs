@@ -17,12 +17,25 @@ public sealed class NodeHealthTests
 
     static readonly Toleration Unreachable = new() { Key = "node.kubernetes.io/unreachable", Operator = TolerationOperator.Exists, Effect = TaintEffect.NoExecute };
 
-    [Fact]
-    public void Pods_leave_at_once_that_say_nothing_of_it_or_tolerate_something_else()
+    [Theory]
+    [InlineData(299, false)]
+    [InlineData(300, true)]
+    public void Pods_leave_after_five_minutes_that_say_nothing_of_it_or_tolerate_something_else(int after, bool leaves)
     {
-        Assert.True(Leaves(after: 0));
-        Assert.True(Leaves(after: 0, Unreachable with { Key = "maintenance" }));
-        Assert.True(Leaves(after: 0, Unreachable with { Effect = TaintEffect.NoSchedule }));
+        Assert.Equal(leaves, Leaves(after));
+        Assert.Equal(leaves, Leaves(after, Unreachable with { Key = "maintenance" }));
+        Assert.Equal(leaves, Leaves(after, Unreachable with { Effect = TaintEffect.NoSchedule }));
+    }
+
+    [Theory]
+    [InlineData(0, 0, true)]
+    [InlineData(300, 29, false)]
+    [InlineData(300, 30, true)]
+    public void A_new_leader_watches_a_node_itself_before_it_evicts(int toleration, int witnessed, bool leaves)
+    {
+        var lease = new LeaseObservation(1, Expired: true) { Witnessed = TimeSpan.FromSeconds(witnessed) };
+        var plan = NodeHealth.Judge(Beside(Lost(), Pod()), Lost(), lease, Given.Now.AddSeconds(toleration), new(TimeSpan.FromSeconds(toleration)));
+        Assert.Equal(leaves, plan.Operations.OfType<Delete>().Any());
     }
 
     [Theory]
@@ -38,7 +51,7 @@ public sealed class NodeHealthTests
     [Fact]
     public void One_that_leaves_is_not_ready_either_so_that_no_service_falls_back_on_it()
     {
-        var left = Judged(Given.State(Lost(), Pod()), expired: true);
+        var left = Judged(Beside(Lost(), Pod(Unreachable with { TolerationSeconds = 0 })), expired: true);
         Assert.True(Only(left).IsBeingDeleted());
         Assert.False(Only(left).IsReady());
         Assert.False(Only(Judged(left, expired: false)).IsReady());
@@ -59,7 +72,7 @@ public sealed class NodeHealthTests
     [Fact]
     public void One_that_stays_serves_nobody_until_the_node_is_back()
     {
-        var state = Judged(Given.State(Lost(), Pod(Unreachable)), expired: true);
+        var state = Judged(Beside(Lost(), Pod(Unreachable)), expired: true);
         Assert.False(Only(state).IsReady());
         Assert.Empty(NodeHealth.Judge(state, Only(state, "n1"), new LeaseObservation(1, Expired: true), Given.Now).Operations); // said once
 
@@ -78,7 +91,7 @@ public sealed class NodeHealthTests
     [Fact]
     public void The_pods_of_a_node_whose_agent_is_awaited_serve_on_until_it_no_longer_is()
     {
-        var state = Judged(Living(Pod()), Awaited);
+        var state = Judged(Living(Pod(Unreachable with { TolerationSeconds = 0 })), Awaited);
         Assert.False(Only(state, "n1").IsReady());
         Assert.True(Only(state, "n1").Serves());
         Assert.True(Only(state).IsReady() && !Only(state).IsBeingDeleted());
@@ -112,7 +125,7 @@ public sealed class NodeHealthTests
         var pod = PodOf(StatefulSet.KindName);
         if (has == "a volume") pod = pod with { Spec = pod.Spec with { Volumes = [new Volume { Name = "data", PersistentVolumeClaim = new ClaimVolume { ClaimName = "data" } }] } };
         if (has == "a toleration") pod = pod with { Spec = pod.Spec with { Tolerations = [Unreachable] } };
-        var state = Given.State(Lost() with { Status = Lost().Status.Promising(promise, Fence) }, pod);
+        var state = Beside(Lost() with { Status = Lost().Status.Promising(promise, Fence) }, pod);
         var longLost = new LeaseObservation(1, Expired: true, Lost: TimeSpan.FromDays(1));
 
         var after = Judged(Judged(state, longLost), longLost);
@@ -149,19 +162,29 @@ public sealed class NodeHealthTests
     }
 
     [Fact]
-    public void A_replica_that_the_awaited_agent_has_not_begun_is_replaced_at_once()
+    public void A_replica_that_the_awaited_agent_has_not_begun_gets_a_substitute_at_once()
     {
-        Assert.False(Only(Judged(Living(PodOf(ReplicaSet.KindName)), Awaited)).IsBeingDeleted());
-        Assert.True(Only(Judged(Living(PodOf(ReplicaSet.KindName) with { Status = new PodStatus() }), Awaited)).IsBeingDeleted());
+        var set = new ReplicaSet { Metadata = new ObjectMeta { Name = "owner", Namespace = "default", Uid = "owner" } };
+        Assert.False(NeedsSubstitute(PodOf(ReplicaSet.KindName)));
+        Assert.True(NeedsSubstitute(PodOf(ReplicaSet.KindName) with { Status = new PodStatus() }));
+
+        bool NeedsSubstitute(Pod pod) => NodeFailurePolicy.NeedsSubstitute(Judged(Living(pod), Awaited).With(set), pod);
     }
 
     static Pod PodOf(string kind) =>
         Pod() with { Metadata = Pod().Metadata with { OwnerReferences = [new OwnerReference { ApiVersion = "apps/v1", Kind = kind, Name = "owner", Uid = "owner", Controller = true }] } };
 
-    static ClusterState Living(Pod pod) => Judged(Given.State(Lost(), pod), expired: false);
+    /// <summary>With a ready node, so that the pod could move and the brake is off.</summary>
+    static ClusterState Beside(Node node, Pod pod) => Given.State(node, pod, new Node
+    {
+        Metadata = new ObjectMeta { Name = "n2", Uid = "n2" },
+        Status = new NodeStatus { Conditions = [new Condition { Type = NodeConditions.Ready, Status = ConditionStatus.True }] },
+    });
+
+    static ClusterState Living(Pod pod) => Judged(Beside(Lost(), pod), expired: false);
 
     static bool Leaves(int after, params IReadOnlyList<Toleration> tolerations) =>
-        NodeHealth.Judge(Given.State(Lost(), Pod(tolerations)), Lost(), new LeaseObservation(1, Expired: true), Given.Now.AddSeconds(after)).Operations.OfType<Delete>().Any();
+        NodeHealth.Judge(Beside(Lost(), Pod(tolerations)), Lost(), new LeaseObservation(1, Expired: true), Given.Now.AddSeconds(after)).Operations.OfType<Delete>().Any();
 
     static ClusterState Judged(ClusterState state, bool expired) => Judged(state, new LeaseObservation(1, expired));
 

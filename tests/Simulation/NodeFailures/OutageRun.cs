@@ -57,7 +57,7 @@ sealed class OutageRun
         {
             foreach (var machine in _machines)
                 Heartbeat(machine);
-            var isEventful = Array.Exists([0, 300, _outage.Seconds], moment => Elapsed - moment is > -10 and < 30);
+            var isEventful = Array.Exists([0, 300, _outage.Seconds], moment => Elapsed - moment is >= -10 and < 30);
             Cluster.Step(HasLeader ? Monitor : null, RunAgents, isEventful ? 1 : 10);
         }
 

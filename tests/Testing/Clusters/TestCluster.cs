@@ -43,13 +43,17 @@ public sealed class TestCluster : IAsyncDisposable
     });
 
     /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
-    public static Task<TestCluster> StartApartAsync() => StartAsync(hosts: 2, Patient, async cluster =>
+    public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, Patient);
+
+    /// <summary>The first host is only a server, with these options; the others are only agents.</summary>
+    public static Task<TestCluster> StartApartAsync(int agents, IReadOnlyList<string> options) => StartAsync(hosts: agents + 1, options, async cluster =>
     {
-        var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
-        server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. Patient]);
+        var server = cluster.Hosts[0];
+        server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. options]);
         await cluster._joined.FollowAsync(server);
-        node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
-        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 1, "a ready node");
+        foreach (var node in cluster.Hosts.Skip(1))
+            node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == agents, $"{agents} ready nodes");
     });
 
     static async Task<TestCluster> StartAsync(int hosts, IReadOnlyList<string> options, Func<TestCluster, Task> start)
