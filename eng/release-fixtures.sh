@@ -8,6 +8,10 @@ release=$1
 bin=$(realpath "$2")
 cd "$(dirname "$0")/.."
 
+source eng/install.sh
+need jq nodejs openssl curl busybox-static restic btrfs-progs
+need_test_programs
+
 inputs=tests/Compatibility/Recording
 target=tests/Compatibility/Releases/$release
 [ ! -e "$target" ] || { echo "$target exists; a recorded release does not change" >&2; exit 1; }
@@ -21,7 +25,9 @@ declare -A pid=()
 
 isolated() { nsenter --net="/run/netns/$name" "$@"; }
 orch() { isolated env -u ORCH_SERVER ORCH_CONFIG="$archive/client-config.json" "$bin/orch" "$@"; }
-recorder() { dotnet tests/Compatibility/bin/Debug/net10.0/Compatibility.dll "$1" "$bin"; }
+kubectl() { isolated artifacts/conda/bin/kubectl --kubeconfig "$archive/admin.kubeconfig" --cache-dir "$work/cache" "$@"; }
+helm() { isolated env KUBECACHEDIR="$work/cache" artifacts/conda/bin/helm --kubeconfig "$archive/admin.kubeconfig" "$@"; }
+recorder() { dotnet tests/Compatibility/bin/Release/net10.0/Compatibility.dll "$1" "$bin"; }
 
 start() { # NAME COMMAND...
   nsenter --net="/run/netns/$name" "${@:2}" >>"$work/$1.log" 2>&1 &
@@ -62,7 +68,7 @@ list_commands() { # PROGRAM WORDS...
   echo "$*"
   "$bin/$1" "${@:2}" --help | awk -F '  +' '
     /^[A-Z]/ { section = $1; next }
-    $2 == "" || (section != "Options:" && section != "Commands:") { next }
+    !/^  [^ ]/ || (section != "Options:" && section != "Commands:") { next }
     {
       names = $2; value = $2
       sub(/ [<(].*/, "", names)
@@ -104,8 +110,9 @@ start_server() {
   start server "$bin/orchd" server --name s1 --advertise 10.88.0.1 --agent --ingress --node-lease 90 "${places[@]}"
 }
 
-# Records are the one kind that the API does not serve.
-get_all() { orch get "$(awk '$1 != "Record" { print $3 }' "$out/kinds.txt" | paste -sd,)" -A -o json "$@"; }
+# The kinds that are stored. The others are computed, or views of one of these.
+stored_kinds() { kubectl api-resources --verbs=watch -o name | grep -vx events.events.k8s.io | paste -sd,; }
+get_all() { orch get "$(stored_kinds | sed 's/,endpoints,/,endpoints.v1,/')" -A -o json "$@"; }
 node_is_ready() { orch get nodes --no-headers | grep ' Ready '; }
 has_snapshot() { compgen -G "$work/data/store/snapshots/snapshot-*"; }
 both_vote() { orch cluster status | grep '2 of 2 servers'; }
@@ -125,17 +132,48 @@ wait_for_rollouts() {
   wait_for "ready pods" pods_are_ready
 }
 
+# One line for each verb of each resource and subresource, and for each other path.
+list_routes() {
+  local path
+  for path in /api/v1 $(kubectl get --raw /apis | jq -r '"/apis/" + .groups[].versions[].groupVersion'); do
+    kubectl get --raw "$path" | jq -r --arg path "$path" '.resources[] | "resource \($path) \(.name) \(.verbs[])"'
+  done
+  for path in /version /healthz /livez /readyz /api /apis /openapi/v2 /openapi/v3 /metrics/cluster /openid/v1/jwks \
+    /.well-known/openid-configuration /v2/ /v2/_catalog /v2/note/tags/list; do
+    kubectl get --raw "$path" >/dev/null
+    echo "api $path"
+  done
+  for path in /healthz /livez /readyz /metrics; do
+    isolated curl -fsS -o /dev/null "http://127.0.0.1:6443$path"
+    echo "health $path"
+  done
+}
+
+# Name and type. Those of the .NET runtime and its web server are not ours to keep.
+list_metrics() {
+  isolated curl -sS -o /dev/null -H 'Host: api.example' -H 'X-Tenant: a' http://10.88.0.1/v1
+  kubectl get --raw /metrics/cluster | awk '$2 == "TYPE" { print "cluster", $3, $4 }'
+  isolated curl -fsS http://127.0.0.1:6443/metrics | awk '$2 == "TYPE" && $3 ~ /^(store|orch)_/ { print "daemon", $3, $4 }'
+}
+
+write_marker() { # NAMESPACE DEPLOYMENT DIRECTORY
+  orch exec -n "$1" "deploy/$2" -- /bin/sh -c "echo $1 $2 $3 >$3/marker"
+  echo "$1 $2 $3" >>"$out/markers.txt"
+}
+
 # The printed objects, the backup and the data directory have to be of the same revision.
 back_up_unchanged_state() {
-  get_all >"$archive/objects.json" && rm -f "$archive/backup" && orch cluster backup "$archive/backup" &&
+  get_all >"$archive/objects.json" && rm -f "$archive"/backup{,-with-images} && orch cluster backup "$archive/backup" &&
+    orch cluster backup "$archive/backup-with-images" --include-images --include-key &&
+    kubectl get "$(stored_kinds)" -A -o json --show-managed-fields >"$archive/kubernetes-objects.json" &&
     sleep 3 && get_all | diff - "$archive/objects.json"
 }
 
-dotnet build tests/Compatibility -v quiet -nologo
+dotnet build tests/Compatibility -c Release -v quiet -nologo
 ip netns add "$name"
 trap clean_up EXIT
 trap 'exit 130' INT TERM
-mkdir -p "$out" "$archive"
+mkdir -p "$out" "$archive" "$work/backups"
 isolated ip link set lo up
 isolated ip link add lan type bridge
 isolated ip address add 10.88.0.1/24 dev lan
@@ -157,6 +195,10 @@ orch config set-context "$(orch config current-context)" --server 10.88.0.1 --na
 wait_for "a ready node" node_is_ready
 eng/hello-image.sh "$work/hello.tar"
 wait_for "the image" orch image import "$work/hello.tar"
+orch image rm hello:1 # the node keeps its copy, and busybox stays out of the fixtures
+orch image prune --ignore-history --unfinished
+orch kubeconfig >"$archive/admin.kubeconfig"
+wait_for "encryption" orch cluster encryption
 render workloads.yaml | sed 's/\bsecond\b/first/' | orch apply -f -
 wait_for_rollouts
 earlier=$(get_all | jq '[.items[].metadata.resourceVersion | tonumber] | max')
@@ -179,17 +221,52 @@ wait_for "a ready node" node_is_ready
 echo "Applying the rest, which is then in the log only"
 orch token create --role agent -q >/dev/null
 orch create secret tls web-tls --cert "$work/tls.crt" --key "$work/tls.key"
-{ render workloads.yaml && echo --- && render others.yaml; } >"$out/manifests.yaml"
+{ render workloads.yaml && echo --- && render others.yaml && echo --- && render storage.yaml; } >"$out/manifests.yaml"
 orch apply -f "$out/manifests.yaml"
 wait_for_rollouts
 wait_for "a challenge" has_challenge
+
+echo "Adding users, an image, and workloads of kubectl, Helm and Compose"
+kubectl create namespace team
+orch user add deploy --role edit -n team --group developers >"$archive/user.kubeconfig"
+orch user add former --role view -A >"$archive/revoked.kubeconfig"
+orch user revoke former
+orch image build -t note:1 "$inputs/image"
+for file in workloads storage kubernetes; do echo --- && render "$file.yaml"; done >"$out/kubectl-manifests.yaml"
+sed -i '/kind: PriorityClass/d' "$out/kubectl-manifests.yaml"
+kubectl apply -n team -f "$out/kubectl-manifests.yaml"
+cp -r manifests/chart "$inputs/compose" "$archive"
+helm install greeter "$archive/chart" -n team --set replicas=1 --wait
+helm upgrade greeter "$archive/chart" -n team --set replicas=1,greeting=second --wait
+kubectl create namespace shop
+orch compose up -n shop -f "$archive/compose/compose.yaml" --wait
+wait_for "ready pods" pods_are_ready
+
+echo "Writing to volumes and backing them up"
+write_marker default storage /data
+write_marker default sized /data
+write_marker team storage /data
+for directory in /named /anonymous /bound; do write_marker shop db "$directory"; done
+orch volume backup plain
+orch volume backup sized
+orch volume restore restored --from plain
+# It fails for lack of a second node, and stays as the object of its kind.
+echo '{apiVersion: storage.orchestrator/v1, kind: VolumeMove, metadata: {name: nowhere}, spec: {claimName: plain}}' | orch apply -f -
+
+list_routes >"$out/routes.txt"
+list_metrics | sort -u >"$out/metrics.txt"
+git show "$release:docs/reference/metrics.md" | grep -oE '^\| [^ ]+ \| (counter|gauge) \|' >"$out/documented-metrics.txt"
 get_all --at "$earlier" >"$archive/objects-at-$earlier.json"
 wait_for "a state that no longer changes" back_up_unchanged_state
 stop server KILL # a clean shutdown could write more
 date -u +%Y-%m-%dT%H:%M:%SZ >"$out/recorded-at.txt"
 
-tar --create --use-compress-program "gzip -9" --sort=name --owner=0 --group=0 --numeric-owner --file "$out/files.tar.gz" \
-  -C "$work" data/store data/pki data/admin.json data/routes data/agent/pods -C "$archive" .
+pack() { tar --create --use-compress-program "gzip -9" --sort=name --numeric-owner --file "$out/$1" "${@:2}"; }
+pack files.tar.gz --exclude reserve -C "$work" data/store data/pki data/admin.json data/routes data/registry data/agent/pods -C "$archive" .
+# The rest of the node, without what holds busybox or is mounted. Only GNU tar reads its sparse image.
+sync --file-system "$work"/data/agent/claims/*.sized/mnt
+pack node.tar.gz --sparse --hole-detection=raw --xattrs --one-file-system --exclude reserve \
+  --exclude=data/agent/{pods,images,containers,volumes,builds} -C "$work" data/agent backups
 mkdir -p "$(dirname "$target")"
 cp -r "$out" "$target"
 du -h "$target"/*

@@ -185,3 +185,53 @@ spec:
     - matches: [{path: {type: PathPrefix, value: /v1}, headers: [{name: X-Tenant, value: a}]}]
       filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: X-Route, value: api}]}}]
       backendRefs: [{name: web, port: 80}]
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Widget, plural: widgets}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties: {size: {type: integer, default: 3}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: sized}
+spec: {storageClassName: orch-sized, accessModes: [ReadWriteOnce], resources: {requests: {storage: 256Mi}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: sized}
+spec:
+  strategy: {type: Recreate}
+  selector: {matchLabels: {app: sized}}
+  template:
+    metadata: {labels: {app: sized}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers: [{name: web, image: "hello:1", volumeMounts: [{name: data, mountPath: /data}]}]
+      volumes: [{name: data, persistentVolumeClaim: {claimName: sized}}]
+---
+{apiVersion: v1, kind: Secret, metadata: {name: backups}, stringData: {RESTIC_PASSWORD: throwaway}}
+---
+apiVersion: storage.orchestrator/v1
+kind: BackupLocation
+metadata: {name: default}
+spec: {directory: /var/lib/orch-fixtures/backups, secretRef: {namespace: default, name: backups}, namespaces: ["*"]}
+---
+apiVersion: storage.orchestrator/v1
+kind: VolumeBackupSchedule
+metadata: {name: leap-day}
+spec: {schedule: "0 0 29 2 *", suspend: true, claimName: plain, keep: {daily: 7}}
