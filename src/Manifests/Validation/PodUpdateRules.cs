@@ -205,7 +205,7 @@ public static class PodUpdateRules
     }
 
     /// <summary>A Kubernetes client sends back the defaults that it was shown, which are no change.</summary>
-    static JsonNode? Defaulted(PodSpec spec)
+    internal static JsonNode? Defaulted(PodSpec spec)
     {
         var schema = UpstreamSchemas.Find("v1", Pod.KindName)!; // it is built in
         // A record is an object.

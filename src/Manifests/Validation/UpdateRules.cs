@@ -32,6 +32,11 @@ static class UpdateRules
             [
                 ("spec.scopes", next.Spec.Scopes.ToHashSet().SetEquals(stored.Spec.Scopes)),
             ],
+            (Job next, Job stored)
+                when MayLackFields(stored) && SameTemplate(next.Spec.Template, stored, declaredOnly: true) =>
+            [
+                ("spec.template", SameTemplate(next.Spec.Template, stored, declaredOnly: false)),
+            ],
             _ => [],
         };
         return fields.Where(each => !each.IsSame).Select(each => (each.Path, Immutable));
@@ -43,7 +48,7 @@ static class UpdateRules
         var isElastic = spec.CompletionMode == CompletionMode.Indexed && spec.Completions == spec.Parallelism;
         if (spec.Completions != stored.Completions && !isElastic)
             yield return "completions";
-        if (!SameTemplate(spec.Template, live))
+        if (!SameTemplate(spec.Template, live, declaredOnly: MayLackFields(live)))
             yield return "template";
 
         // The first release dropped these, so applying its manifests again sets them for the first time.
@@ -71,7 +76,7 @@ static class UpdateRules
     }
 
     // A queue decides where a suspended job will run before it lets it start (KEP-2926).
-    static bool SameTemplate(PodTemplate template, Job live)
+    static bool SameTemplate(PodTemplate template, Job live, bool declaredOnly)
     {
         var stored = live.Spec.Template;
         if (live is { Spec.Suspend: true, Status: { StartTime: null, Active: 0 } })
@@ -80,10 +85,19 @@ static class UpdateRules
         }
 
         return JsonNode.DeepEquals(
-            JsonNode.Parse(ModelJson.EncodeDeclared(template)),
-            JsonNode.Parse(ModelJson.EncodeDeclared(stored))
-        );
+                JsonNode.Parse(ModelJson.EncodeDeclared(template)),
+                JsonNode.Parse(ModelJson.EncodeDeclared(stored))
+            )
+            && (
+                declaredOnly
+                || JsonNode.DeepEquals(PodUpdateRules.Defaulted(template.Spec), PodUpdateRules.Defaulted(stored.Spec))
+            );
     }
+
+    /// <summary>Release 0.1 may have stored it, and dropped fields that its manifest still has.</summary>
+    static bool MayLackFields(Job live) =>
+        !live.FollowsKubernetes()
+        && ModelJson.Encode(live.Spec.Template).Length == ModelJson.EncodeDeclared(live.Spec.Template).Length;
 
     static PodTemplate WithoutPlacement(PodTemplate template) =>
         template with
