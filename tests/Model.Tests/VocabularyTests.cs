@@ -69,6 +69,18 @@ public sealed class VocabularyTests
         Assert.Equal(["operations[0].resource.spec.restartPolicy=Never"], older.Read(Of([new Create(Pod with { Spec = Pod.Spec with { RestartPolicy = RestartPolicy.Never } })])).Unknown);
     }
 
+    [Fact]
+    public void A_wildcard_does_not_cover_a_kind_that_has_got_a_record()
+    {
+        var types = JsonNode.Parse(Vocabulary.Own.Text)!;
+        types["Resource"]!.AsObject().Remove("kind=Pod");
+
+        var (unknown, without) = Vocabulary.Parse(types.ToJsonString()).Read(Of([new Create(Pod)]));
+
+        Assert.Equal(["operations[0].resource with kind=Pod"], unknown);
+        Assert.Null(without);
+    }
+
     static Vocabulary Lacking(string type, string word)
     {
         var types = JsonNode.Parse(Vocabulary.Own.Text)!;

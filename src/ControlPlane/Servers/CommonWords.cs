@@ -20,12 +20,22 @@ public sealed class CommonWords
         foreach (var (server, words) in Others(state))
         {
             var (unknown, without) = words.Read(command);
+            // The cluster's own writes keep fields that the other server merely ignores: dropping them would lose stored data.
+            if (unknown.Count == 0 && !MayGoWithout(command)) unknown = [.. NewlyIgnored(state, command, words)];
             if (unknown.Count == 0) continue;
             command = MayGoWithout(command) && without is not null ? without : throw new NotUnderstoodException($"{server.Name} ({server.Version})", unknown);
         }
 
         return command;
     }
+
+    // A value that is stored already does not block other changes of its object.
+    static IEnumerable<string> NewlyIgnored(ClusterState state, Command command, Vocabulary words) =>
+        from step in command.Operations.Index()
+        let resource = step.Item switch { Create create => create.Resource, Update update => update.Resource, UpdateStatus status => status.Resource, _ => null }
+        where resource is not null
+        from field in words.IgnoredFields(resource).Except(state.Find(resource.Key) is { } stored ? words.IgnoredFields(stored) : [])
+        select $"operations[{step.Index}].resource{field.Path}";
 
     // What agents and controllers write is repeated by them as long as it is not as they want it; users are told.
     static bool MayGoWithout(Command command) => command.Fence is not null || command.Operations.Any(static operation => operation is OpenSession);

@@ -10,7 +10,7 @@ namespace Orchestrator.Model.State;
 /// All words that a release can read in a command: steps, kinds, fields, and values of fields that have only certain ones. A server of another release is told no word
 /// that it does not have: it would drop a field that it does not know, and end at a kind, a step or a value.
 /// </summary>
-public sealed class Vocabulary
+public sealed partial class Vocabulary
 {
     /// <summary>In place of a field's name: any name.</summary>
     const string Any = "*";
@@ -86,7 +86,8 @@ public sealed class Vocabulary
                     return good;
                 case JsonObject map when Discriminator(words) is { } field:
                     var member = $"{field}={(type == nameof(Resource) ? Kinds.StorageName($"{map["apiVersion"]}", $"{map[field]}") : map[field])}"; // another group's kind is another kind
-                    if (words.TryGetValue(member, out var of) || words.TryGetValue($"{field}={Any}", out of)) return Take(map, of, path);
+                    // No wildcard for a kind that has a record here: the other release would store it under another key.
+                    if (words.TryGetValue(member, out var of) || (Own.TypeOf(type, member) is null && words.TryGetValue($"{field}={Any}", out of))) return Take(map, of, path);
                     IsUnsayable = true;
                     return No($"{path} with {member}");
                 case JsonObject map:

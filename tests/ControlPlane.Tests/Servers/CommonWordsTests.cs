@@ -50,16 +50,34 @@ public sealed class CommonWordsTests
     public void A_server_that_does_not_say_what_it_knows_holds_nobody_up() =>
         Assert.True(Assert.IsType<Pod>(Assert.IsType<Create>(_words.Fit(State(Vocabulary.Own, null), Creating(hostNetwork: true)).Operations[0]).Resource).Spec.HostNetwork);
 
+    [Fact]
+    public void A_field_that_an_older_server_would_store_and_ignore_is_rejected_but_never_dropped()
+    {
+        var mixed = State(Vocabulary.Own, OlderWords(storesAnyField: true));
+        var (command, plain) = (Creating(hostNetwork: true), Creating(hostNetwork: false));
+        var pod = ((Create)command.Operations[0]).Resource;
+        var update = command with { Operations = [new Update(pod)] };
+        var ofController = command with { Fence = new Fence { LeaderEpoch = 7 } };
+
+        Assert.Contains("s1 (0.0.1) runs a release that does not support operations[0].resource.spec.hostNetwork;", Assert.Throws<NotUnderstoodException>(() => _words.Fit(mixed, command)).Message);
+        Assert.Throws<NotUnderstoodException>(() => _words.Fit(With(((Create)plain.Operations[0]).Resource), update));
+        Assert.Same(plain, _words.Fit(mixed, plain));
+        Assert.Same(update, _words.Fit(With(pod), update));
+        Assert.Same(ofController, _words.Fit(mixed, ofController));
+
+        ClusterState With(Resource stored) => ClusterState.Of([.. mixed.All<Record>(Record.KindName), stored]);
+    }
+
     static Command Creating(bool hostNetwork) => new("r", DateTimeOffset.UnixEpoch, "ada")
     {
         Operations = [new Create(new Pod { Metadata = new ObjectMeta { Name = "p", Namespace = "default" }, Spec = new PodSpec { HostNetwork = hostNetwork, Containers = [new Container { Name = "c", Image = "i:1" }] } })],
     };
 
-    static Vocabulary OlderWords()
+    static Vocabulary OlderWords(bool storesAnyField = false)
     {
         var types = JsonNode.Parse(Vocabulary.Own.Text)!;
         Assert.True(types["PodSpec"]!.AsObject().Remove("hostNetwork"));
-        Assert.True(types["PodSpec"]!.AsObject().Remove("*")); // it keeps only what it declares
+        if (!storesAnyField) Assert.True(types["PodSpec"]!.AsObject().Remove("*")); // it keeps only what it declares
         return Vocabulary.Parse(types.ToJsonString());
     }
 

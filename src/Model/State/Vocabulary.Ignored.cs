@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Model.State;
+
+public sealed partial class Vocabulary
+{
+    /// <summary>
+    /// The fields of an object that this program implements, and that a release with this vocabulary would store without
+    /// effect, because only its wildcard accepts them.
+    /// </summary>
+    public IEnumerable<(string Path, string Value)> IgnoredFields(Resource resource)
+    {
+        var kind = $"kind={resource.Key.Kind}";
+        return IgnoredFields(
+            JsonNode.Parse(ModelJson.Encode(resource)),
+            TypeOf(nameof(Resource), kind),
+            Own.TypeOf(nameof(Resource), kind),
+            ""
+        );
+    }
+
+    // Each vocabulary is followed by its own type names, which may change between releases.
+    IEnumerable<(string Path, string Value)> IgnoredFields(JsonNode? node, string? type, string? ownType, string path)
+    {
+        if (type is null or Anything || ownType is null or Anything)
+            return [];
+        return node switch
+        {
+            JsonArray list => list.SelectMany((item, i) => IgnoredFields(item, type, ownType, $"{path}[{i}]")),
+            JsonObject map => map.SelectMany(field => OfField(field.Key, field.Value)),
+            _ => [],
+        };
+
+        IEnumerable<(string, string)> OfField(string name, JsonNode? value) =>
+            (TypeOf(type, name), Own.TypeOf(ownType, name)) switch
+            {
+                (null, not null) => [($"{path}.{name}", value?.ToJsonString() ?? "null")],
+                var (theirs, own) => IgnoredFields(
+                    value,
+                    theirs ?? TypeOf(type, Any),
+                    own ?? Own.TypeOf(ownType, Any),
+                    $"{path}.{name}"
+                ),
+            };
+    }
+
+    string? TypeOf(string type, string word) => _types.GetValueOrDefault(type)?.GetValueOrDefault(word);
+}
