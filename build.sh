@@ -17,18 +17,21 @@ out=artifacts/bin
 mkdir -p "$out"
 
 build() { # PROGRAM PROJECT ITS-PROJECTS...
-  local program=$1 project=$2 stamp
+  local program=$1 project=$2 stamp stamped=$out/$1
   shift 2
+  [ "$program" != orchd ] || stamped=$out/Orchestrator.Contracts.dll
   [[ -z $only || $only = "$program" ]] || return 0
   stamp=$(sources "src/$project" "${@/#/src/}")
   [ "$program" != orch ] || stamp+=-$(dashboard_sources)
   if [ "$force" = no ] && [ -e "$out/$program" ] && [ "$(cat "$out/.$program.sources" 2>/dev/null)" = "$stamp" ]; then
+    stamp_commit "$stamped"
     return 0
   fi
   echo "building $program"
-  rm -f "$out/.$program.sources"
+  rm -f "$out/.$program.sources" "$stamped"
   [ "$program" != orch ] || eng/dashboard.sh # the project runs it too, but would hide what it installs
   dotnet publish "src/$project" -c Release -r linux-x64 -p:RestoreLockedMode=true -o "$out" -v quiet -nologo
+  stamp_commit "$stamped"
   echo "$stamp" >"$out/.$program.sources"
 }
 

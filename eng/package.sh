@@ -3,10 +3,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source eng/install.sh
+source eng/sources.sh
 need dpkg-dev help2man xz-utils
 
 bin=artifacts/bin out=artifacts/packages
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
+# apt orders the builds of one version by the commit's time.
+package_version=$("$bin/orch" --version)
+[ -z "$(commit)" ] || package_version=${package_version/+/+$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d%H%M%S).}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$out"
@@ -14,6 +18,7 @@ rm -f "$out"/*.deb "$out"/*.tar.xz
 
 # With the runtime in it: the machines need no .NET.
 dotnet publish src/Daemon -c Release -r linux-x64 --self-contained -p:SelfContained=true -o "$work/orchd" -v quiet -nologo
+stamp_commit "$work/orchd/Orchestrator.Contracts.dll"
 rm -f "$work"/orchd/*.pdb "$work/orchd/libcoreclrtraceptprovider.so" # the latter is for tracing with LTTng, which would have to be installed
 
 man() { # PROGRAM SECTION WHAT ROOT
@@ -25,7 +30,7 @@ pack() { # NAME ROOT DEPENDS SUMMARY DETAILS [RECOMMENDS]
   mkdir -p "$2/DEBIAN"
   cat >"$2/DEBIAN/control" <<CONTROL
 Package: $1
-Version: $version
+Version: $package_version
 Architecture: amd64
 Maintainer: The orchestrator's developers <orchestrator@localhost>
 Section: admin
@@ -66,7 +71,7 @@ install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
 install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 install -Dm644 -t "$root/DEBIAN" deploy/debian/conffiles
-pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic"
+pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $package_version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic"
 
 archive=orchestrator-$version-linux-x64
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"

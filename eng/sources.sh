@@ -12,6 +12,19 @@ dashboard_sources() {
   find dashboard/{src,build.mjs,package-lock.json,tsconfig.json} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1
 }
 
+# The commit of this checkout, with ".dirty" if it has changes. Nothing outside of a checkout.
+commit() {
+  [ ! -e .git ] || git describe --always --abbrev=40 --exclude='*' --dirty=.dirty
+}
+
+# Writes the commit over the placeholder in a built file (BuildInfo.cs), so that a new commit compiles nothing.
+stamp_commit() { # FILE
+  local stamp placeholder='orch-commit=[0-9a-z._]\{46\}'
+  stamp=orch-commit=$(printf '%-46s' "$(commit)" | tr ' ' _)
+  LC_ALL=C grep -q "$placeholder" "$1" || { echo "$1 has no placeholder for the commit" >&2; return 1; }
+  LC_ALL=C grep -qF "$stamp" "$1" || LC_ALL=C sed -i "s/$placeholder/$stamp/g" "$1"
+}
+
 # Prints where the files of an earlier commit are, outside of this tree.
 tree_of() { # COMMIT
   local tree

@@ -101,10 +101,11 @@ orch scale deployment/hello --replicas 6
 hold 240 "six pods are ready" ready 6
 before=$(pids 1)
 [ -n "${before// /}" ] || { echo "NOT SEEN: a pod on vm1"; exit 1; }
-deploy/qemu/next-version.sh artifacts/packages "$started/next" 0.1.1
+next=$(dpkg-deb -f artifacts/packages/orchd_*.deb Version).1
+deploy/qemu/next-version.sh artifacts/packages "$started/next" "$next"
 on 1 'rm -rf /root/new && mkdir /root/new && tar -C /root/new --no-same-owner -xf -' < <(tar -cf - -C "$started/next" .)
 on 1 'dpkg -i /root/new/*.deb' | tail -n 3
-upgraded() { [ "$(on 1 dpkg-query -W -f '\${Version}' orchd)" = 0.1.1 ] && on 1 systemctl -q is-active orchd-server; }
+upgraded() { [ "$(on 1 dpkg-query -W -f '\${Version}' orchd)" = "$next" ] && on 1 systemctl -q is-active orchd-server; }
 hold 400 "vm1 runs what the new packages brought" upgraded
 hold 400 "three nodes are ready" nodes_ready 3
 [ "$(pids 1)" = "$before" ] || { echo "NOT SEEN: the same processes of pods on vm1: $before, now $(pids 1)"; exit 1; }

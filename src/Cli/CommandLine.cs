@@ -70,6 +70,7 @@ static class CommandLine
         };
         shared.AddTo(root);
         root.Options.OfType<HelpOption>().Single().Action = new HelpExamples();
+        root.Options.OfType<VersionOption>().Single().Action = new VersionCommand.PrintVersion();
         return root;
     }
 

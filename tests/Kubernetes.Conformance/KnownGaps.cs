@@ -8,6 +8,5 @@ static class KnownGaps
         {
             ["aggregator-supports-the-sample-apiserver"] =
                 "not tested: it needs upstream's sample server of 1.17, which no package has. A stand-in extension server is tested",
-            ["Kubectl, version"] = "the server's `gitCommit` is empty, because a build does not record its commit",
         };
 }

@@ -8,6 +8,7 @@ using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Prometheus;
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Rest;
@@ -56,8 +57,11 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, 
             ["major"] = "1",
             ["minor"] = "34",
             ["gitVersion"] = KubernetesVersion.Of(options.Version),
-            ["gitCommit"] = "",
-            ["gitTreeState"] = "",
+            ["gitCommit"] = BuildInfo.Commit,
+            ["gitTreeState"] =
+                BuildInfo.Commit.Length == 0 ? ""
+                : BuildInfo.IsDirty ? "dirty"
+                : "clean",
             ["buildDate"] = "",
             ["goVersion"] = "",
             ["compiler"] = "dotnet",

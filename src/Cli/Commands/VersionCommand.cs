@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Reflection;
+using System.CommandLine.Invocation;
 using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
@@ -20,7 +20,7 @@ static class VersionCommand
         {
             var form = parsed.GetValue(output);
             if (form is not (null or "json" or "yaml")) throw new CliException($"the output format must be json or yaml, not {form}");
-            var own = typeof(VersionCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
+            var own = BuildInfo.Version;
             if (form is null) Console.WriteLine($"Client: {own}");
             var server = parsed.GetValue(client) ? null : await AskAsync();
             if (form is null && server is not null) Console.WriteLine(Line(server));
@@ -44,5 +44,17 @@ static class VersionCommand
         var json = new JsonObject { ["clientVersion"] = new JsonObject { ["version"] = own } };
         if (server is not null) json["serverVersion"] = new JsonObject { ["version"] = server.Version, ["server"] = server.Server, ["leader"] = server.Leader, ["revision"] = server.Revision };
         return json;
+    }
+
+    /// <summary>The default action of <c>--version</c> lacks the commit.</summary>
+    public sealed class PrintVersion : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            Console.WriteLine(BuildInfo.Version);
+            return 0;
+        }
     }
 }

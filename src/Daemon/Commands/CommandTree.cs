@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -18,6 +20,19 @@ static class CommandTree
             StopEdgeCommand.Create(),
         };
         root.Subcommands.Add(ConfigCommand.Create(root));
+        root.Options.OfType<VersionOption>().Single().Action = new PrintVersion();
         return root;
+    }
+
+    /// <summary>The default action of <c>--version</c> lacks the commit.</summary>
+    sealed class PrintVersion : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            Console.WriteLine(BuildInfo.Version);
+            return 0;
+        }
     }
 }

@@ -114,7 +114,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
                     Name = settings.Name,
                     Raft = options.RaftEndpoint.ToString(),
                     Api = settings.ApiOf(settings.Advertise).ToString(),
-                    Version = Version.Text,
+                    Version = BuildInfo.Version,
                 }, deadline: DateTime.UtcNow + options.OperationTimeout, cancellationToken: token);
                 // Nobody sends a learner the log: it has what it begins with.
                 var index = settings.Learner ? (await asked.StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + AskTimeout, cancellationToken: token)).AppliedIndex : 0;

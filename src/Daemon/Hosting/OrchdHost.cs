@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Authentication;
+using Orchestrator.Contracts;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Peering;
@@ -99,7 +100,7 @@ static partial class OrchdHost
         {
             var options = new ControlPlaneOptions(settings.Name, settings.ApiOf(settings.Advertise))
             {
-                Version = Version.Text,
+                Version = BuildInfo.Version,
                 NodeLease = settings.NodeLease,
                 RestartGrace = settings.RestartGrace,
                 ClusterCidr = settings.ClusterCidr,
@@ -216,7 +217,7 @@ static partial class OrchdHost
 
     static void Announce(Serilog.ILogger log, ServerSettings settings)
     {
-        log.Information("orchd {Version} as {Name}, data in {Directory}", Version.Text, settings.Name, settings.DataDirectory);
+        log.Information("orchd {Version} as {Name}, data in {Directory}", BuildInfo.Version, settings.Name, settings.DataDirectory);
         if (settings.Server)
         {
             log.Information("listening on {Address} with mutual TLS: API {Api}, Raft {Raft}, sessions {Silo}",

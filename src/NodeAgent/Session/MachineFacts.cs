@@ -45,7 +45,7 @@ static class MachineFacts
                     OsImage = OsImage(),
                     KernelVersion = File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
                     ContainerRuntimeVersion = Path.GetFileName(options.RuntimeProgram),
-                    AgentVersion = typeof(MachineFacts).Assembly.GetName().Version?.ToString(3),
+                    AgentVersion = Contracts.BuildInfo.Version,
                 },
             }.Promising(promise, (int)NodeLease.Fence.TotalSeconds),
         };

@@ -9,9 +9,10 @@ static class VersionCommand
 
     public static int Run()
     {
-        // "0.1.0+COMMIT", set by the build.
-        var parts = typeof(VersionCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+');
-        Log.Print($"{HelpCommand.Program} version {parts[0]}\ncommit: {(parts.Length > 1 ? parts[1] : "unknown")}\nspec: {SpecCommand.OciVersion}\n{Features}\n");
+        var version = typeof(VersionCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+        // Filled in after the build by stamp_commit in eng/sources.sh.
+        var commit = System.Text.Encoding.UTF8.GetString("orch-commit=______________________________________________"u8).Split('=', '_')[1];
+        Log.Print($"{HelpCommand.Program} version {version}\ncommit: {(commit.Length > 0 ? commit : "unknown")}\nspec: {SpecCommand.OciVersion}\n{Features}\n");
         return 0;
     }
 }
