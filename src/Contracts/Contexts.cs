@@ -20,14 +20,7 @@ public sealed record Contexts
     public string ToJson() => JsonSerializer.Serialize(this, ContextsJson.Default.Contexts);
 
     /// <summary>Writes the file for its owner's eyes only: keys are in it.</summary>
-    public void Write(string path)
-    {
-        var fresh = $"{path}.{Environment.ProcessId}.new"; // a server and its user may both be at it
-        File.Delete(fresh);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite };
-        using (var file = new FileStream(fresh, options)) JsonSerializer.Serialize(file, this, ContextsJson.Default.Contexts);
-        File.Move(fresh, path, overwrite: true);
-    }
+    public void Write(string path) => DurableFile.ReplaceConcurrently(path, JsonSerializer.SerializeToUtf8Bytes(this, ContextsJson.Default.Contexts));
 }
 
 /// <param name="Servers">The addresses of the cluster's servers; any one will do.</param>

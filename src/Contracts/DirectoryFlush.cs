@@ -12,18 +12,22 @@ public static class DirectoryFlush
     // open(2), on every architecture that .NET runs on under Linux with glibc or musl.
     const int ReadOnlyCloseOnExec = 0x80000;
 
+    // A directory that may be written but not read, or on a filesystem that can't flush one, such as some network shares.
+    const int AccessDenied = 13, NotSupported = 22;
+
     /// <exception cref="IOException">open or fsync of the directory failed; the message has the call and errno.</exception>
     public static void Flush(string directory)
     {
         var descriptor = Open(Encoding.UTF8.GetBytes(directory + '\0'), ReadOnlyCloseOnExec);
         if (descriptor < 0)
         {
+            if (Marshal.GetLastPInvokeError() == AccessDenied) return;
             throw Failed("open", directory);
         }
 
         try
         {
-            if (Fsync(descriptor) != 0)
+            if (Fsync(descriptor) != 0 && Marshal.GetLastPInvokeError() != NotSupported)
             {
                 throw Failed("fsync", directory);
             }

@@ -27,14 +27,7 @@ public sealed class KnownServers(string file, Uri? own = null) : IReadOnlyList<U
         {
             if (heard.Length == 0 || (_isWritten && heard.SequenceEqual(_servers))) return;
             (_servers, _isWritten) = (heard, false);
-            var fresh = file + ".new";
-            using (var written = File.Create(fresh))
-            {
-                written.Write(Encoding.UTF8.GetBytes(string.Concat(heard.Select(server => server.AbsoluteUri + "\n"))));
-                written.Flush(flushToDisk: true);
-            }
-
-            File.Move(fresh, file, overwrite: true);
+            DurableFile.Replace(file, Encoding.UTF8.GetBytes(string.Concat(heard.Select(server => server.AbsoluteUri + "\n"))));
             _isWritten = true;
         }
     }

@@ -57,11 +57,9 @@ public sealed class BlobStore
                     throw Mismatch(digest, found);
                 if (sizeBytes is { } size && file.Length != size)
                     throw new ImageException(ImageFault.Invalid, $"content {digest} has {file.Length} bytes, not {size} as its manifest says");
-                file.Flush(flushToDisk: true);
             }
 
-            File.Move(beside, PathOf(digest), overwrite: true);
-            DirectoryFlush.Flush(_blobs);
+            DurableFile.Commit(beside, PathOf(digest));
         }
         finally
         {

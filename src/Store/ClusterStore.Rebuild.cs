@@ -68,8 +68,7 @@ public sealed partial class ClusterStore
         LogDirectory.Of(options).Clear();
         if (Directory.Exists(RaftStateLog.SnapshotsPath(options))) Directory.Delete(RaftStateLog.SnapshotsPath(options), recursive: true); // a crash may have come between this and the next line
         Failpoints.Reach(Failpoint.RebuildCleared);
-        Directory.Move(fresh, RaftStateLog.SnapshotsPath(options));
-        DirectoryFlush.Flush(options.DataDirectory);
+        DurableFile.Rename(fresh, RaftStateLog.SnapshotsPath(options));
         Failpoints.Reach(Failpoint.Rebuilt);
         DamagedData.Clear(options);
     }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.State;
 
@@ -107,7 +106,6 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     {
         var file = Keys ?? throw new InvalidOperationException("The store has no key file.");
         file.Add(keys);
-        DirectoryFlush.Flush(Path.GetDirectoryName(file.Path)!); // a file's full path
     }
 
     /// <summary>For slow disks or long ways: elections, and all that members wait for in them, take longer in proportion. So does a failover.</summary>

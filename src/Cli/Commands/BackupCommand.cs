@@ -118,8 +118,6 @@ static class BackupCommand
                     await saved.WriteAsync(part.Data.Memory, token);
                     bar.Advance(part.Data.Length);
                 }
-
-                saved.Flush(flushToDisk: true);
             }
 
             if (summary is null || !hash.GetHashAndReset().AsSpan().SequenceEqual(summary.Sha256.Span))
@@ -131,7 +129,7 @@ static class BackupCommand
             // Before the backup gets its name. The file is read again, since another backup may have created it.
             if (summary.Encrypted && keys is not null)
                 new KeyFile(keys.Path).Add([key]);
-            File.Move(partial, path);
+            DurableFile.Commit(partial, path, overwrite: false);
             return summary;
         }
         finally

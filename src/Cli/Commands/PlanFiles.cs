@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.Cli.Commands;
@@ -39,9 +40,7 @@ static partial class PlanFiles
     static void Save(string path, byte[] lines)
     {
         var content = FileEncryption.IsEncrypted(lines) ? lines : FileEncryption.Encrypt(lines, KeyPath); // another orch may have been faster
-        var temporary = $"{path}.{Environment.ProcessId}.new";
-        using (var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite })) file.Write(content);
-        File.Move(temporary, path, overwrite: true);
+        DurableFile.ReplaceConcurrently(path, content);
     }
 
     static string KeyPath => Folder + ".key";

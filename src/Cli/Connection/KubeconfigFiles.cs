@@ -1,12 +1,11 @@
 using System.Text;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Connection;
 
 /// <summary>The user's kubeconfig on disk.</summary>
 static class KubeconfigFiles
 {
-    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>The files that kubectl reads, in its order.</summary>
     public static IReadOnlyList<string> Paths()
     {
@@ -51,30 +50,10 @@ static class KubeconfigFiles
     {
         var path = Target(link);
         if (Path.GetDirectoryName(path) is { Length: > 0 } directory)
-            Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
+            DurableFile.CreatePrivateDirectory(directory);
         // A rename would replace the device itself; KUBECONFIG=/dev/null is a common way to have no kubeconfig.
         if (path == "/dev/null")
             throw new CliException("KUBECONFIG names /dev/null; name a file to merge into");
-        var temporary = $"{path}.{Environment.ProcessId}.new";
-        try
-        {
-            var options = new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = OwnerOnly,
-            };
-            using (var file = new FileStream(temporary, options))
-            {
-                file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(temporary, path, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(temporary);
-        }
+        DurableFile.ReplaceConcurrently(path, Encoding.UTF8.GetBytes(text));
     }
 }

@@ -11,7 +11,6 @@ namespace Orchestrator.Contracts.Security;
 /// </summary>
 public sealed class CredentialFiles
 {
-    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     readonly string _directory;
     volatile Credential? _current;
@@ -19,7 +18,7 @@ public sealed class CredentialFiles
     public CredentialFiles(string directory)
     {
         _directory = directory;
-        Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
+        DurableFile.CreatePrivateDirectory(directory);
         if (File.Exists(NodePath)) _current = Read();
     }
 
@@ -112,16 +111,5 @@ public sealed class CredentialFiles
         }
     }
 
-    static void Write(string path, string text)
-    {
-        var fresh = path + ".new";
-        File.Delete(fresh);
-        using (var file = new FileStream(fresh, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
-        {
-            file.Write(System.Text.Encoding.UTF8.GetBytes(text));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(fresh, path, overwrite: true);
-    }
+    static void Write(string path, string text) => DurableFile.Replace(path, System.Text.Encoding.UTF8.GetBytes(text), DurableFile.OwnerOnly);
 }

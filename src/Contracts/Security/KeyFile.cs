@@ -5,8 +5,6 @@ namespace Orchestrator.Contracts.Security;
 /// <summary>A file of encryption keys in base64, one per line, readable by its owner only. A missing file has none.</summary>
 public sealed class KeyFile
 {
-    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     readonly Lock _writing = new();
     volatile EncryptionKey[] _keys;
 
@@ -71,30 +69,10 @@ public sealed class KeyFile
     void Write(EncryptionKey[] keys, bool overwrite)
     {
         if (System.IO.Path.GetDirectoryName(Path) is { } directory)
-            Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
-        var temporary = $"{Path}.{Guid.NewGuid():N}.new";
-        try
-        {
-            var options = new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = OwnerOnly,
-            };
-            using (var file = new FileStream(temporary, options))
-            {
-                foreach (var key in keys)
-                    file.Write(Encoding.ASCII.GetBytes(Convert.ToBase64String(key.Bytes) + "\n"));
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(temporary, Path, overwrite);
-            _keys = keys;
-        }
-        finally
-        {
-            File.Delete(temporary);
-        }
+            DurableFile.CreatePrivateDirectory(directory);
+        var lines = string.Concat(keys.Select(key => Convert.ToBase64String(key.Bytes) + "\n"));
+        DurableFile.ReplaceConcurrently(Path, Encoding.ASCII.GetBytes(lines), overwrite);
+        _keys = keys;
     }
 }
 

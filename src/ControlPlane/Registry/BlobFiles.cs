@@ -97,10 +97,8 @@ sealed class BlobFiles
 
             _claimed.Add(digest);
             _verified[digest] = File.GetLastWriteTimeUtc(file);
-            File.Move(file, PathOf(digest), overwrite: true);
+            DurableFile.Rename(file, PathOf(digest));
         }
-
-        DirectoryFlush.Flush(directory);
     }
 
     public void Remove(ContentDigest digest)

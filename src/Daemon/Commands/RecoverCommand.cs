@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Contracts;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Store;
 
@@ -62,7 +63,7 @@ static class RecoverCommand
         }
 
         var before = directory + $".before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
-        Directory.Move(directory, before);
+        DurableFile.Rename(directory, before);
         try
         {
             var recovered = await RestoreCommand.RestoreAsync(backup, settings, new([]), token);
@@ -73,7 +74,7 @@ static class RecoverCommand
         catch
         {
             if (Directory.Exists(directory)) Directory.Delete(directory, recursive: true);
-            Directory.Move(before, directory); // as it was
+            DurableFile.Rename(before, directory); // as it was
             throw;
         }
         finally

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Hosting;
@@ -63,6 +64,8 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
             using var call = new Routes.RoutesClient(channel).Watch(cancellationToken: over.Token);
             await call.RequestStream.WriteAsync(new RoutesRequest { Ingress = options.Name }, over.Token);
             var reporting = reports.SendAsync(call.RequestStream, over.Token);
+            var unsaved = Channel.CreateBounded<RouteTable>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+            var saving = SaveAsync(unsaved.Reader);
             try
             {
                 await foreach (var table in call.ResponseStream.ReadAllAsync(over.Token))
@@ -75,8 +78,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
                     }
 
                     _logged.Clear();
-                    file.Keep(table);
-                    reports.Applied(table.Revision);
+                    unsaved.Writer.TryWrite(table);
                     Published(table.Revision, table.Routes.Count, table.Backends.Sum(backend => backend.Destinations.Count));
                 }
             }
@@ -84,6 +86,8 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
             {
                 await over.CancelAsync();
                 await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                unsaved.Writer.Complete();
+                await saving;
             }
         }
         catch (Exception lost) when (lost is RpcException or HttpRequestException or IOException or InvalidOperationException or OperationCanceledException)
@@ -93,6 +97,16 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
             var reason = lost.Reason();
             if (_logged.GetValueOrDefault(server) != reason) Lost(server.ToString(), reason);
             _logged[server] = reason;
+        }
+    }
+
+    // Beside the feed, so that a slow disk does not delay the next table.
+    async Task SaveAsync(ChannelReader<RouteTable> tables)
+    {
+        await foreach (var table in tables.ReadAllAsync())
+        {
+            file.Keep(table);
+            reports.Applied(table.Revision);
         }
     }
 

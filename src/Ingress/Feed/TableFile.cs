@@ -8,8 +8,6 @@ namespace Orchestrator.Ingress.Feed;
 /// <summary>The last table on disk, so that an ingress that starts while no server answers has something to go by. One that holds keys or password hashes is encrypted.</summary>
 sealed partial class TableFile(IngressOptions options, ILogger<TableFile> log)
 {
-    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     string KeyPath => options.KeyFile ?? options.TableFile + ".key";
 
     public RouteTable? Read()
@@ -35,10 +33,7 @@ sealed partial class TableFile(IngressOptions options, ILogger<TableFile> log)
         try
         {
             var content = HasSecrets(table) ? FileEncryption.Encrypt(table.ToByteArray(), KeyPath) : table.ToByteArray();
-            var fresh = path + ".new";
-            File.Delete(fresh);
-            using (FileStream file = new(fresh, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly })) file.Write(content);
-            File.Move(fresh, path, overwrite: true);
+            DurableFile.Replace(path, content, DurableFile.OwnerOnly);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds;
@@ -91,7 +92,7 @@ sealed class BuildCache
         {
             _changes++;
             if (!File.Exists(_unflushed))
-                PrivateDirectory.WriteFile(_unflushed, System.Text.Encoding.ASCII.GetBytes(BootId));
+                DurableFile.Replace(_unflushed, System.Text.Encoding.ASCII.GetBytes(BootId));
         }
     }
 

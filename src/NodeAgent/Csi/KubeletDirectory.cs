@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
@@ -44,7 +45,7 @@ sealed class KubeletDirectory(NodeAgentOptions options)
             foreach (var part in (string[])["", "pods", "plugins", "plugins_registry"])
                 PrivateDirectory.Make(Path.Combine(Root, part));
             if (!IsInUse)
-                PrivateDirectory.WriteFile(UsedMarker, []);
+                DurableFile.Replace(UsedMarker, []);
             if (MountTable.Propagates(Root, bothWays: true))
                 return;
             if (!MountTable.IsMountPoint(Root))

@@ -26,7 +26,7 @@ sealed class ImageNames(string root)
         lock (_writing)
         {
             if (!File.Exists(PathOf(name)) || !File.ReadAllBytes(PathOf(name)).SequenceEqual(content))
-                PrivateDirectory.WriteFile(PathOf(name), content);
+                DurableFile.Replace(PathOf(name), content);
         }
     }
 

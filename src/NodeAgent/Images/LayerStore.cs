@@ -71,7 +71,7 @@ sealed class LayerStore : IDisposable
         foreach (var layer in Directory.EnumerateDirectories(_layers).Where(layer => !kept.Contains(layer)).ToList())
         {
             var beside = Path.Combine(_unpacking, Path.GetRandomFileName());
-            Directory.Move(layer, beside);
+            DurableFile.Rename(layer, beside);
             Tree.Delete(beside);
         }
     }
@@ -145,8 +145,7 @@ sealed class LayerStore : IDisposable
         using (var any = tree.TryOpen("", Libc.ORdonly | Libc.ODirectory) ?? throw new DirectoryNotFoundException(_unpacking))
             SyscallException.Check(Libc.Syncfs(any), "syncfs", _unpacking);
         foreach (var (layer, beside) in missing)
-            Directory.Move(beside, PathOf(layer));
-        DirectoryFlush.Flush(_layers);
+            DurableFile.Rename(beside, PathOf(layer));
     }
 
     public void Dispose() => _extractions.Dispose();

@@ -53,7 +53,7 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null, string? k
         else reserve.Write(write);
     }
 
-    void WriteFile(string name, byte[] content) => Write(() => PrivateDirectory.WriteFile(Path.Combine(_directory, name), content));
+    void WriteFile(string name, byte[] content) => Write(() => DurableFile.Replace(Path.Combine(_directory, name), content));
 
     void Append(string podUid, byte[] line, bool flush)
     {
@@ -62,7 +62,7 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null, string? k
         var at = RandomAccess.GetLength(file);
         if (at >= MostBytes)
         {
-            PrivateDirectory.WriteFile(path, line);
+            DurableFile.Replace(path, line);
             return;
         }
 

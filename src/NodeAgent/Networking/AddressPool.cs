@@ -62,7 +62,7 @@ sealed class AddressPool(string directory)
             if (range.OffsetOf(address) is null || _held.GetValueOrDefault(address) is [not RestMark, ..])
                 continue;
             var claim = Path.Combine(_directory, address.ToString());
-            PrivateDirectory.WriteFile(claim, System.Text.Encoding.UTF8.GetBytes(owner));
+            DurableFile.Replace(claim, System.Text.Encoding.UTF8.GetBytes(owner));
             _held[address] = owner;
             return address;
         }
@@ -108,7 +108,7 @@ sealed class AddressPool(string directory)
         {
             foreach (var address in Of(by => by == owner))
             {
-                PrivateDirectory.WriteFile(Path.Combine(_directory, address.ToString()), System.Text.Encoding.UTF8.GetBytes(RestMark + owner));
+                DurableFile.Replace(Path.Combine(_directory, address.ToString()), System.Text.Encoding.UTF8.GetBytes(RestMark + owner));
                 _held[address] = RestMark + owner;
             }
         }

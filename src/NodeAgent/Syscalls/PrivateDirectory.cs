@@ -1,5 +1,3 @@
-using Orchestrator.Contracts;
-
 namespace Orchestrator.NodeAgent.Syscalls;
 
 /// <summary>
@@ -23,24 +21,5 @@ static class PrivateDirectory
         using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
         RandomAccess.Write(file, bytes, 0);
         if (RandomAccess.GetLength(file) > bytes.Length) RandomAccess.SetLength(file, bytes.Length);
-    }
-
-    /// <summary>Writes a file in the place of any that is there, and flushes what is in it; its name lasts once the directory is flushed.</summary>
-    static void WriteNewFile(string path, ReadOnlySpan<byte> content)
-    {
-        File.Delete(path); // it may have other names, which go on to mean what they meant
-        using FileStream file = new(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
-        file.Write(content);
-        file.Flush(flushToDisk: true);
-    }
-
-    /// <summary>Writes a file so that it is whole under its name or not there: beside, flush, rename, flush.</summary>
-    public static void WriteFile(string path, ReadOnlySpan<byte> content)
-    {
-        var beside = path + ".new";
-        WriteNewFile(beside, content);
-        File.Move(beside, path, overwrite: true);
-        var parent = Path.GetDirectoryName(path) ?? "/";
-        DirectoryFlush.Flush(parent);
     }
 }

@@ -16,11 +16,13 @@ sealed class PartialVolume(string directory, string final, SizedImage? image, Ac
 
     public bool IsSized => image is not null;
 
-    public void Flush()
+    public void Flush() => FlushFilesystem(Root);
+
+    public static void FlushFilesystem(string path)
     {
-        var descriptor = Libc.Open(Root, Libc.ORdonly | Libc.ODirectory | Libc.OCloexec, 0);
-        using SafeFileHandle root = new(SyscallException.Check(descriptor, "open", Root), ownsHandle: true);
-        SyscallException.Check(Libc.Syncfs(root), "syncfs", Root);
+        var descriptor = Libc.Open(path, Libc.ORdonly | Libc.ODirectory | Libc.OCloexec, 0);
+        using SafeFileHandle root = new(SyscallException.Check(descriptor, "open", path), ownsHandle: true);
+        SyscallException.Check(Libc.Syncfs(root), "syncfs", path);
     }
 
     /// <summary>Flushes it, and gives it its final name.</summary>
@@ -31,8 +33,7 @@ sealed class PartialVolume(string directory, string final, SizedImage? image, Ac
         Flush();
         if (IsSized)
             DirectoryFlush.Flush(directory);
-        SyscallException.Check(Libc.Rename(IsSized ? directory : Data, final), "rename", final);
-        DirectoryFlush.Flush(Path.GetDirectoryName(final)!); // it is in the directory of claims
+        DurableFile.Rename(IsSized ? directory : Data, final);
     }
 
     public void Dispose() => release();

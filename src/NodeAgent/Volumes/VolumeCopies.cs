@@ -81,6 +81,7 @@ sealed class VolumeCopies(ContainerPlace place, string directory, string memory,
         {
             Tree.Delete(staged);
             await ImageVolumes.FillAsync(PrivateDirectory.Make(staged), content, null, cancel);
+            PartialVolume.FlushFilesystem(staged); // else a power cut leaves empty files, which are never filled again
             if (!IsEmpty(mount.Source))
                 return;
             ImageVolumes.CopyPermissions(mount.Source, content, null);
@@ -90,6 +91,7 @@ sealed class VolumeCopies(ContainerPlace place, string directory, string memory,
                     "rename",
                     entry
                 );
+            Contracts.DirectoryFlush.Flush(mount.Source);
         }
         finally
         {

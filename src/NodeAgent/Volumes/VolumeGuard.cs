@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
@@ -148,7 +149,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
     void WriteRecord(string record, string ownDisk)
     {
         PrivateDirectory.Make(directory);
-        PrivateDirectory.WriteFile(record, System.Text.Encoding.UTF8.GetBytes(ownDisk));
+        DurableFile.Replace(record, System.Text.Encoding.UTF8.GetBytes(ownDisk));
     }
 
     // A local volume's name may be given to another one later.

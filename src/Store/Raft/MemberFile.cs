@@ -42,8 +42,7 @@ sealed class MemberFile : PersistentClusterConfigurationStorage<EndPoint>
             await written.SaveConfigurationAsync(configuration, version, token);
         }
 
-        File.Move(fresh, path);
-        DirectoryFlush.Flush(Path.GetDirectoryName(path)!); // the caller gives a file inside the data directory
+        DurableFile.Commit(fresh, path, overwrite: false);
     }
 
     /// <summary>The members as this server last knew them; none without the file.</summary>

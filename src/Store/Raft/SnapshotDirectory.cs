@@ -59,11 +59,7 @@ sealed class SnapshotDirectory
                 throw new CorruptSnapshotException(file, $"it was taken at index {index}, not {expectedIndex}");
             }
 
-            using (var written = File.OpenHandle(file, FileMode.Open, FileAccess.ReadWrite))
-            {
-                RandomAccess.FlushToDisk(written);
-            }
-
+            DurableFile.Flush(file);
             lock (_publishing)
             {
                 if (_latest is { } latest && latest.Index >= index)
@@ -72,9 +68,7 @@ sealed class SnapshotDirectory
                 }
 
                 Failpoints.Reach(Failpoint.SnapshotPublishing);
-                File.Move(file, NameOf(index), overwrite: true);
-                Failpoints.Reach(Failpoint.SnapshotPublished);
-                DirectoryFlush.Flush(_path);
+                DurableFile.Rename(file, NameOf(index), onRenamed: () => Failpoints.Reach(Failpoint.SnapshotPublished));
                 Volatile.Write(ref _latest, new RaftSnapshot(NameOf(index), index, term, bytes));
             }
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using DotNext.Net.Cluster;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Store.Raft;
 
@@ -38,7 +39,7 @@ sealed class VoteFile : IDisposable
         var bytes = File.Exists(path) ? File.ReadAllBytes(path) : [];
         if (Checksum.Ends(bytes)) return;
         if (hasChecksum) throw new CorruptMemberException(path, bytes.Length);
-        DurableFile.Write(path, Checksum.Behind(bytes.Length < RecordBytes ? new byte[RecordBytes] : bytes.AsSpan(0, RecordBytes)), at: 0);
+        DurableFile.WriteAt(path, Checksum.Behind(bytes.Length < RecordBytes ? new byte[RecordBytes] : bytes.AsSpan(0, RecordBytes)), at: 0);
     }
 
     /// <summary>Returns when the disk has it.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 using DotNext.IO.Log;
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
@@ -59,7 +60,7 @@ public sealed class BitRotTests(ITestOutputHelper output) : IDisposable
     public async Task What_no_majority_has_is_not_applied_because_a_checkpoint_says_so()
     {
         var options = await WrittenAsync();
-        DurableFile.Write(Path.Combine(LogDirectory.Of(options).Entries, "checkpoint"), [Appended], at: sizeof(long));
+        DurableFile.WriteAt(Path.Combine(LogDirectory.Of(options).Entries, "checkpoint"), [Appended], at: sizeof(long));
         await using var member = await RaftMember.OpenAsync(options);
         Assert.Equal(InSnapshot, member.Tally.Entries.Count);
     }

@@ -1,3 +1,4 @@
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
@@ -141,7 +142,7 @@ public sealed class RaftLogTests : IDisposable
     {
         await using var log = await OpenAsync(Five);
         var killed = log.Killed();
-        DurableFile.Write(Segments(killed).Single(), Checksum.Behind("ORCHWAL2"u8), at: 0);
+        DurableFile.WriteAt(Segments(killed).Single(), Checksum.Behind("ORCHWAL2"u8), at: 0);
         Assert.Contains("upgrade this server", (await Assert.ThrowsAsync<NotSupportedException>(() => FoundAsync(killed))).Message, StringComparison.Ordinal);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Images;
 
@@ -95,7 +96,7 @@ sealed class BuildHashCache
             }
         }
 
-        File.Move(beside, _file, overwrite: true);
+        DurableFile.Commit(beside, _file);
     }
 
     void Load()

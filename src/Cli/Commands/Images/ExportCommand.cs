@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
+using Orchestrator.Contracts;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
 
@@ -66,7 +67,7 @@ static class ExportCommand
             await using (var stream = new FileStream(written, FileMode.Create, FileAccess.Write))
                 await WriteAsync(image, stream, token);
             if (isReplaced)
-                File.Move(written, path, overwrite: true);
+                DurableFile.Commit(written, path);
         }
         catch (DirectoryNotFoundException)
         {

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Networking.Netlink;
@@ -92,7 +93,7 @@ sealed class CniPods(NetworkNamespace home, string? configurations, IReadOnlyLis
         };
         JsonObject record = new() { ["network"] = list, ["pod"] = JsonNode.Parse(ModelJson.Encode(pod)), ["result"] = result?.DeepClone() };
         PrivateDirectory.Make(Path.GetDirectoryName(recordOf(uid))!); // a file has one
-        PrivateDirectory.WriteFile(recordOf(uid), Encoding.UTF8.GetBytes(record.ToJsonString()));
+        DurableFile.Replace(recordOf(uid), Encoding.UTF8.GetBytes(record.ToJsonString()));
     }
 
     Record? Load(string uid)

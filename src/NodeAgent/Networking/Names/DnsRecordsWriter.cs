@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
@@ -74,8 +75,7 @@ sealed partial class DnsRecordsWriter(string runDirectory, Func<DnsNetwork?> net
             $"{Guid.NewGuid():N}\t{now.OwnRange}\t{now.AllPods}\t{now.Ipv6?.Prefix}\t{services is not null}\n"
         );
         var lines = services is null ? [] : Lines(services.All.Keys, services);
-        File.WriteAllBytes(_path + ".new", [.. header, .. lines]);
-        File.Move(_path + ".new", _path, overwrite: true);
+        DurableFile.Replace(_path, [.. header, .. lines]);
         _room = lines.Length + SlackBytes;
     }
 

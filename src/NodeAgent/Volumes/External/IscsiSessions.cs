@@ -1,4 +1,5 @@
 using System.Net;
+using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Csi;
@@ -39,7 +40,7 @@ sealed class IscsiSessions(NodeAgentOptions options, ContentStore contents, Time
         else
         {
             PrivateDirectory.Make(MountPoints.ParentOf(MarkerOf(portal, source.Iqn)));
-            PrivateDirectory.WriteFile(MarkerOf(portal, source.Iqn), []);
+            DurableFile.Replace(MarkerOf(portal, source.Iqn), []);
             await MountPoints.RunAsync(options, [.. node, "--op=new"], cancel);
             foreach (var (name, value) in Settings(source))
                 await MountPoints.RunAsync(

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
@@ -92,10 +93,7 @@ sealed class MountRecords
     public void Save(MountRecord record)
     {
         PrivateDirectory.Make(_directory);
-        PrivateDirectory.WriteFile(
-            PathOf(record),
-            JsonSerializer.SerializeToUtf8Bytes(record, MountJson.Default.MountRecord)
-        );
+        DurableFile.Replace(PathOf(record), JsonSerializer.SerializeToUtf8Bytes(record, MountJson.Default.MountRecord));
         Reserve(record);
     }
 

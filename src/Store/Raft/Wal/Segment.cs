@@ -177,14 +177,17 @@ sealed class Segment : IDisposable
     Segment NamedFor(long first)
     {
         var path = System.IO.Path.Combine(Parent, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{first:D20}"));
-        File.Move(Path, path, overwrite: true);
+        var isRenamed = false;
         try
         {
-            Failpoints.Reach(Failpoint.SegmentNamed);
-            DirectoryFlush.Flush(Parent);
+            DurableFile.Rename(Path, path, onRenamed: () =>
+            {
+                isRenamed = true;
+                Failpoints.Reach(Failpoint.SegmentNamed);
+            });
             return new Segment(path, first, FileMode.Open);
         }
-        catch (IOException full) when (DiskCalls.IsFull(full))
+        catch (IOException full) when (isRenamed && DiskCalls.IsFull(full))
         {
             throw new IOException(full.Message, full); // no longer a mere lack of room: with this name there, the segment before must not go on
         }
