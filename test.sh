@@ -5,21 +5,24 @@ cd "$(dirname "$0")" || exit
 
 usage() {
   cat <<'USAGE'
-usage: ./test.sh [--golden] [--full | --conformance | --upgrade=COMMIT | --vm[=storage]] [PROJECT ...]
+usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COMMIT | --vm[=storage]] [PROJECT ...]
+  (no option)       the linters, the tests that need no cluster, and one real cluster through the main features
+  --extended        all other tests, and a live upgrade from the last release; CI runs both
   --golden          rewrite the expected outputs; their diff is the review
-  --full            repeat the fault and property tests more often, and upgrade a live cluster from each release
+  --full            all tests with more repetitions and random seeds, and a live upgrade from each release
   --conformance     other projects' suites and engines on our runtime, and the long soaks: about half an hour
   --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
   --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about an hour
   --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
-  PROJECT           only these, by the name of their folder in tests/, such as Manifests.Tests
+  PROJECT           all tests of these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
 }
 
-projects=() upgrades=() full=false conformance=false
+projects=() upgrades=() level=quick full=false conformance=false
 for argument in "$@"; do
   case $argument in
     --golden) export ORCH_GOLDEN=1 ;;
+    --extended) level=extended ;;
     --full) full=true ;;
     --conformance) conformance=true ;;
     --upgrade=?*) upgrades+=("${argument#*=}") ;;
@@ -30,6 +33,7 @@ for argument in "$@"; do
     *) [ -f "tests/$argument/$argument.csproj" ] || { echo "there is no test project $argument" >&2; exit 2; }; projects+=("$argument") ;;
   esac
 done
+if $full || $conformance || [[ $level = quick && ${#projects[@]} -gt 0 ]]; then level=all; fi
 if $conformance; then
   projects=(Conformance Runtime.Tests)
   export ORCH_CASES=100000
@@ -42,19 +46,26 @@ fi
 
 source eng/install.sh
 source eng/sources.sh
+source eng/test-levels.sh
 source eng/test-run.sh
+mapfile -t releases <tests/Compatibility/Releases/order.txt
 if $full; then
   export ORCH_FULL=1
-  ! selected Cluster || for release in tests/Compatibility/Releases/*/; do upgrades+=("$(basename "$release")"); done
+  ! selected Cluster || upgrades+=("${releases[@]}")
+elif [ $level = extended ] && selected Cluster; then
+  upgrades+=("${releases[-1]}")
 fi
 
 need_dotnet || exit 1
-need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux qemu-system-x86 cpio openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman pebble chromium restic btrfs-progs attr || exit 1
+need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs attr || exit 1
 need_test_programs || exit 1
-need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
-! $full || need_conda conda-s3 seaweedfs=4 || exit 1
-unpack firewalld || exit 1
-eng/vm-kernel.sh || exit 1
+if [ $level != quick ]; then
+  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman chromium || exit 1
+  need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
+  need_conda conda-s3 seaweedfs=4 || exit 1
+  unpack firewalld || exit 1
+  eng/vm-kernel.sh || exit 1
+fi
 if $conformance; then
   need docker.io podman containerd || exit 1
   eng/suites.sh || exit 1
@@ -70,41 +81,45 @@ mkdir -p "$reports"
 trap stop_lanes EXIT
 trap 'exit 130' INT TERM
 
-dotnet tool restore >/dev/null || build_failed
-dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
-eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
+if [ $level != extended ]; then
+  dotnet tool restore >/dev/null || build_failed
+  dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
+  eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
+fi
 # In Release, so that the programs are published from the same compilation.
 dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
-./build.sh orun || build_failed
+echo "--- compiled after $SECONDS s"
 
-# Most tests wait more than they compute, so lanes run side by side. Work that only computes gets a lower priority:
-# it fills the gaps and delays no election or probe.
-niceness=19 start_lane run_projects Simulation Architecture
-start_lane run_projects NodeAgent.Tests
-start_lane run_projects Ingress.Tests Runtime.Tests Compatibility ApiServer.Tests ApiMachinery.Tests
-nice -n 5 ./build.sh || build_failed
-DOTNET_TC_CallCounting=${ORCH_FULL:-0} start_lane run_projects Cluster Kubernetes.Conformance # no recompiling either
-start_lane run_projects Cli.Tests
-if selected ControlPlane.Tests || selected Faults; then
+# Tests without a deadline run beside the compilers, and no others: a starved process loses elections and probes.
+start_lane run_projects Simulation Reconcile.Tests Scheduler.Tests Model.Tests Manifests.Tests Dockerfiles.Tests Architecture
+./build.sh || build_failed
+if [ $level != quick ] && { selected ControlPlane.Tests || selected Faults; }; then
   ORCH_MEMBER=$(native_member) || build_failed
   export ORCH_MEMBER
 fi
-start_lane run_projects Faults Model.Tests Scheduler.Tests Manifests.Tests Dockerfiles.Tests Compose.Tests
-start_lane run_projects ControlPlane.Tests
-wait "${lanes[@]:1}"
-niceness=19 start_lane run_projects Reconcile.Tests
-run_projects Load.Tests # its thresholds allow no other cluster beside it
-wait
-
-# What is in no lane has the machine to itself.
-run_projects "${projects[@]}"
 for commit in "${upgrades[@]}"; do
   { tree=$(tree_of "$commit") && "$tree/build.sh"; } || build_failed
+done
+echo "--- built the programs after $SECONDS s"
+wait
+
+# One lane for each core takes the projects from a queue, longest first.
+for ((lane = 0; lane < $(nproc) && lane < 4; lane++)); do
+  start_lane run_projects Cluster NodeAgent.Tests ApiServer.Tests ControlPlane.Tests Faults Ingress.Tests Runtime.Tests \
+    Kubernetes.Conformance ApiMachinery.Tests Cli.Tests Compatibility Compose.Tests
+done
+wait
+
+# The rest has the machine to itself, which the thresholds of Load.Tests need.
+run_projects "${projects[@]}"
+for commit in "${upgrades[@]}"; do
+  tree=$(tree_of "$commit")
   ORCH_EARLIER=$tree/artifacts/bin/orchd run_tests "upgrade-${tree##*/}" Cluster Run=upgrade
 done
 
 [ ! -s artifacts/leftovers.log ] || { echo "clusters that did not end cleanly:"; cat artifacts/leftovers.log; }
-$full || echo "left out: more repetitions and variants, and a live upgrade from each release (./test.sh --full)"
+[ $level != quick ] || echo "left out: containers, faults, conformance and the live upgrade (./test.sh --extended)"
+$full || echo "left out: more repetitions (./test.sh --full)"
 echo "left out: a cluster of virtual machines (./test.sh --vm)"
 $conformance || echo "left out: orun below other engines and under other suites (./test.sh --conformance)"
 summarize

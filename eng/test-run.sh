@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Sourced by test.sh: runs the test projects in its array `projects`, and sums up their reports.
 
-reports=$PWD/artifacts/test-reports
-lanes=()
+reports=$PWD/artifacts/test-reports/$level
 
 selected() { [[ " ${projects[*]} " = *" $1 "* ]]; }
 
@@ -17,7 +16,6 @@ build_failed() {
 start_lane() { # COMMAND...
   set -m
   "$@" </dev/null &
-  lanes+=($!)
   set +m
 }
 
@@ -26,12 +24,14 @@ stop_lanes() {
   for lane in $(jobs -pr); do kill -- "-$lane"; done
 }
 
-# Runs those of the projects that are selected and have not run yet, one after the other.
+# Runs those of the projects that are selected and that no other lane has taken, one after the other.
 run_projects() { # PROJECT...
-  local project filter='Run!=upgrade&Run!=full'
-  [ -z "${ORCH_FULL:-}" ] || filter='Run!=upgrade'
+  local project filter
   for project in "$@"; do
-    if selected "$project" && [ ! -e "$reports/$project.log" ]; then run_tests "$project" "$project" "$filter"; fi
+    filter=$(filter_of "$project" "$level")
+    if selected "$project" && [ -n "$filter" ] && (set -o noclobber && : >"$reports/$project.log") 2>/dev/null; then
+      run_tests "$project" "$project" "$filter"
+    fi
   done
 }
 
@@ -39,9 +39,11 @@ run_projects() { # PROJECT...
 run_tests() { # NAME PROJECT FILTER
   local report=$reports/$1 began=$SECONDS limit=$((${ORCH_FULL:-0} ? 6600 : 3300))
   local isolated=()
+  # Daemons that live for seconds gain nothing from recompiling.
+  [[ $2 != Cluster && $2 != Kubernetes.Conformance ]] || local -x DOTNET_TC_CallCounting=${ORCH_FULL:-0}
   # These listen on loopback, where another lane could take a port between its pick and its use.
   [[ $2 != Api*.Tests && $2 != ControlPlane.Tests && $2 != Faults ]] || isolated=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
-  "${isolated[@]}" nice -n "${niceness:-0}" timeout --foreground --kill-after=10 "$limit" \
+  "${isolated[@]}" timeout --foreground --kill-after=10 "$limit" \
     dotnet test "tests/$2/bin/Release/net10.0/$2.dll" --nologo --filter "$3" \
     --logger "console;verbosity=minimal" --logger "trx;LogFileName=$report.trx" >"$report.log" 2>&1
   echo $? >"$report.status"

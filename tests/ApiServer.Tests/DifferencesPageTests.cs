@@ -64,7 +64,7 @@ public sealed class DifferencesPageTests
             page.Append($"- {warning}.\n");
 
         var path = RepoRoot.Below("docs", "differences.md");
-        Assert.Null(Golden.Difference(path, File.ReadAllText(path).Split(Marker)[0] + Marker + page));
+        Golden.Verify(path, File.ReadAllText(path).Split(Marker)[0] + Marker + page);
     }
 
     static string? ReasonFor((string Type, string Field) field) =>

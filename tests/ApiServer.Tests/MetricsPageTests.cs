@@ -14,6 +14,6 @@ public sealed class MetricsPageTests
         var rows = MetricFamily.All.Select(each => $"| `{each.Name}` | {each.Type} | {each.Help} |\n");
         var table = $"\n| name | type | meaning |\n|---|---|---|\n{string.Concat(rows)}";
 
-        Assert.Null(Golden.Difference(path, File.ReadAllText(path).Split(Marker)[0] + Marker + table));
+        Golden.Verify(path, File.ReadAllText(path).Split(Marker)[0] + Marker + table);
     }
 }

@@ -19,7 +19,6 @@ public sealed class CompletionTests
         await using var cluster = await FakeCluster.StartAsync(Objects.Timeless);
         var script = $$"""
             orch() { {{Orch.CommandLine}} "$@"; }
-            orch get nodes >/dev/null # completion gives up on a server that is still compiling its first call
             source <(orch completion bash)
             COMP_LINE='{{line}}' COMP_POINT={{line.Length}}
             IFS=' ' read -r -a COMP_WORDS <<<"$COMP_LINE"
@@ -29,7 +28,9 @@ public sealed class CompletionTests
             echo "${COMPREPLY[@]}"
             """;
         var environment = new Dictionary<string, string> { ["ORCH_SERVER"] = $"http://{cluster.Address}", ["ORCH_CONFIG"] = "/nowhere/config.json" };
-        var outcome = await Orch.RunAsync("bash", ["-c", script], "/", "", environment);
+        // Completion offers nothing rather than wait for a slow server, and a person presses Tab again.
+        var outcome = await Testing.Eventually.GetAsync(
+            async () => await Orch.RunAsync("bash", ["-c", script], "/", "", environment) is var each && each is not { Output: "\n", Errors: "" } ? each : null, "a completion");
         Assert.Equal((words, ""), (outcome.Output.Trim(), outcome.Errors));
     }
 

@@ -28,7 +28,7 @@ public sealed class DiagnosisTests
         var text = string.Concat(
             problems.Select(each => (each.InProgress ? "(in progress) " : "") + FindingText.Tree(each))
         );
-        Assert.Null(Golden.Difference($"{Folder}/{file}", objects + Separator + text));
+        Golden.Verify($"{Folder}/{file}", objects + Separator + text);
     }
 
     [Fact]

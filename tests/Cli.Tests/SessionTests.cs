@@ -34,7 +34,7 @@ public sealed partial class SessionTests
         }
 
         Directory.Delete(scratch, recursive: true);
-        Assert.Null(Golden.Difference(Path.Combine(Folder, name), text.ToString()));
+        Golden.Verify(Path.Combine(Folder, name), text.ToString());
     }
 
     static async Task<Orch.Outcome> TypedAsync(string line, Dictionary<string, string> environment)
@@ -46,7 +46,7 @@ public sealed partial class SessionTests
 
     static string Shown(Orch.Outcome outcome, FakeCluster cluster, string config)
     {
-        var shown = new StringBuilder(outcome.Output);
+        var shown = new StringBuilder(Regex.Replace(outcome.Output, Regex.Escape(Contracts.BuildInfo.Version) + @"(\+[0-9a-f]{8}(\.dirty)?)?", "VERSION"));
         foreach (var line in outcome.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries)) shown.Append("! ").Append(line).Append('\n');
         if (outcome.Exit != 0) shown.Append($"exit {outcome.Exit}\n");
         return EditedFile().Replace(shown.Replace(cluster.Address, "SERVER").Replace(config, "CONFIG").ToString(), "FILE");

@@ -18,14 +18,14 @@ public sealed class ShownTests
     public void Objects_of_all_kinds_in_one_form(string format, string file)
     {
         var groups = Objects.All.GroupBy(each => each.Kind).Select(group => (KnownKinds.Of(group.Key), (IReadOnlyList<Resource>)[.. group])).ToList();
-        Assert.Null(Golden.Difference(At(file), new Printer(Printer.Read(format), showNamespace: true, heads: true, Clock).Print(groups, single: false)));
+        Golden.Verify(At(file), new Printer(Printer.Read(format), showNamespace: true, heads: true, Clock).Print(groups, single: false));
     }
 
     [Fact]
     public void One_kind_is_a_table_with_plain_names()
     {
         var pods = Objects.All.Where(each => each.Kind == Model.Pods.Pod.KindName).ToList();
-        Assert.Null(Golden.Difference(At("pods.txt"), new Printer(Format.Table, showNamespace: false, heads: true, Clock).Print(KnownKinds.Of(Model.Pods.Pod.KindName), pods, single: false)));
+        Golden.Verify(At("pods.txt"), new Printer(Format.Table, showNamespace: false, heads: true, Clock).Print(KnownKinds.Of(Model.Pods.Pod.KindName), pods, single: false));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ShownTests
         using var cluster = new ClusterConnection([new Uri($"http://{server.Address}")]);
         var descriptions = new List<string>();
         foreach (var each in Objects.All) descriptions.Add(await Description.OfAsync(each, cluster, Clock, CancellationToken.None));
-        Assert.Null(Golden.Difference(At("descriptions.txt"), string.Join('\n', descriptions)));
+        Golden.Verify(At("descriptions.txt"), string.Join('\n', descriptions));
     }
 
     static string At(string file) => RepoRoot.Below("tests", "Cli.Tests", "Golden", file);

@@ -84,8 +84,7 @@ public sealed class AccessMatrixTests(JoiningServer cluster)
             ) into row
             select $"{row.Key.Endpoint} [{string.Join(' ', row)}]: {row.Key.Who}\n";
         var matrix = string.Concat(lines.Order(StringComparer.Ordinal));
-        var difference = Golden.Difference(RepoRoot.Below("tests", "Cluster", "access-matrix.txt"), matrix);
-        Assert.True(difference is null, difference);
+        Golden.Verify(RepoRoot.Below("tests", "Cluster", "access-matrix.txt"), matrix);
     }
 
     async Task<Intruder> UserAsync(string name, params string[] options)

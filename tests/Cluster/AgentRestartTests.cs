@@ -42,7 +42,6 @@ public sealed class AgentRestartTests
 
     /// <summary>With ORCH_EARLIER, the orchd that comes back is of the other release each time.</summary>
     [Fact]
-    [Trait("Run", "full")] // repeats the test above with more containers and restarts
     public async Task Many_containers_lose_no_line_and_no_end_when_orchd_is_killed_and_are_known_again_within_seconds()
     {
         var count = Cases.Full ? 50 : 10;

@@ -63,7 +63,6 @@ public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IC
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats LoadBalancerTests for IPv6
     public async Task A_service_has_an_IPv6_address_on_the_hosts_link_and_another_host_answers_when_one_dies()
     {
         const string Address = "2001:db8:88::200";
@@ -107,7 +106,6 @@ public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IC
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the first test, with the prefix added later
     public async Task A_cluster_gets_its_prefix_while_it_runs_and_pods_get_addresses_of_it_when_they_are_made_anew()
     {
         await using var cluster = await TestCluster.StartAsync(hosts: 1);

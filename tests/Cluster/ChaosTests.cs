@@ -35,8 +35,8 @@ public sealed class ChaosTests(DefaultCluster reusable)
         await cluster.ApplyAsync(Witnessed(witness));
         List<string> told = [];
         await SettledAsync("the beginning");
-        // Each once before any is repeated. A quick run leaves killed daemons and leaders to FailoverTests.
-        int[] kinds = [.. Enumerable.Range(0, Kinds).Skip(Cases.Full ? 0 : 2).OrderBy(_ => random.Next())];
+        // Each once before any is repeated.
+        int[] kinds = [.. Enumerable.Range(0, Kinds).OrderBy(_ => random.Next())];
         for (var failures = 0; failures < Cases.Or(kinds.Length * (Along + 1), 200);)
         {
             int[] containers = [.. cluster.Hosts.SelectMany(each => each.FirstProcesses()).Select(first => first.Process)];

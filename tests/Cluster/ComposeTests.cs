@@ -79,7 +79,6 @@ public sealed class ComposeTests(SharedCluster shared) : IDisposable
 
     /// <summary>Beyond the test above: PostgreSQL, a job that is waited for, and data that outlives <c>down</c>.</summary>
     [Fact]
-    [Trait("Run", "full")]
     public async Task The_example_counts_its_visits_across_down_and_up()
     {
         var file = RepoRoot.Below("manifests", "compose", "compose.yaml");

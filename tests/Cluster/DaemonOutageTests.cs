@@ -7,7 +7,6 @@ namespace Orchestrator.Cluster;
 public sealed class DaemonOutageTests
 {
     [Fact]
-    [Trait("Run", "full")] // repeats the daemon restarts of DatabaseTests and ChaosTests
     public async Task A_host_keeps_its_pods_through_a_restart_of_orchd_that_outlasts_its_lease_but_only_while_it_answers()
     {
         await using var cluster = await TestCluster.StartAsync(options: ["--restart-grace", "600"]);
@@ -30,7 +29,6 @@ public sealed class DaemonOutageTests
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the lost daemon of FailoverTests, frozen instead of killed
     public async Task A_host_whose_daemon_stands_still_loses_its_pods_and_the_others_none()
     {
         await using var cluster = await TestCluster.StartAsync(options: ["--node-lease", "12"]);

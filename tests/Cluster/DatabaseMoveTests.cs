@@ -5,7 +5,6 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Varies <see cref="VolumeOperationTests"/> with PostgreSQL, an S3 server and killed daemons.</summary>
-[Trait("Run", "full")]
 public sealed class DatabaseMoveTests
 {
     const string Claim = "data-postgres-0";

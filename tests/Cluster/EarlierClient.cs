@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -44,6 +45,24 @@ sealed class EarlierClient(TestCluster cluster, string program)
                 && pods.All(pod => cluster.Hosts.All(host => host.Containers(pod.Uid).Count == 0)),
             $"the pods of {App} to be gone"
         );
+    }
+
+    /// <summary>Adds a user, who runs a StatefulSet with kubectl.</summary>
+    /// <returns>That user's kubectl; null for release 0.1, which has no users.</returns>
+    public async Task<string[]?> DeployAsAUserAsync()
+    {
+        if (!(await RunAsync(["--help"])).Output.Contains("kubeconfig", StringComparison.Ordinal))
+            return null;
+        var path = $"{cluster.Lan.Directory}/user-kubeconfig";
+        await File.WriteAllTextAsync(
+            path,
+            (await RunAsync(["user", "add", "dev", "--role=edit", "-n", "default"])).Output
+        );
+        string[] kubectl = [CondaPrograms.PathOf("kubectl"), $"--kubeconfig={path}", $"--cache-dir={path}-cache"];
+        var manifest = Given.StatefulSet("of-user", replicas: 2, version: "1");
+        (await Shell.TryAsync(manifest, cluster.Lan.Outer.Enter([.. kubectl, "apply", "-f", "-"]))).Succeeded();
+        await PodView.ReadyAsync(cluster, "of-user", 2);
+        return kubectl;
     }
 
     /// <summary>Its backup restores in an empty directory, with the released options.</summary>

@@ -100,7 +100,6 @@ public sealed class FailoverTests(DefaultCluster reusable)
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the cold start above, with one server less
     public async Task After_a_power_cut_that_one_server_does_not_survive_the_others_miss_it_and_go_on()
     {
         var cluster = await reusable.ResetAsync();

@@ -49,7 +49,6 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the loss of a host
     public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_leave_one_too_many()
     {
         var cluster = await reusable.ResetAsync();
@@ -81,7 +80,6 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the partitions of ChaosTests and FailoverTests
     public async Task A_host_that_is_only_cut_off_loses_its_pods_to_the_others_and_ends_its_own_when_it_is_back()
     {
         var cluster = await reusable.ResetAsync();

@@ -3,7 +3,6 @@ using static Orchestrator.Cluster.FailoverChecks;
 namespace Orchestrator.Cluster;
 
 /// <summary>The leader is killed while its node stays ready.</summary>
-[Trait("Run", "full")] // repeats the leader kills of FailoverTests, ChaosTests and the hitless load scenario
 public sealed class LeaderLossTests(LeaderLossTests.LongLease reusable) : IClassFixture<LeaderLossTests.LongLease>
 {
     /// <summary>The agent dies with the leader, and is back before its pods count as lost.</summary>

@@ -5,7 +5,6 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Real processes under what <c>ReplicationTests</c> checks in one.</summary>
-[Trait("Run", "full")]
 public sealed class RegistryCrashTests
 {
     const int LayerBytes = 24 << 20;

@@ -49,7 +49,6 @@ public sealed class SecretTests(SharedCluster shared)
 }
 
 /// <summary>Varies the outages of <see cref="DaemonOutageTests"/> with encrypted caches and a lost key file.</summary>
-[Trait("Run", "full")]
 public sealed class SecretOutageTests
 {
     [Fact]

@@ -27,6 +27,7 @@ public sealed class UpgradeTests
         var secret = new MarkedSecret(cluster);
         await cluster.ApplyAsync(secret.Manifest);
         await secret.IsServedAsync();
+        var user = await new EarlierClient(cluster, EarlierOrch).DeployAsAUserAsync();
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
 
@@ -49,6 +50,7 @@ public sealed class UpgradeTests
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "encryption")).ExitCode == 0, "all servers to encrypt");
         await new EarlierClient(cluster, EarlierOrch).BackUpAndRestoreAsync();
+        if (user is not null) await cluster.Lan.Outer.RunAsync([.. user, "exec", "of-user-0", "--", "/bin/hostname"]);
         await secret.IsServedAsync();
         Assert.Empty(await secret.FilesWithItAsync());
 

@@ -7,7 +7,6 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Needs a cluster of its own. WebhookTests of ApiServer.Tests and PlanAdmissionTests cover its parts in one process.</summary>
-[Trait("Run", "full")]
 public sealed class WebhookTests
 {
     /// <summary>Listens on the pod's IP only. It adds a sidecar to pods, and denies running <c>id</c> in them.</summary>

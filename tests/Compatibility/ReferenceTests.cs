@@ -73,6 +73,19 @@ public sealed class ReferenceTests
         Compare("configuration", page);
     }
 
+    // That page is generated from the code, and also has the metrics for which the recorded cluster had no series.
+    [Theory]
+    [MemberData(nameof(Release.NamesAfterFirst), MemberType = typeof(Release))]
+    public void Every_documented_metric_keeps_its_name_and_type(string name)
+    {
+        var (release, page) = (new Release(name), File.ReadAllText(RepoRoot.Below("docs/reference/metrics.md")));
+
+        release.AssertNoProblems(
+            "metrics are gone.",
+            release.Lines("documented-metrics.txt").Where(row => !page.Contains(row, StringComparison.Ordinal))
+        );
+    }
+
     static IEnumerable<(string Name, Command Command)> Tree(Command command, string name) =>
         command
             .Subcommands.Where(each => !each.Hidden)
@@ -119,6 +132,6 @@ public sealed class ReferenceTests
     static void Compare(string name, StringBuilder page)
     {
         var path = RepoRoot.Below($"docs/reference/{name}.md");
-        Assert.Null(Golden.Difference(path, File.ReadAllText(path).Split(Marker)[0] + Marker + page));
+        Golden.Verify(path, File.ReadAllText(path).Split(Marker)[0] + Marker + page);
     }
 }

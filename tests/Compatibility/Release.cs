@@ -10,7 +10,10 @@ public sealed record Release(string Name)
 {
     static readonly string Root = RepoRoot.Below("tests", "Compatibility", "Releases");
 
-    public static TheoryData<string> Names => [.. new DirectoryInfo(Root).GetDirectories().Select(each => each.Name)];
+    public static TheoryData<string> Names => [.. File.ReadLines(Path.Combine(Root, "order.txt"))];
+
+    /// <summary>All but 0.1, which had no Kubernetes API, users, encryption or registry.</summary>
+    public static TheoryData<string> NamesAfterFirst => [.. File.ReadLines(Path.Combine(Root, "order.txt")).Skip(1)];
 
     /// <summary>The time at which tests run controllers and agent, so that the fixtures do not age.</summary>
     public DateTimeOffset RecordedAt => DateTimeOffset.Parse(Lines("recorded-at.txt")[0], CultureInfo.InvariantCulture);

@@ -14,6 +14,9 @@ sealed class ReleaseFiles(string root) : IDisposable
     /// <summary>What the released <c>orch get -o json</c> printed for all kinds at the end of the recording.</summary>
     public IReadOnlyList<JsonNode> Objects => Items(this["objects.json"]);
 
+    /// <summary>The same objects, as kubectl got them.</summary>
+    public IReadOnlyList<JsonNode> KubernetesObjects => Items(this["kubernetes-objects.json"]);
+
     /// <summary>What it printed for a revision from before the snapshot.</summary>
     public (long Revision, IReadOnlyList<JsonNode> Objects) Earlier
     {

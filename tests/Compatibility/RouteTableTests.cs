@@ -20,7 +20,9 @@ public sealed class RouteTableTests
             KeyFile = files["data/pki/ingress-cache.key"],
         };
         var pods = files
-            .Objects.Where(each => (string?)each["kind"] == "Pod")
+            .Objects.Where(each =>
+                (string?)each["kind"] == "Pod" && (string?)each["metadata"]?["namespace"] == "default"
+            )
             .Where(pod => (string?)pod["metadata"]!["labels"]?["app"] == "deployment-rich")
             .Select(pod => $"{pod["status"]!["podIP"]}:8080")
             .ToList();

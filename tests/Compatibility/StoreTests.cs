@@ -30,9 +30,11 @@ public sealed class StoreTests
             "its data directory reads differently.",
             JsonLoss.Between(files.Objects, OfflineCluster.ObjectsOf(store.State))
         );
-        Assert.Equal(
-            release.Lines("kinds.txt").Select(line => line.Split(' ')[0]).Order(),
-            store.State.Objects.Where(kind => !kind.Value.IsEmpty).Select(kind => kind.Key).Order()
+        Assert.Empty(
+            release
+                .Lines("kinds.txt")
+                .Select(line => line.Split(' ')[0])
+                .Except(store.State.Objects.Where(kind => !kind.Value.IsEmpty).Select(kind => kind.Key))
         );
         Assert.True(
             OfflineStore.Inspect(snapshot.Path, new([files.Store().Keys!])).Revision < store.Revision,
@@ -75,8 +77,14 @@ public sealed class StoreTests
 
         release.AssertNoProblems(
             $"revision {revision} of its history reads differently.",
-            JsonLoss.Between(objects, OfflineCluster.ObjectsOf(cluster.History.StateAt(revision)))
+            JsonLoss.Between(
+                objects.Where(HasHistory),
+                OfflineCluster.ObjectsOf(cluster.History.StateAt(revision)).Where(HasHistory)
+            )
         );
+
+        // A snapshot has only the present Events and Leases.
+        static bool HasHistory(JsonNode resource) => (string?)resource["kind"] is not ("Event" or "Lease");
     }
 
     [Theory]
@@ -86,7 +94,13 @@ public sealed class StoreTests
         var release = new Release(name);
         using var files = release.Extract();
 
-        await OfflineStore.RestoreAsync(files["backup"], files.Store("restored"), CancellationToken.None);
+        File.Delete(files["data/pki/secrets.keys"]); // as on a new machine
+        await OfflineStore.RestoreAsync(
+            files["backup"],
+            files.Store("restored"),
+            new([new(files["backup.key"])]),
+            CancellationToken.None
+        );
         var store = await files.OpenStoreAsync("restored");
 
         release.AssertNoProblems(

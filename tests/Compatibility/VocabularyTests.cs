@@ -42,6 +42,21 @@ public sealed class VocabularyTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Release.NamesAfterFirst), MemberType = typeof(Release))]
+    public async Task Everything_that_a_release_stored_can_be_written_beside_its_servers(string name)
+    {
+        using var files = new Release(name).Extract();
+        var state = (await files.OpenStoreAsync()).State;
+        var servers = ClusterState.Of([.. state.All<Record>(Record.KindName)]);
+        var command = new Command("r", DateTimeOffset.UnixEpoch, "test")
+        {
+            Operations = [.. state.Objects.Values.SelectMany(kind => kind.Values).Select(each => new Create(each))],
+        };
+
+        Assert.Same(command, new CommonWords().Fit(servers, command));
+    }
+
     static Command Creating(string fields) =>
         new("r", DateTimeOffset.UnixEpoch, "test")
         {

@@ -29,7 +29,7 @@ public sealed class ConversionTests(ITestOutputHelper output)
             "/tmp",
             StringComparison.Ordinal
         );
-        Assert.Null(Golden.Difference(Path.Combine(TestProject.Folder, $"{name}.golden"), text));
+        Golden.Verify(Path.Combine(TestProject.Folder, $"{name}.golden"), text);
         Assert.Equal(name.StartsWith("bad-", StringComparison.Ordinal), result.Errors.Count > 0);
     }
 
@@ -50,7 +50,6 @@ public sealed class ConversionTests(ITestOutputHelper output)
     }
 
     [CondaFact(ReferenceApiServer.Program)]
-    [Trait("Run", "full")]
     public async Task The_real_api_server_accepts_the_printed_manifests()
     {
         await using var server = await ReferenceApiServer.StartAsync(rbac: false);

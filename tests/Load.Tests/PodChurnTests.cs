@@ -6,7 +6,6 @@ namespace Orchestrator.Load.Tests;
 public sealed class PodChurnTests
 {
     [Fact]
-    [Trait("Run", "full")] // repeats the replacement of pods under load of HitlessTests, at a higher rate
     public async Task A_service_is_answered_for_by_its_own_pods_only_however_fast_addresses_pass_to_others()
     {
         var scenario = Scenario.All(default, default, churn: TimeSpan.FromSeconds(15)).Single(each => each.Name == "pod-churn");

@@ -6,7 +6,6 @@ namespace Orchestrator.Load.Tests;
 public sealed class SoakTests
 {
     [Fact]
-    [Trait("Run", "full")] // repeats the other scenarios' load without their faults
     public async Task Where_nothing_is_made_to_fail_nothing_restarts_or_is_taken_for_lost()
     {
         var scenario = Scenario.All(soak: TimeSpan.FromSeconds(15), default, default).Single(each => each.Name == "soak");

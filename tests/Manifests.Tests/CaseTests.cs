@@ -17,7 +17,7 @@ public sealed class CaseTests
     public void Reading_a_manifest_says(string name)
     {
         var read = ManifestReader.Read([new ManifestFile(name, File.ReadAllText(Path.Combine(Folder, name)))]);
-        Assert.Null(Golden.Difference(Path.Combine(Folder, name + ".expected"), Printed(read)));
+        Golden.Verify(Path.Combine(Folder, name + ".expected"), Printed(read));
     }
 
     [Fact]

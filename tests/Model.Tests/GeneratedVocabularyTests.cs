@@ -1,6 +1,8 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Schema;
 using Orchestrator.Model.State;
 using Orchestrator.Testing;
 using Words = System.Collections.Generic.SortedDictionary<string, string>;
@@ -15,6 +17,28 @@ public sealed class GeneratedVocabularyTests
     /// <summary>The type of a value whose content is not checked.</summary>
     const string Opaque = "";
 
+    /// <summary>
+    /// Release 0.2 implements these, though its vocabulary has only a wildcard for them. If they were listed, they would
+    /// be rejected beside its servers. Never add to this list.
+    /// </summary>
+    static readonly Dictionary<string, string> ImplementedUnlisted = new()
+    {
+        ["Container"] = "volumeDevices",
+        ["Endpoint"] = "zone hints",
+        ["EndpointPort"] = "appProtocol",
+        ["LocalVolume"] = "fsType",
+        ["NamespaceSpec"] = "finalizers",
+        ["NodeSpec"] = "providerID",
+        ["PersistentVolumeClaimSpec"] = "volumeMode dataSource dataSourceRef volumeAttributesClassName",
+        ["PersistentVolumeSpec"] = "volumeMode csi nfs iscsi mountOptions volumeAttributesClassName",
+        ["PodSpec"] = "serviceAccountName serviceAccount automountServiceAccountToken",
+        ["ServiceSpec"] =
+            "loadBalancerClass allocateLoadBalancerNodePorts trafficDistribution externalIPs healthCheckNodePort",
+        ["StorageClass"] = "allowedTopologies allowVolumeExpansion parameters mountOptions",
+        ["Volume"] = "csi nfs iscsi ephemeral",
+        ["VolumeProjection"] = "serviceAccountToken",
+    };
+
     readonly SortedDictionary<string, Words> _types = new(StringComparer.Ordinal);
 
     [Fact]
@@ -23,7 +47,7 @@ public sealed class GeneratedVocabularyTests
         Add(typeof(Command));
         var lines = _types.Select(type => $"  \"{type.Key}\": {JsonSerializer.Serialize(type.Value)}");
         var text = $"{{\n{string.Join(",\n", lines)}\n}}\n";
-        Assert.Null(Golden.Difference(RepoRoot.Below("src", "Model", "State", "vocabulary.json"), text));
+        Golden.Verify(RepoRoot.Below("src", "Model", "State", "vocabulary.json"), text);
     }
 
     /// <returns>The name under which other types refer to it.</returns>
@@ -61,9 +85,13 @@ public sealed class GeneratedVocabularyTests
             );
         if (schema.Kind == JsonTypeInfoKind.Dictionary)
             return [(AnyName, Add(schema.ElementType!))];
-        return schema.Properties.Select(property =>
-            property.IsExtensionData ? (AnyName, Opaque) : (property.Name, Add(property.PropertyType))
-        );
+        var extensions = type.GetCustomAttribute<ExtensionFieldsAttribute>()?.Names ?? [];
+        return schema
+            .Properties.Select(property =>
+                property.IsExtensionData ? (AnyName, Opaque) : (property.Name, Add(property.PropertyType))
+            )
+            .Concat(extensions.Select(name => (name, Opaque)))
+            .ExceptBy(ImplementedUnlisted.GetValueOrDefault(type.Name, "").Split(' '), member => member.Item1);
     }
 
     // A member's own schema lacks the discriminator.

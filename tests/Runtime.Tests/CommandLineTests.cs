@@ -163,7 +163,6 @@ public sealed class CommandLineTests
     {
         using var sandbox = new Sandbox("sleep", "1000");
         sandbox.Do("run", "--detach", "-b", sandbox.Directory, "c").Succeeds();
-        if (!File.Exists("/bin/ps")) return; // then it has a table of its own, with no options
         var lines = sandbox.Do("ps", "c").Succeeds().Output.TrimEnd().Split('\n');
         Assert.Equal(2, lines.Length);
         Assert.Matches("^UID +PID ", lines[0]);

@@ -30,7 +30,7 @@ public sealed class StoryTests
             else objects.Add(StoryObjects.Read(words, objects.Count));
         }
 
-        Assert.Null(Golden.Difference(Path.Combine(Folder, name + ".expected"), text.ToString()));
+        Golden.Verify(Path.Combine(Folder, name + ".expected"), text.ToString());
     }
 
     static List<Resource> Place(List<Resource> objects, StringBuilder text)

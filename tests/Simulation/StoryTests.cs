@@ -25,6 +25,6 @@ public sealed class StoryTests
                 if (story.Tell(step.Trim()) is { Length: > 0 } answer) text.Append(answer).Append('\n');
         }
 
-        Assert.Null(Golden.Difference(Path.Combine(Folder, name), text.ToString()));
+        Golden.Verify(Path.Combine(Folder, name), text.ToString());
     }
 }

@@ -8,12 +8,12 @@ public static class Golden
     /// <summary>Set by <c>./test.sh --golden</c>.</summary>
     const string RewriteVariable = "ORCH_GOLDEN";
 
-    /// <summary>Null when the file says the same as the output; else what differs, for an assertion.</summary>
-    public static string? Difference(string file, string actual)
+    /// <exception cref="InvalidDataException">The output differs from the file; the message has the whole diff.</exception>
+    public static void Verify(string file, string actual)
     {
         if (Environment.GetEnvironmentVariable(RewriteVariable) == "1") File.WriteAllText(file, actual);
-        var expected = File.Exists(file) ? File.ReadAllText(file) : "";
-        if (expected == actual) return null;
-        return $"{file} differs; ./test.sh --golden rewrites it.\n--- expected\n{expected}\n--- actual\n{actual}";
+        if ((File.Exists(file) ? File.ReadAllText(file) : "") == actual) return;
+        var diff = Task.Run(() => Clusters.Shell.TryAsync(actual, ["diff", "--unified", "--text", "--new-file", file, "-"])).Result;
+        throw new InvalidDataException($"{file} differs; ./test.sh --golden rewrites it.\n{diff.Output}{diff.Error}");
     }
 }

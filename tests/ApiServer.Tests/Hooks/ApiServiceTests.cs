@@ -98,7 +98,6 @@ public sealed class ApiServiceTests : IAsyncLifetime
 
     /// <summary>kube-scheduler is built on the library of extension servers, and says whom it has authenticated.</summary>
     [CondaFact("kube-scheduler")]
-    [Trait("Run", "full")]
     public async Task A_real_server_authenticates_the_user_and_each_group()
     {
         await _extension.PublishAsync(Api);

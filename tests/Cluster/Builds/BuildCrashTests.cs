@@ -6,7 +6,6 @@ public sealed class BuildCrashTests
 {
     /// <summary>The agent's tests cover a client that hangs up, in one process.</summary>
     [Fact]
-    [Trait("Run", "full")]
     public async Task After_kill_9_in_a_step_the_image_is_absent_and_the_node_is_clean()
     {
         await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);

@@ -45,7 +45,6 @@ public sealed class BuildTests(SharedCluster shared)
 
     /// <summary>AccessMatrixTests covers users without any right to images.</summary>
     [Fact]
-    [Trait("Run", "full")]
     public async Task A_user_builds_only_names_that_they_may_push_from_images_that_they_may_pull()
     {
         var context = await ExampleAsync(_cluster, "rights");

@@ -23,7 +23,7 @@ public sealed class BuildahTests(SharedCluster shared)
         await File.WriteAllTextAsync($"{_work}/token", "secret-value");
         await BuildBothAsync("build-base", $"{Sources}/base.Dockerfile", []);
         var all = Directory.GetFiles($"{Sources}/Cases", "*.Dockerfile").Order(StringComparer.Ordinal);
-        foreach (var dockerfile in Cases.Share(all, row: 0, rows: 3))
+        foreach (var dockerfile in all)
         {
             var name = Path.GetFileNameWithoutExtension(dockerfile);
             string[] options =

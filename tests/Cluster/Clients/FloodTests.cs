@@ -6,7 +6,6 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster.Clients;
 
 /// <summary>With the default node lease and election timeout.</summary>
-[Trait("Run", "full")] // takes the cores from other tests; ApiServer.Tests' LimitTests cover the limits themselves
 [Collection(Alone.Name)]
 public sealed class FloodTests
 {

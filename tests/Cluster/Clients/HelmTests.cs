@@ -11,7 +11,6 @@ public sealed class HelmTests(SharedCluster shared)
     public Task Helm_4_takes_a_release_from_install_to_uninstall() => RunReleaseAsync("helm", "--rollback-on-failure");
 
     [CondaFact(CondaPrograms.Helm3)]
-    [Trait("Run", "full")] // repeats the Helm 4 test
     public Task Helm_3_takes_a_release_from_install_to_uninstall() => RunReleaseAsync(CondaPrograms.Helm3, "--atomic");
 
     async Task RunReleaseAsync(string helm, string rollbackOnFailure)

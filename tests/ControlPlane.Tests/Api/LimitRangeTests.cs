@@ -59,7 +59,7 @@ public sealed class LimitRangeTests
             if (pods.Count > 0) Show(text, pods[0]);
         }
 
-        Assert.Null(Golden.Difference(Path.Combine(Folder, name + ".expected"), text.ToString()));
+        Golden.Verify(Path.Combine(Folder, name + ".expected"), text.ToString());
     }
 
     [Fact]

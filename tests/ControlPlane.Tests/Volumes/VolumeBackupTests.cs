@@ -34,7 +34,6 @@ public sealed class VolumeBackupTests
     }
 
     [Fact]
-    [Trait("Run", "full")]
     public async Task Retention_removes_only_the_snapshots_of_its_schedule_and_claim()
     {
         await using var world = WorldWithLocation("['*']");

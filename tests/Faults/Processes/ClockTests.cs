@@ -1,6 +1,5 @@
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.StoreHost;
-using Orchestrator.Testing;
 using Xunit.Abstractions;
 
 namespace Orchestrator.Faults.Processes;
@@ -20,7 +19,7 @@ public sealed class ClockTests(ITestOutputHelper output)
             var leader = await cluster.LeaderAsync();
             var term = await leader.AskAsync("term");
             var follower = cluster.All.First(process => process != leader);
-            foreach (var clock in Cases.Full ? (string[])["+1h", "-1h", "-30d", "+0 x0.5", "+0 x5"] : ["+1h", "-30d", "+0 x5"])
+            foreach (var clock in (string[])["+1h", "-1h", "-30d", "+0 x0.5", "+0 x5"])
             {
                 trial.Note($"its clock is {clock}:", follower);
                 await follower.KillAsync();

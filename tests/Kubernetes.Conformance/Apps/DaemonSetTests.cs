@@ -24,7 +24,7 @@ public sealed class DaemonSetTests : ConformanceTest
 
     /// <summary>A controller may back off for a minute.</summary>
     [NodeTest("DaemonSet-FailedPodCreation")]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task A_failed_pod_is_replaced()
     {
         var count = (await NodesAsync()).Count;

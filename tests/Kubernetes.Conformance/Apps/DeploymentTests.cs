@@ -1,6 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Apps;
 
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class DeploymentTests : ConformanceTest
 {
     const string NewImage = "spec.template.spec.containers.0.image: $0";

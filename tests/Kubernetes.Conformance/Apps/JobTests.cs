@@ -133,7 +133,7 @@ public sealed class JobTests : ConformanceTest
 
     /// <summary>One test, because each waits for the same two minutes.</summary>
     [ApiTest("CronJob Suspend", "CronJob ForbidConcurrent", "CronJob ReplaceConcurrent", "CronJob AllowConcurrent")]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task Cron_jobs_follow_suspension_and_their_concurrency_policy()
     {
         await CronJobAsync("suspended", "suspend: true");

@@ -1,6 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Apps;
 
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class StatefulSetTests : ConformanceTest
 {
     const string Probed =

@@ -71,7 +71,7 @@ public sealed class ServiceAccountTests : ConformanceTest
     }
 
     [NodeTest("Service account tokens auto mount optionally")]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public Task The_pod_and_then_its_account_decide_whether_a_token_is_mounted()
     {
         bool?[] choices = [null, true, false];

@@ -4,7 +4,7 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Kubernetes.Conformance.Cli;
 
 /// <summary>Each run of kubectl costs a good part of a second of processor time, so these are left to the full run.</summary>
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class KubectlTests : ConformanceTest
 {
     const string Program = "kubectl";

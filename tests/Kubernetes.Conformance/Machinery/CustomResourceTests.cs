@@ -1,6 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class CustomResourceTests : ConformanceTest
 {
     Kind WidgetV2 => AtVersion(Widget, "v2");

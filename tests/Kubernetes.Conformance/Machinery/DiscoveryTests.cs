@@ -129,7 +129,7 @@ public sealed class DiscoveryTests : ConformanceTest
 
     /// <summary>Claims nothing, because the list asks for upstream's own sample server.</summary>
     [ApiTest(Serial = true)]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task An_extension_server_is_discovered_and_proxied()
     {
         var server = await Target.Callbacks;

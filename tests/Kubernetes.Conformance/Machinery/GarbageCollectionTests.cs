@@ -1,6 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class GarbageCollectionTests : ConformanceTest
 {
     const int Replicas = 10;

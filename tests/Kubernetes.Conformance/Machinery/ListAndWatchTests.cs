@@ -1,6 +1,6 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class ListAndWatchTests : ConformanceTest
 {
     const int Templates = 100,

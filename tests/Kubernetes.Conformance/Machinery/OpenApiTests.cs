@@ -1,7 +1,7 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
 /// <summary>Every change of a CRD makes the server build megabytes of OpenAPI, so these are left to the full run.</summary>
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class OpenApiTests : ConformanceTest
 {
     const string Bars = """

@@ -1,7 +1,7 @@
 namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
 /// <summary>The configurations select only objects of their own test. A server applies them a moment after they are stored.</summary>
-[Trait("Run", "full")]
+[Trait("Duration", "long")]
 public sealed class WebhookTests : ConformanceTest
 {
     const string Denial = "denied by the test";

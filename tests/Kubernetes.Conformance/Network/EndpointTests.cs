@@ -89,7 +89,7 @@ public sealed class EndpointTests : ConformanceTest
     }
 
     [NodeTest("Service endpoint latency, thresholds")]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task Endpoints_appear_soon()
     {
         await StartPodAsync("web");

@@ -35,7 +35,7 @@ public sealed class ServiceTests : ConformanceTest
         ],
         "NodePort"
     )]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task Session_affinity_is_switched_off_and_on(string type)
     {
         const int Requests = 16;
@@ -172,7 +172,7 @@ public sealed class ServiceTests : ConformanceTest
         "Proxy, validate ProxyWithPath responses",
         "Proxy through apiserver to a Service"
     )]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task The_api_proxies_every_method_to_pods_and_services()
     {
         await CreateAsync(Kind.Service, "web", $"spec: {{selector.app: web, {Http}}}");

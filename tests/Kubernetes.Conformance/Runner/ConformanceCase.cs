@@ -29,8 +29,6 @@ public sealed class ConformanceCase : XunitTestCase
     protected override void Initialize()
     {
         base.Initialize();
-        if (OnReference)
-            Traits["Run"] = ["full"];
         Traits["Cluster"] = [OnReference ? "reference" : "tested"];
     }
 

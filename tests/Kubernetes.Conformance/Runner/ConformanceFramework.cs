@@ -59,7 +59,7 @@ public sealed class ConformanceFramework(IMessageSink sink) : XunitTestFramework
             {
                 // The slow ones start first, so that none is left to run alone.
                 await RunAllAsync(
-                    cluster.Where(each => !each.Test.Serial).OrderBy(each => !each.Traits.ContainsKey("Run")),
+                    cluster.Where(each => !each.Test.Serial).OrderBy(each => !each.Traits.ContainsKey("Duration")),
                     TestsAtOnce
                 );
                 await RunAllAsync(cluster.Where(each => each.Test.Serial), 1);

@@ -168,7 +168,7 @@ public sealed class ContentVolumeTests : ConformanceTest
     }
 
     [NodeTest("EmptyDir Wrapper Volume, ConfigMap volumes, no race")]
-    [Trait("Run", "full")]
+    [Trait("Duration", "long")]
     public async Task Five_pods_mount_fifty_config_maps()
     {
         var names = Enumerable.Range(0, 50).Select(i => $"values-{i}").ToList();

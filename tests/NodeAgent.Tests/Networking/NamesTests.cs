@@ -33,7 +33,7 @@ public sealed class NamesTests
             foreach (var told in Tell(names.Answer(DomainName.Parse(words[1]), Enum.Parse<RecordType>(words[0], ignoreCase: true)))) said.Append("  ").AppendLine(told);
         }
 
-        Assert.Null(Golden.Difference(Path.Combine(Cases, "names.answers"), said.ToString()));
+        Golden.Verify(Path.Combine(Cases, "names.answers"), said.ToString());
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class NamesTests
             said.Append("# ").AppendLine(what).AppendLine(ResolvConf.For(new Pod { Metadata = new ObjectMeta { Name = "web", Namespace = "shop" }, Spec = spec }, "10.244.3.1", host).ToString());
         }
 
-        Assert.Null(Golden.Difference(Path.Combine(Cases, "resolvers"), said.ToString()));
+        Golden.Verify(Path.Combine(Cases, "resolvers"), said.ToString());
     }
 
     static IEnumerable<string> Tell(NameAnswer? answer) => answer switch

@@ -46,7 +46,7 @@ public sealed class PolicyTests : MachineTests
         var rules = PolicyRules.Whole(NftFamily.Ipv4, policies, pods);
 
         Assert.Equal(rules, PolicyRules.Whole(NftFamily.Ipv4, policies.Reverse(), pods.Reverse()));
-        Assert.Null(Golden.Difference(Path.Combine(RepoRoot.Path, "tests/NodeAgent.Tests/Networking/Cases/policies.nft"), rules));
+        Golden.Verify(Path.Combine(RepoRoot.Path, "tests/NodeAgent.Tests/Networking/Cases/policies.nft"), rules);
     }
 
     [Fact]

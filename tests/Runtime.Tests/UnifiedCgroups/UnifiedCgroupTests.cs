@@ -24,7 +24,7 @@ public sealed class UnifiedCgroupTests
 
         var said = VirtualMachine.Run(sandbox.Config, "lives.sh");
 
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "lives.expected"), said));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "lives.expected"), said);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class UnifiedCgroupTests
             }
             """);
         sandbox.Config["annotations"] = new JsonObject { ["org.systemd.property.TimeoutStopSec"] = "uint64 7", ["org.systemd.property.CollectMode"] = "'inactive-or-failed'" };
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "systemd.expected"), VirtualMachine.Run(sandbox.Config, "systemd.sh", systemd: true)));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "systemd.expected"), VirtualMachine.Run(sandbox.Config, "systemd.sh", systemd: true));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed class UnifiedCgroupTests
               "devices": [{ "allow": false, "access": "rwm" }, { "allow": true, "type": "c", "major": 10, "minor": 229, "access": "rw" }]
             }
             """);
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "systemd-legacy.expected"), VirtualMachine.Run(sandbox.Config, "systemd-legacy.sh", systemd: true, boot)));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "systemd-legacy.expected"), VirtualMachine.Run(sandbox.Config, "systemd-legacy.sh", systemd: true, boot));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class UnifiedCgroupTests
         sandbox.OtherUser();
         sandbox.Linux["cgroupsPath"] = "/c1";
         sandbox.Mounts.First(mount => (string)mount!["type"]! == "cgroup")!["options"] = new JsonArray("nosuid", "noexec", "nodev");
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "owner.expected"), VirtualMachine.Run(sandbox.Config, "owner.sh")));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "owner.expected"), VirtualMachine.Run(sandbox.Config, "owner.sh"));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class UnifiedCgroupTests
               "unified": { "memory.high": "50331648", "pids.max": "43" }
             }
             """);
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "unified-limits.expected"), VirtualMachine.Run(sandbox.Config, "unified-limits.sh")));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "unified-limits.expected"), VirtualMachine.Run(sandbox.Config, "unified-limits.sh"));
     }
 
     [Fact]
@@ -107,6 +107,6 @@ public sealed class UnifiedCgroupTests
               "devices": [{ "allow": false, "access": "rwm" }]
             }
             """);
-        Assert.Null(Golden.Difference(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "legacy-limits.expected"), VirtualMachine.Run(sandbox.Config, "legacy-limits.sh")));
+        Golden.Verify(RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "legacy-limits.expected"), VirtualMachine.Run(sandbox.Config, "legacy-limits.sh"));
     }
 }

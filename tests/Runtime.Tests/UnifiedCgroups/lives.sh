@@ -34,7 +34,8 @@ orun events --stats c1 | grep -q '"limit":33554432'
 say events
 orun exec c1 dd if=/dev/zero of=/dev/null bs=60000000 count=1 2>&1
 say exec, which needs more memory than there may be
-orun exec c1 sh -c 'i=0; while [ $i -lt 60 ]; do sleep 9 & i=$((i+1)); done' 2>&1 | grep -c "can't fork" | sed 's/[1-9][0-9]*/  a process too many is refused/'
+# These outlive the script: one that exits would free its slot, or race with the moves below.
+orun exec c1 sh -c 'i=0; while [ $i -lt 60 ]; do sleep 1000 >/dev/null 2>&1 & i=$((i+1)); done' 2>&1 | grep -c "can't fork" | sed 's/[1-9][0-9]*/  a process too many is refused/'
 mkdir $group/below
 for process in $(cat $group/cgroup.procs); do echo $process >$group/below/cgroup.procs; done
 echo +pids >$group/cgroup.subtree_control

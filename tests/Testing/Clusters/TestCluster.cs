@@ -42,6 +42,14 @@ public sealed class TestCluster : IAsyncDisposable
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "status")).Output.Contains($"{hosts} of {hosts} servers", StringComparison.Ordinal), $"{hosts} servers that vote");
     });
 
+    /// <summary>One host, from a data directory that the caller puts there.</summary>
+    public static Task<TestCluster> BootAsync(Func<Lan, Task> prepare) => StartAsync(hosts: 1, Patient, async cluster =>
+    {
+        await prepare(cluster.Lan);
+        cluster.Start(cluster.Hosts[0]);
+        await cluster._joined.FollowAsync(cluster.Hosts[0]);
+    });
+
     /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
     public static Task<TestCluster> StartApartAsync() => StartAsync(hosts: 2, Patient, async cluster =>
     {

@@ -1,0 +1,61 @@
+using Orchestrator.ApiMachinery.CustomResources;
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts.Security;
+using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.Meta;
+
+namespace Orchestrator.Compatibility;
+
+/// <summary>Kubernetes clients of a release find their objects and rights unchanged.</summary>
+public sealed class KubernetesApiTests
+{
+    [Theory]
+    [MemberData(nameof(Release.NamesAfterFirst), MemberType = typeof(Release))]
+    public async Task Every_object_is_served_as_kubectl_got_it(string name)
+    {
+        var release = new Release(name);
+        using var files = release.Extract();
+        var state = (await files.OpenStoreAsync()).State;
+        var registry = BuiltInResources.Registry.WithCrds(state.Objects[Crds.StorageName].Values);
+
+        var served =
+            from stored in state.Objects
+            let kind = registry.FindByStorageName(stored.Key)
+            where kind is not null
+            from resource in stored.Value.Values
+            select new ObjectCodec(registry, kind).Present(resource);
+
+        Assert.Contains(files.KubernetesObjects, each => $"{each["kind"]}" == "Widget");
+        release.AssertNoProblems("objects are served differently.", JsonLoss.Between(files.KubernetesObjects, served));
+    }
+
+    [Theory]
+    [MemberData(nameof(Release.NamesAfterFirst), MemberType = typeof(Release))]
+    public async Task Kubeconfigs_keep_their_rights_and_revocations(string name)
+    {
+        using var files = new Release(name).Extract();
+        var state = (await files.OpenStoreAsync()).State;
+
+        Assert.True(MayCreatePods("admin", "default"));
+        Assert.True(MayCreatePods("user", "team"));
+        Assert.False(MayCreatePods("user", "default"));
+        Assert.Equal(["developers"], IdentityOf("user").Groups);
+        Assert.True(UserRecord.IsRevoked(state, IdentityOf("revoked")));
+
+        bool MayCreatePods(string user, string ns) =>
+            !UserRecord.IsRevoked(state, IdentityOf(user))
+            && Authorization.Allows(state, Caller.From(IdentityOf(user)), new("create", "", "pods", ns));
+
+        Identity IdentityOf(string user)
+        {
+            var config = Kubeconfig.Parse(File.ReadAllText(files[$"{user}.kubeconfig"]));
+            var context = config.ReadContext(config.CurrentContext ?? "", files[""]);
+            var credential = Credential.FromPem(context.Certificate ?? "", context.Key ?? "", context.Roots ?? "");
+            Assert.Equal(new CredentialFiles(files["data/pki"]).Current.RootDigests, credential.RootDigests);
+            return credential.Identity;
+        }
+    }
+}
