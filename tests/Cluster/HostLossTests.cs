@@ -45,7 +45,6 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the loss of a host
     public async Task At_no_revision_does_a_host_that_is_lost_again_and_again_cost_more_pods_than_it_had_or_get_more_than_one_substitute_each()
     {
         var cluster = await reusable.ResetAsync();
@@ -77,7 +76,6 @@ public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFix
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the partitions of ChaosTests and FailoverTests
     public async Task A_host_that_is_only_cut_off_keeps_its_pods_and_their_substitutes_go_without_a_failed_request()
     {
         var cluster = await reusable.ResetAsync();
