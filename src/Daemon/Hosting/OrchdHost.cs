@@ -103,6 +103,7 @@ static partial class OrchdHost
                 Version = BuildInfo.Version,
                 NodeLease = settings.NodeLease,
                 RestartGrace = settings.RestartGrace,
+                DefaultToleration = settings.DefaultToleration,
                 ClusterCidr = settings.ClusterCidr,
                 Ipv6Prefix = settings.Ipv6Prefix,
                 TunnelsAll = settings.TunnelsAll,
