@@ -79,7 +79,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             storage.Volumes,
             runtimes, services, time);
         ReportBox reports = new();
-        await using AgentPods pods = new(options, actions, fences, journal, reports, time, log);
+        await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
