@@ -52,7 +52,7 @@ public sealed class FailoverTests(DefaultCluster reusable)
     }
 
     [Fact]
-    public async Task A_host_that_answers_loses_its_pods_when_its_orchd_does_not_come_back_and_can_be_drained()
+    public async Task A_host_that_answers_gets_substitutes_when_its_orchd_does_not_come_back_and_can_be_drained()
     {
         var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(Given.Site("left", replicas: 3));
@@ -100,7 +100,6 @@ public sealed class FailoverTests(DefaultCluster reusable)
     }
 
     [Fact]
-    [Trait("Run", "full")] // repeats the cold start above, with one server less
     public async Task After_a_power_cut_that_one_server_does_not_survive_the_others_miss_it_and_go_on()
     {
         var cluster = await reusable.ResetAsync();

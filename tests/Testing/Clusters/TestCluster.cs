@@ -42,14 +42,26 @@ public sealed class TestCluster : IAsyncDisposable
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "status")).Output.Contains($"{hosts} of {hosts} servers", StringComparison.Ordinal), $"{hosts} servers that vote");
     });
 
-    /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
-    public static Task<TestCluster> StartApartAsync() => StartAsync(hosts: 2, Patient, async cluster =>
+    /// <summary>One host, from a data directory that the caller puts there.</summary>
+    public static Task<TestCluster> BootAsync(Func<Lan, Task> prepare) => StartAsync(hosts: 1, Patient, async cluster =>
     {
-        var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
-        server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. Patient]);
+        await prepare(cluster.Lan);
+        cluster.Start(cluster.Hosts[0]);
+        await cluster._joined.FollowAsync(cluster.Hosts[0]);
+    });
+
+    /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
+    public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, Patient);
+
+    /// <summary>The first host is only a server, with these options; the others are only agents.</summary>
+    public static Task<TestCluster> StartApartAsync(int agents, IReadOnlyList<string> options) => StartAsync(hosts: agents + 1, options, async cluster =>
+    {
+        var server = cluster.Hosts[0];
+        server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. options]);
         await cluster._joined.FollowAsync(server);
-        node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
-        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 1, "a ready node");
+        foreach (var node in cluster.Hosts.Skip(1))
+            node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == agents, $"{agents} ready nodes");
     });
 
     static async Task<TestCluster> StartAsync(int hosts, IReadOnlyList<string> options, Func<TestCluster, Task> start)
