@@ -27,7 +27,14 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
     /// <summary>How long a retry waits for a node that restarts.</summary>
     static readonly TimeSpan NodeTimeout = TimeSpan.FromMinutes(2);
 
-    long? _reported;
+    /// <summary>After an election, calls to agents fail until they have opened their sessions again.</summary>
+    static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(10);
+
+    long? _reported,
+        _inherited;
+
+    /// <summary>The next try continues an attempt that the control plane interrupted.</summary>
+    bool _resumes;
 
     public VolumeCluster Cluster => cluster;
 
@@ -37,6 +44,8 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
     public async Task RunAsync(CancellationToken token)
     {
         var delay = FirstRetry;
+        if (cluster.Current().Find(key) is IVolumeOperation { Status.Attempts: > 0 })
+            (_resumes, _inherited) = (true, cluster.Clock.GetTimestamp());
         for (string? interruption = null; IsActive(cluster.Current()); )
         {
             try
@@ -47,6 +56,9 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             catch (Exception failure) when (!token.IsCancellationRequested)
             {
                 interruption = failure.Reason();
+                _resumes |=
+                    failure is StoreUnavailableException
+                    || (_inherited is { } since && cluster.Clock.GetElapsedTime(since) < ReconnectTime);
                 if (!IsActive(cluster.Current()) || await TryRecordAsync(failure, token))
                     return;
                 // While pods are stopped, the write that releases them is retried soon.
@@ -148,7 +160,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
 
         if (status.Phase != Phase.Pending)
             throw new IOException(interruption ?? "the leader changed");
-        if (status.Attempts >= MaxAttempts)
+        if (status.Attempts >= MaxAttempts && !_resumes)
             throw new VolumeOperationException($"gave up after {MaxAttempts} attempts; {status.Message}");
         if (status.Attempts > 0)
             await WaitForNodesAsync(state => NodesOf(status).All(node => IsReady(state, node)), NodeTimeout, token);
@@ -156,11 +168,12 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             now =>
                 now with
                 {
-                    Attempts = (now.Attempts ?? 0) + 1,
+                    Attempts = _resumes ? now.Attempts ?? 1 : (now.Attempts ?? 0) + 1,
                     StartTime = now.StartTime ?? cluster.Clock.GetUtcNow(),
                 },
             token
         );
+        _resumes = false;
         await (
             Operation switch
             {

@@ -36,6 +36,26 @@ public sealed class MoveTests
     });
 
     [Fact]
+    public async Task More_leader_changes_than_a_move_has_attempts_use_up_none()
+    {
+        await using VolumeWorld world = new();
+        var move = world.Start(VolumeMove.KindName, ToN2);
+        var copies = 0;
+        world.OnStep = step =>
+        {
+            if (step == "leader: after Copying" && ++copies <= 9)
+                world.Elect();
+        };
+        world.Elect();
+
+        var status = await world.SettleAsync(move);
+
+        Assert.True(copies > 9);
+        Assert.Equal((Phase.Succeeded, 1), (status?.Phase, status?.Attempts));
+        AssertOneCopy(world, "n2");
+    }
+
+    [Fact]
     public async Task A_move_takes_all_claims_of_the_pod_and_restarts_it_once()
     {
         await using VolumeWorld world = new();
