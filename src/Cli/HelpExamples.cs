@@ -84,6 +84,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch plan lose zone=a",
         "orch port-forward service/web 8080:80",
         "orch rebalance --dry-run",
+        "orch rebalance --spread",
         "orch rollback -n shop --to 14:05 --dry-run",
         "orch rollout history deployment/web",
         "orch rollout pause deployment/web",

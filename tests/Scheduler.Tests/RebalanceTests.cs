@@ -24,6 +24,49 @@ public sealed class RebalanceTests
         Assert.Equal(1, moved.NodesInUse);
     }
 
+    [Theory]
+    [InlineData(3, 20, "1 1 1")]
+    [InlineData(7, 20, "2 2 3")]
+    [InlineData(7, 1, "1 6")]
+    [InlineData(1, 20, "1")]
+    public void Replicas_are_spread_evenly_within_the_limit_and_then_stay(int replicas, int maxMoves, string counts)
+    {
+        var state = OnOneNode(replicas, spec => spec);
+
+        foreach (var move in ReplicaSpread.Find(state, maxMoves, false).Moves) state = state.With(move.Pod with { Spec = move.Pod.Spec with { NodeName = move.To } });
+
+        Assert.Equal(counts, string.Join(' ', state.All<Pod>(Pod.KindName).CountBy(pod => pod.Spec.NodeName!).Select(each => each.Value).Order()));
+        Assert.Equal(maxMoves == 1, ReplicaSpread.Find(state, maxMoves, false).Moves.Count > 0);
+    }
+
+    [Theory]
+    [InlineData("emptyDir", 2)]
+    [InlineData("ReadWriteOnce", 0)]
+    [InlineData("no node", 0)]
+    public void What_is_not_spread_is_named_with_the_reason(string reason, int movesWithoutEmptyDirs)
+    {
+        var state = OnOneNode(3, spec => reason switch
+        {
+            "emptyDir" => spec with { Volumes = [new Volume { Name = "v", EmptyDir = new() }] },
+            "ReadWriteOnce" => spec with { Volumes = [new Volume { Name = "v", PersistentVolumeClaim = new() { ClaimName = "c" } }] },
+            _ => spec with { NodeSelector = new Dictionary<string, string> { ["disk"] = "ssd" } },
+        });
+
+        var (moves, skipped) = ReplicaSpread.Find(state, 20, false);
+
+        Assert.Empty(moves);
+        Assert.Contains(reason, Assert.Single(skipped), StringComparison.Ordinal);
+        Assert.Equal(movesWithoutEmptyDirs, ReplicaSpread.Find(state, 20, true).Moves.Count);
+    }
+
+    static ClusterState OnOneNode(int replicas, Func<PodSpec, PodSpec> change)
+    {
+        var set = new ReplicaSet { Metadata = new ObjectMeta { Name = ReplicaSet.KindName, Namespace = "default", Uid = ReplicaSet.KindName } };
+        var pods = Enumerable.Range(0, replicas).Select(index => APod($"web-{index}", ReplicaSet.KindName, "n1"));
+        Resource[] objects = [ANode("n1"), ANode("n2"), ANode("n3"), set, .. pods.Select(pod => pod with { Spec = change(pod.Spec) })];
+        return objects.Aggregate(ClusterState.Empty, (each, added) => each.With(added));
+    }
+
     static Node ANode(string name) => new()
     {
         Metadata = new ObjectMeta { Name = name, Uid = name },

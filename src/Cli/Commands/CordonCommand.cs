@@ -41,7 +41,13 @@ static class CordonCommand
     static async Task KeepPodsAsync(ClusterConnection cluster, string node, CancellationToken token)
     {
         var pods = await Query.PodsOnAsync(cluster, node, "", token);
-        foreach (var pod in pods.OfType<Pod>().Where(pod => Eviction.IsAsked(pod) && !pod.IsBeingDeleted()))
+        await KeepAsync(cluster, pods.OfType<Pod>().Where(pod => Eviction.IsAsked(pod) && !pod.IsBeingDeleted()), token);
+    }
+
+    /// <summary>Cancels the eviction of these pods.</summary>
+    public static async Task KeepAsync(ClusterConnection cluster, IEnumerable<Pod> pods, CancellationToken token)
+    {
+        foreach (var pod in pods)
         {
             try
             {

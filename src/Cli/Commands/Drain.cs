@@ -84,7 +84,7 @@ sealed class Drain(ClusterConnection cluster)
         if (problems.Count > 0) throw new CliException($"node {node} is not drained: {string.Join("; ", problems)}");
     }
 
-    async Task<bool> AskAsync(Pod pod, CancellationToken token)
+    public async Task<bool> AskAsync(Pod pod, CancellationToken token)
     {
         try
         {

@@ -82,12 +82,21 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
     {
         var state = await store.ReadAsync(context.CancellationToken);
         AuthorizeWholeCluster(context);
-        var moves = Scheduler.Rebalancing.Rebalance.Find(state, request.MostMoves > 0 ? request.MostMoves : UsualMoves);
+        var most = request.MostMoves > 0 ? request.MostMoves : UsualMoves;
+        if (request.Spread)
+        {
+            var (spread, skipped) = Scheduler.Rebalancing.ReplicaSpread.Find(state, most, request.DeleteEmptyDirData);
+            return new RebalanceReply { Spread = true, Moves = { spread.Select(MessageOf) }, Skipped = { skipped } };
+        }
+
+        var moves = Scheduler.Rebalancing.Rebalance.Find(state, most);
         var reply = new RebalanceReply { NodesInUse = moves.NodesInUse };
         reply.Freed.AddRange(moves.Freed);
-        reply.Moves.AddRange(moves.All.Select(move => new PodMove { Namespace = move.Pod.Namespace, Pod = move.Pod.Name, From = move.From, To = move.To }));
+        reply.Moves.AddRange(moves.All.Select(MessageOf));
         return reply;
     });
+
+    static PodMove MessageOf(Scheduler.Rebalancing.Move move) => new() { Namespace = move.Pod.Namespace, Pod = move.Pod.Name, From = move.From, To = move.To };
 
     void AuthorizeWholeCluster(ServerCallContext context) => Array.ForEach(WholeCluster, access => pipeline.Authorize(context.User(), access));
 

@@ -61,7 +61,7 @@ public static class Rebalance
     /// <summary>A pod without an owner would not come back, and one on its way is left alone.</summary>
     static bool MayMove(Pod pod) => pod.Metadata.Controller() is not null && pod.IsReady() && !pod.IsBeingDeleted();
 
-    static Pod Unbound(Pod pod) => pod with
+    internal static Pod Unbound(Pod pod) => pod with
     {
         Spec = pod.Spec with { NodeName = null },
         Metadata = pod.Metadata with { Annotations = pod.Metadata.Annotations.Where(each => each.Key != Pod.DevicesAnnotation).ToDictionary() },
