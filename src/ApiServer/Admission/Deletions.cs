@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ApiServer.Admission;
 
@@ -20,6 +21,8 @@ public static class Deletions
         if (delete.Key.Kind == Node.KindName && members is not null)
         {
             step = step with { Before = [.. step.Before, .. members.Revoke(draft.State, delete.Key.Name, draft.Now)] };
+            if (draft.Origin == Origin.Kubernetes && live is Node node && members.IsMember(draft.State, node.Name))
+                step = GuardAgent(draft, step, node);
             if (live is null && members.IsMember(draft.State, delete.Key.Name))
                 return step with { Operation = null };
         }
@@ -53,5 +56,21 @@ public static class Deletions
             {
                 Before = [.. step.Before, new Update(updated)],
             };
+    }
+
+    // A kubelet would register again, so users of kubectl do not expect the machine to be locked out.
+    static WriteStep GuardAgent(Draft draft, WriteStep step, Node node)
+    {
+        var volumes = draft
+            .State.All<PersistentVolume>(PersistentVolume.KindName)
+            .Count(each => each.NodeName() == node.Name);
+        var effect =
+            $"deleting node {node.Name} revokes its certificate, and it needs a new token to join again"
+            + (volumes > 0 ? $"; volumes that exist only there: {volumes}" : "");
+        if (!node.IsReady() || node.Spec.Unschedulable)
+            return step with { Warnings = [.. step.Warnings, effect] };
+        var message = $"the node is running: drain or cordon it first, because {effect}";
+        draft.Problems.Add(new WriteProblem(step.Index, "", message, ProblemKind.Forbidden) { Key = node.Key });
+        return step;
     }
 }
