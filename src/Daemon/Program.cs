@@ -10,5 +10,8 @@ return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? Ed
 {
     var root = CommandTree.Create();
     var parsed = root.Parse(Configuration.Complete(root, args, Environment.GetEnvironmentVariables()));
-    return parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = SharedOptions.StopTime(parsed) });
+
+    // Commands that may run pods limit their own stop, which takes longer when the machine shuts down.
+    var forPods = parsed.CommandResult.Command.Name is "server" or "agent" or "dev" ? HostShutdown.StopPodsTimeout : TimeSpan.Zero;
+    return parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = SharedOptions.StopTime(parsed) + forPods });
 });

@@ -34,6 +34,9 @@ public sealed record NodeAgentOptions
     /// <summary>The control plane's servers; any one will do, so they are tried in turn.</summary>
     public required IReadOnlyList<Uri> Servers { get; init; }
 
+    /// <summary>Tried after <see cref="Servers"/> until the first session: the servers may have moved.</summary>
+    public IReadOnlyList<Uri> JoinAddresses { get; init; } = [];
+
     /// <summary>The OCI runtime that also is the shim.</summary>
     public string RuntimeProgram { get; init; } = Path.Combine(AppContext.BaseDirectory, "orun");
 

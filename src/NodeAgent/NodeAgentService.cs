@@ -30,6 +30,11 @@ namespace Orchestrator.NodeAgent;
 /// </summary>
 public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<NodeAgentService> log, TimeProvider? clock = null)
 {
+    readonly TaskCompletionSource<AgentPods> _restored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Before the machine shuts down, while the agent runs: stops all pods gracefully. The next agent starts them again.</summary>
+    public async Task StopPodsAsync() => await (await _restored.Task).ShutDownAsync();
+
     /// <summary>Runs until cancelled. Trouble with pods, registries or servers never ends it.</summary>
     /// <exception cref="IOException">Its directories can't be used.</exception>
     public async Task RunAsync(CancellationToken cancel)
@@ -84,6 +89,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
         pods.Restore();
+        _restored.TrySetResult(pods);
         var fencing = fences.RunAsync(cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
@@ -103,13 +109,22 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
+        PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
-            storage.Upkeep.Report, time, log).RunAsync(cancel);
-        await Task.WhenAll(session, fencing, volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
+            storage.Upkeep.Report, peerProbe, time, log).RunAsync(cancel);
+        var running = Task.WhenAll(session, fencing, peerProbe.RunAsync(cancel), volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
             storage.Plugins.RunAsync(pods.ContentChanged, cancel),
             storage.Upkeep.RunAsync(pods, actions.IsStanding, cancel),
             network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));
+        try
+        {
+            await running;
+        }
+        finally
+        {
+            if (pods.IsShuttingDown) VolumeDirectories.UnmountAll(options.ClaimDirectory); // only now: measuring a sized volume mounts it
+        }
     }
 
     /// <summary>Opens the image store that an agent with these options has: for imports on the machine itself.</summary>

@@ -103,6 +103,8 @@ public sealed class NotAMemberException(string directory, IPEndPoint self, IEnum
 {
     /// <summary>The address that it is opened for.</summary>
     public IPAddress Self { get; } = self.Address;
+
+    public IReadOnlyList<IPEndPoint> Members { get; } = [.. members.OfType<IPEndPoint>()];
 }
 
 /// <summary>What this server has on its disk is not what was written: torn, truncated or altered. It serves nothing of it.</summary>

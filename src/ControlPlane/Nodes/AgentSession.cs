@@ -52,7 +52,7 @@ sealed partial class AgentSession(
             throw RpcErrors.Invalid("the first message of a session must be a hello");
         if (!sessions.CanRenew) throw NoLeases();
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
-        var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, token));
+        var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
@@ -110,12 +110,13 @@ sealed partial class AgentSession(
 
     static Dictionary<string, Quantity> Amounts(IReadOnlyDictionary<string, Quantity> said) => said.Where(each => each.Value.Value >= 0).ToDictionary(StringComparer.Ordinal);
 
-    async Task<NodeSession> OpenAsync(Node said, bool isServer, bool starts, CancellationToken token)
+    async Task<NodeSession> OpenAsync(Node said, bool isServer, bool starts, bool isAddressLost, CancellationToken token)
     {
         _movableFenceSeconds = said.Status.MovableFenceSeconds;
         var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still be running on the previous machine named {said.Name}; this one is admitted once those are fenced");
+        await CheckMachineAsync(state, said, isAddressLost, token);
         var known = state.Find<Node>(Node.KindName, "", said.Name);
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
         var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
@@ -151,7 +152,8 @@ sealed partial class AgentSession(
             {
                 case AgentMessage.MessageOneofCase.Beat:
                     await AnswerAsync(session, feed, message.Beat, token);
-                    await _heard.Writer.WriteAsync((message, now), token);
+                    // Behind a slow disk they must not fill the queue and block this loop. The next one says the same.
+                    if (_heard.Reader.Count < Window / 2) await _heard.Writer.WriteAsync((message, now), token);
                     break;
                 case AgentMessage.MessageOneofCase.Report:
                     await _heard.Writer.WriteAsync((message, now), token);
@@ -271,7 +273,7 @@ sealed partial class AgentSession(
         var pressed = NodePressure.Told(node, beat.Pressures, now);
         pressed = DiskPressure.WithSummary(pressed ?? node, beat.DiskSummary) ?? pressed;
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
-        var told = skewed ?? pressed ?? node;
+        var told = HostReports.AfterHeartbeat(store.Current, skewed ?? pressed ?? node, beat.Unreachable.Select(peer => (peer.Name, peer.Tunnelled)), beat.ShuttingDown, now);
         if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
         if (ReferenceEquals(told, node)) return;
         var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told)] };

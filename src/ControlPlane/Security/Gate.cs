@@ -21,6 +21,8 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
 
     public CredentialFiles Credentials => credentials;
 
+    internal IdentityConflicts Conflicts { get; } = new(TimeProvider.System);
+
     /// <summary>Whether this one was removed, as far as is known here.</summary>
     public bool IsRemoved(Identity identity)
     {
@@ -40,7 +42,12 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
     /// <summary>The same for a door that is for servers alone.</summary>
     public Identity? JudgeServer(X509Certificate2? shown, string door)
     {
-        if (Judge(shown, door) is not { } identity) return null;
+        if (Judge(shown, door) is not { } identity)
+        {
+            if (shown is not null && Identity.Of(shown)?.Purpose == Purpose.Server) Conflicts.ForeignServer();
+            return null;
+        }
+
         var why = identity.Purpose != Purpose.Server ? "it is not a server certificate" : IsRemoved(identity) ? "its owner was removed from the cluster" : null;
         if (why is null) return identity;
         Tell(door, identity.ToString(), why);

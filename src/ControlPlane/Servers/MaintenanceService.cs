@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Security;
@@ -15,7 +16,7 @@ namespace Orchestrator.ControlPlane.Servers;
 /// <summary>The servers themselves: how they are, who takes part, and the backup of what they hold.</summary>
 sealed partial class MaintenanceService(
     ClusterStore store, PeerClients peers, ControlPlaneOptions options, TimeProvider clock, ILogger<MaintenanceService> log,
-    BlobReplicas replicas, RegistryBackup images) : Maintenance.MaintenanceBase
+    BlobReplicas replicas, RegistryBackup images, Gate gate) : Maintenance.MaintenanceBase
 {
     /// <summary>A server that does not answer within this is not counted on.</summary>
     static readonly TimeSpan AliveTimeout = TimeSpan.FromSeconds(2);
@@ -42,6 +43,8 @@ sealed partial class MaintenanceService(
             Failure = store.Failed.IsCompletedSuccessfully ? store.Failed.Result.Message : "",
         };
         status.Voters.AddRange(store.Members.Select(member => member.ToString()));
+        if (IPAddress.TryParse(request.MisplacedAt, out var address) && context.Caller() is { Purpose: Purpose.Server } caller) gate.Conflicts.MisplacedServer(caller.Name, address);
+        status.Conflicts.AddRange(gate.Conflicts.Current);
         return Task.FromResult(status);
     }
 

@@ -38,7 +38,8 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
 
             if (settings.Server && settings.Join.Count > 0 && servers.Count == 1 && !new Membership(files, servers, Founded: false).HasJoined && !settings.Join.Select(Joining.AddressOf).Any(servers.Contains))
                 throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data, or omit --join");
-            if (servers.Count == 0) servers.Heard(settings.Join.Select(address => Joining.AddressOf(address).AbsoluteUri));
+            // The servers may have moved. An agent tries --join by itself, and an ingress knows only this list.
+            if (servers.Count == 0 || settings.Purpose == Purpose.Ingress) servers.Heard(servers.Union(settings.Join.Select(Joining.AddressOf)).Select(server => server.AbsoluteUri));
             if (servers.Count == 0) throw new StartException("this machine has joined a cluster but has lost its list of servers: start it with --join HOST:PORT");
             return new Membership(files, servers, Founded: false);
         }
@@ -135,6 +136,21 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
 
         throw new StartException($"no server of the cluster is available to add this one ({string.Join("; ", silent)}); start it again when one is");
     }
+
+    /// <summary>Tells the members that a server's data was opened at another address, so that <c>orch status</c> shows it.</summary>
+    public static Task ReportMisplacedAsync(ServerSettings settings, NotAMemberException misplaced, PeerClients peers, CancellationToken token) =>
+        Task.WhenAll(misplaced.Members.Select(async member =>
+        {
+            try
+            {
+                await new Maintenance.MaintenanceClient(peers.Channel(settings.ApiOf(member.Address)))
+                    .StatusAsync(new StatusRequest { MisplacedAt = misplaced.Self.ToString() }, deadline: DateTime.UtcNow + (2 * AskTimeout), cancellationToken: token);
+            }
+            catch (RpcException)
+            {
+                // Expected at the old address of a server that has moved. The start fails with the reason either way.
+            }
+        }));
 
     static StartException Lost(ServerSettings settings, StoreOptions options, Uri server) =>
         new($"the cluster at {server.Authority} lists this server as a voter, but {options.DataDirectory} is empty: its Raft log and vote are lost. "

@@ -22,6 +22,13 @@ static partial class OrchdHost
 {
     public static async Task<int> RunAsync(ServerSettings settings, CancellationToken token)
     {
+        using var guard = new StarvationGuard();
+        var shutdown = new HostShutdown(settings);
+        return await shutdown.LimitStopAsync(Task.Run(() => RunAsync(settings, shutdown, token), CancellationToken.None), token);
+    }
+
+    static async Task<int> RunAsync(ServerSettings settings, HostShutdown shutdown, CancellationToken token)
+    {
         if (settings.Agent) Machine.CheckForContainers();
         Machine.CheckDirectory(settings.DataDirectory);
         Listening.Check(settings);
@@ -49,7 +56,7 @@ static partial class OrchdHost
         log.Information("{Name} is up", settings.Name);
         if (membership.Founded) await JoinCommands.PrintAsync(settings, app.Services.GetRequiredService<ClusterAuthority>(), token);
         var failed = store?.Failed ?? new TaskCompletionSource<Exception>().Task; // without a store nothing of it can fail
-        var stopped = StoppedAsync(app, settings.DrainPatience is { } patience ? () => new Draining(membership, TimeProvider.System, log).RunAsync(patience) : null, token);
+        var stopped = StoppedAsync(app, BeforeStopAsync, token);
         var first = await Task.WhenAny(stopped, failed);
         if (first == failed)
         {
@@ -60,15 +67,21 @@ static partial class OrchdHost
         await stopped;
         if (store is not null) await store.DisposeAsync();
         return first == failed ? 1 : 0;
+
+        async Task BeforeStopAsync()
+        {
+            if (settings.DrainPatience is { } patience) await new Draining(membership, TimeProvider.System, log).RunAsync(patience);
+            if (agent is not null) await shutdown.StopPodsIfDueAsync(agent, log);
+        }
     }
 
     /// <param name="before">What is done between the signal and the stop, while everything still runs.</param>
-    static async Task StoppedAsync(WebApplication app, Func<Task>? before, CancellationToken token)
+    static async Task StoppedAsync(WebApplication app, Func<Task> before, CancellationToken token)
     {
         var stopping = app.Lifetime.ApplicationStopping;
         using var asked = CancellationTokenSource.CreateLinkedTokenSource(token, stopping);
         await Task.Delay(Timeout.InfiniteTimeSpan, asked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (before is not null && !stopping.IsCancellationRequested) await before();
+        if (!stopping.IsCancellationRequested) await before();
         app.Lifetime.StopApplication();
         await app.WaitForShutdownAsync(CancellationToken.None);
     }
@@ -136,6 +149,11 @@ static partial class OrchdHost
         {
             return await OpenAsync();
         }
+        catch (NotAMemberException misplaced)
+        {
+            await Membership.ReportMisplacedAsync(settings, misplaced, peers, token);
+            throw;
+        }
         catch (CorruptDataException damage) when (others.Count > 0)
         {
             logs.CreateLogger("orchd").RebuildStarts(damage.Message);
@@ -172,6 +190,7 @@ static partial class OrchdHost
         RunDirectory = settings.RunDirectory,
         KeyFile = Path.Combine(settings.CredentialDirectory, "agent-cache.key"),
         Servers = membership?.Servers ?? (IReadOnlyList<Uri>)[],
+        JoinAddresses = [.. settings.Join.Select(Joining.AddressOf)],
         ServersHeard = membership is null ? null : membership.Servers.Heard,
         ConfigureConnections = membership is null ? null : membership.Files.Secure,
         Labels = WithRoles(settings),

@@ -54,6 +54,9 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
 
     public Firewalld Firewalld { get; init; } = new(home);
 
+    /// <summary>The nodes that are reached by VXLAN.</summary>
+    public IReadOnlyList<NetworkPeer> Tunnelled { get; private set; } = [];
+
     /// <summary>
     /// Makes bridge, routes, forwarding and masquerading what they should be. Hands back a sentence for each route that
     /// the kernel refuses, because one node's bad address must not cost the others theirs.
@@ -273,6 +276,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         var uplink = network.OwnAddress is { } own && new Links(socket).MtuAt(own) is { } link and <= ushort.MaxValue ? link : UsualMtu; // the loopback's is larger than any other interface can have
         _ipv6Mtu = uplink - Tunnel.HeadBytes;
         _mtu = away.Count > 0 ? _ipv6Mtu : uplink;
+        Tunnelled = away;
         var through = _tunnel.Reach(socket, network, away, _ipv6Mtu);
         if (through.Count > 0 && Ipv6.IsThere) Ipv6.Distrust(_tunnel.Name);
         foreach (var route in through) Set(route);

@@ -7,6 +7,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Metrics;
+using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
 
@@ -19,7 +20,7 @@ namespace Orchestrator.NodeAgent.Session;
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
     Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences,
-    Func<StorageReport?> storage, TimeProvider time, ILogger log)
+    Func<StorageReport?> storage, PeerProbe peerProbe, TimeProvider time, ILogger log)
 {
     const int BeatsPerMetrics = 5;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
@@ -31,7 +32,10 @@ sealed partial class ControlPlaneSession(
     const int MessageBytes = 64 * 1024 * 1024;
 
     readonly SessionPatience _patience = new();
-    bool _welcomed;
+    bool _welcomed, _addressLost;
+
+    /// <summary>Reads every container's cgroup, for which no heartbeat waits.</summary>
+    Task<NodeMetrics?>? _measuring;
 
     /// <summary>Carries out what was told. Disks and the kernel may take their time for it, and the lease must be renewed meanwhile, also by the sessions after this one.</summary>
     Task _carryingOut = Task.CompletedTask;
@@ -40,11 +44,11 @@ sealed partial class ControlPlaneSession(
     {
         for (var turn = 0; !cancel.IsCancellationRequested; turn++)
         {
-            Uri[] servers = [.. options.Servers]; // they come and go
+            Uri[] servers = [.. options.Servers.Union(_welcomed ? [] : options.JoinAddresses)]; // they come and go
             var server = servers[turn % servers.Length];
             try
             {
-                while (true) await OneAsync(server, cancel); // it returns only to register another fence promise
+                while (true) await OneAsync(server, cancel); // it returns only to register another fence promise, or a lost address
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -58,6 +62,7 @@ sealed partial class ControlPlaneSession(
             catch (Exception e)
             {
                 LogSessionEnded(log, server, e.Reason());
+                if (e is RpcException { StatusCode: StatusCode.AlreadyExists }) pods.Rejected();
             }
 
             await Task.Delay(_patience.NextPause(Random.Shared.NextDouble()), time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -74,6 +79,7 @@ sealed partial class ControlPlaneSession(
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true };
         hello.KnowsExternalVolumes = true;
+        hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
             throw new IOException("the server did not accept this node");
@@ -109,8 +115,14 @@ sealed partial class ControlPlaneSession(
         var next = NextAsync(sent, RestPerPod, cancel);
         for (long sequence = 1; ;)
         {
-            await Task.WhenAny(beat, next);
+            await Task.WhenAny(beat, next, _measuring ?? beat);
             cancel.ThrowIfCancellationRequested();
+            if (_measuring is { IsCompleted: true } measured)
+            {
+                _measuring = null;
+                if (await measured is { } metrics) await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);
+            }
+
             if (next.IsCompleted)
             {
                 var (news, upTo) = reports.Since(sent);
@@ -129,9 +141,10 @@ sealed partial class ControlPlaneSession(
                 told.Pressures.AddRange(pressure.Told);
                 told.DiskSummary = pressure.DiskSummary;
                 told.Storage = storage();
+                told.Unreachable.AddRange(peerProbe.Unreachable);
+                told.ShuttingDown = pods.IsShuttingDown;
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);
-                if (sequence % BeatsPerMetrics == 1 && meter.Take(pods.All()) is { } metrics)
-                    await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);
+                if (sequence % BeatsPerMetrics == 1) _measuring ??= Task.Run(() => meter.Take(pods.All()), CancellationToken.None);
                 sequence++;
                 beat = beats.WaitForNextTickAsync(cancel).AsTask();
             }
@@ -168,7 +181,7 @@ sealed partial class ControlPlaneSession(
                 case ServerMessage.MessageOneofCase.Beat:
                     lease.Renewed(message.Beat.Sequence, leaseLength);
                     fences.LeaseRenewed(agent);
-                    if (!fences.IsPromiseCurrent) return;
+                    if (!fences.IsPromiseCurrent || _addressLost != MachineFacts.HasLostAddress(options)) return;
                     break;
                 case ServerMessage.MessageOneofCase.Pods:
                     var told = message.Pods;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -68,6 +69,21 @@ static class MachineFacts
         var line = File.ReadLines("/proc/self/status").First(text => text.StartsWith(effective, StringComparison.Ordinal));
         var capabilities = ulong.Parse(line[effective.Length..].Trim(), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
         return (capabilities >> sysResource & 1) == 1 ? -1000 : int.Parse(File.ReadAllText("/proc/self/oom_score_adj"), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>True when the node's address was taken from the machine, as by DHCP.</summary>
+    public static bool HasLostAddress(NodeAgentOptions options)
+    {
+        using var socket = new NetworkNamespace(options.NetworkNamespace).Run(() => new Socket(options.Address.AddressFamily, SocketType.Dgram, ProtocolType.Udp));
+        try
+        {
+            socket.Bind(new IPEndPoint(options.Address, 0));
+            return false;
+        }
+        catch (SocketException refused)
+        {
+            return refused.SocketErrorCode == SocketError.AddressNotAvailable; // no other error is about the address
+        }
     }
 
     static IReadOnlyList<AddressRange> NetworksAt(IPAddress address)

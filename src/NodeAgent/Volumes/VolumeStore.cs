@@ -135,6 +135,12 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         where volume.EmptyDir is { SizeLimit.Units: > 0 } empty && empty.Medium != Memory // 0 is no limit, as for a tmpfs
         select (volume.Name, PathOf(podUid, volume.Name), volume.EmptyDir!.SizeLimit!.Value.Units); // asked for in the line above
 
+    /// <summary>Unmounts the pod's subPaths and volumes in memory, as a reboot would.</summary>
+    public void Unmount(string podUid)
+    {
+        if (Path.Combine(_directory, podUid) is var path && Directory.Exists(path)) Tree.Unmount(path);
+    }
+
     /// <summary>Takes the pod's volumes away. Paths of the node stay, of course, and so do those of claims.</summary>
     public void Remove(string podUid)
     {

@@ -104,7 +104,9 @@ public static class Attachments
         LostSince(node) is not null && node.Spec.Taints.Any(each => each.Key == OutOfService);
 
     static DateTimeOffset? LostSince(Node node) =>
-        node.Serves() ? null : node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime;
+        node.Serves() || Nodes.NodeHealth.IsStoppingPods(node)
+            ? null
+            : node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime;
 
     static Plan InState(VolumeAttachment attachment, string wanted) =>
         attachment.State == wanted

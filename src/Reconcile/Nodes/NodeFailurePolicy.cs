@@ -32,7 +32,7 @@ public sealed record NodeFailurePolicy(TimeSpan DefaultToleration)
     /// <summary>Whether an extra copy of the pod should run elsewhere while its node is silent.</summary>
     public static bool NeedsSubstitute(ClusterState state, Pod pod) =>
         NodeOf(state, pod) is { } node
-        && NodeHealth.IsSilent(node)
+        && (NodeHealth.IsSilent(node) || NodeHealth.IsStoppingPods(node))
         && (!node.Serves() || pod.Status is { Phase: PodPhase.Pending, StartTime: null })
         && AllowsExtraCopy(state, pod)
         && PodMobility.Obstacle(state, pod) is null;

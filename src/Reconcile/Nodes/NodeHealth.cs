@@ -46,6 +46,10 @@ public static class NodeHealth
     public static bool IsSilent(Node node) =>
         node.Status.Conditions.Find(NodeConditions.Ready) is { Status: ConditionStatus.Unknown };
 
+    /// <summary>Whether the node is shutting down and still has its lease, so that its pods may still run.</summary>
+    internal static bool IsStoppingPods(Node node) =>
+        node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == HostConditions.ShuttingDown;
+
     /// <summary>Whether only the silence of its node makes the pod not ready.</summary>
     internal static bool WasReady(Pod pod) =>
         !pod.IsBeingDeleted()
@@ -61,7 +65,8 @@ public static class NodeHealth
         NodeFailurePolicy? policy = null
     )
     {
-        if (lease is null || (!lease.Expired && (node.IsReady() || lease.Epoch != node.Status.SessionEpoch)))
+        var staysReady = node.IsReady() && !HostReports.IsShuttingDown(node);
+        if (lease is null || (!lease.Expired && (staysReady || lease.Epoch != node.Status.SessionEpoch)))
             return Plan.Nothing;
         var present = node.Status.Conditions.Find(NodeConditions.Ready);
         var condition = ReadyCondition(state, node, lease, now);
@@ -118,8 +123,10 @@ public static class NodeHealth
 
     static Condition ReadyCondition(ClusterState state, Node node, LeaseObservation lease, DateTimeOffset now)
     {
+        var stopsPods = !lease.Expired && HostReports.IsShuttingDown(node);
         var (reason, message) =
-            !lease.Expired ? ("AgentReady", "the node's agent renews its lease")
+            stopsPods ? (HostConditions.ShuttingDown, "the machine is shutting down")
+            : !lease.Expired ? ("AgentReady", "the node's agent renews its lease")
             : lease.IsAwaited && node.Serves()
                 ? (
                     NodeConditions.AgentSilent,
@@ -131,7 +138,10 @@ public static class NodeHealth
         return new()
         {
             Type = NodeConditions.Ready,
-            Status = lease.Expired ? ConditionStatus.Unknown : ConditionStatus.True,
+            Status =
+                lease.Expired ? ConditionStatus.Unknown
+                : stopsPods ? ConditionStatus.False
+                : ConditionStatus.True,
             Reason = reason,
             Message = message,
             LastTransitionTime = now,

@@ -34,6 +34,7 @@ public sealed class AddMemberTests
             TimeProvider.System,
             NullLogger<MaintenanceService>.Instance,
             null!,
+            null!,
             null!
         ); // no server is called
         var call = new DirectCall();

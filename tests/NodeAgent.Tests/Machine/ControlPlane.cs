@@ -56,6 +56,9 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         return Eventually.HoldsAsync(() => Volatile.Read(ref _beats) >= later, "a heartbeat");
     }
 
+    /// <summary>True rejects new sessions as those of a clone.</summary>
+    public bool RejectsAsClone { get; set; }
+
     /// <summary>False renews no leases.</summary>
     public bool AnswersBeats { get; set; } = true;
 
@@ -170,6 +173,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
 
     public override async Task Session(IAsyncStreamReader<AgentMessage> requestStream, IServerStreamWriter<ServerMessage> responseStream, ServerCallContext context)
     {
+        if (RejectsAsClone) throw new RpcException(new Status(StatusCode.AlreadyExists, "a clone"));
         var outgoing = Channel.CreateUnbounded<ServerMessage>();
         outgoing.Writer.TryWrite(new ServerMessage { Welcome = new Welcome { SessionEpoch = Interlocked.Increment(ref _epoch), Server = "test", LeaseSeconds = 5 } });
         outgoing.Writer.TryWrite(new ServerMessage { Peers = _peers });

@@ -23,6 +23,7 @@ sealed class RunningAgent : IAsyncDisposable
     readonly TestLog _log = new();
     CancellationTokenSource _ending = new();
     Task _running = Task.CompletedTask;
+    NodeAgentService? _service;
 
     RunningAgent(TemporaryDirectory directory, Host host, ControlPlane control, NodeAgentOptions options)
     {
@@ -69,8 +70,12 @@ sealed class RunningAgent : IAsyncDisposable
     public void Start()
     {
         _ending = new CancellationTokenSource();
-        _running = new NodeAgentService(Options, _log).RunAsync(_ending.Token);
+        _service = new NodeAgentService(Options, _log);
+        _running = _service.RunAsync(_ending.Token);
     }
+
+    /// <summary>What a shutdown of the machine does first.</summary>
+    public Task StopPodsAsync() => _service!.StopPodsAsync();
 
     /// <summary>Changes what the agent is told when it next starts.</summary>
     public void Change(Func<NodeAgentOptions, NodeAgentOptions> change) => Options = change(Options);

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Tests.Machine;
 
@@ -11,6 +12,25 @@ public sealed class TunnelTests : MachineTests
     static readonly NetworkPeer A = new("a", IPAddress.Parse("192.0.2.1"), AddressRange.Parse("10.244.1.0/24"));
     static readonly NetworkPeer B = new("b", IPAddress.Parse("198.51.100.1"), AddressRange.Parse("10.244.2.0/24"));
     static readonly NetworkPeer C = new("c", IPAddress.Parse("198.51.100.3"), AddressRange.Parse("10.244.3.0/24"));
+
+    [Theory]
+    [InlineData("udp dport 4789", true)]
+    [InlineData("ip protocol icmp", false)]
+    [InlineData("ip protocol tcp", false)]
+    public async Task A_peer_is_reported_only_while_a_firewall_blocks_the_tunnel(string dropped, bool isBlocked)
+    {
+        var (one, two) = await MachinesAsync();
+        PeerProbe probe = new(one.Namespace, () => new(Cluster, A.PodRange, [A, B]), await NodeAsync(one, A, A, B), TimeProvider.System, NullLogger.Instance);
+        await NodeAsync(two, B, A, B);
+        await two.RunAsync("nft", $"add table ip wall; add chain ip wall in {{ type filter hook input priority 0; }}; add rule ip wall in {dropped} drop");
+
+        for (var round = 0; round < PeerProbe.FailureThreshold; round++) await probe.ProbeAsync(CancellationToken.None);
+
+        Assert.Equal(isBlocked ? [("b", true)] : [], probe.Unreachable.Select(peer => (peer.Name, peer.Tunnelled)));
+        await two.RunAsync("nft", "delete table ip wall");
+        await probe.ProbeAsync(CancellationToken.None);
+        Assert.Empty(probe.Unreachable);
+    }
 
     [Fact]
     public async Task Pods_and_machines_reach_pods_behind_a_router_and_are_seen_by_their_own_address()

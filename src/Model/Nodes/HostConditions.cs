@@ -1,0 +1,18 @@
+namespace Orchestrator.Model.Nodes;
+
+/// <summary>Conditions that a node has only while they are true.</summary>
+public static class HostConditions
+{
+    /// <summary>A second machine uses the node's certificate.</summary>
+    public const string DuplicateIdentity = "DuplicateIdentity";
+
+    /// <summary>The machine no longer has the node's address.</summary>
+    public const string AddressLost = "AddressLost";
+
+    /// <summary>Its pods can't reach those of other ready nodes.</summary>
+    public const string PeersUnreachable = "PeersUnreachable";
+
+    public const string ShuttingDown = "ShuttingDown";
+
+    public static bool Has(string type) => type is DuplicateIdentity or AddressLost or PeersUnreachable or ShuttingDown;
+}
