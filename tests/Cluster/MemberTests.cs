@@ -28,6 +28,7 @@ public sealed class MemberTests
         var dead = first[0];
         await dead.KillAsync();
         (await OrchAsync(lan, "cluster", "remove", dead.Name)).Succeeded();
+        await HoldsAsync(lan, async () => !(await OrchAsync(lan, "cluster", "status")).Output.Contains("catching up", StringComparison.Ordinal), "the new server to catch up");
         var status = (await OrchAsync(lan, "cluster", "status")).Succeeded();
         Assert.Contains("3 of 3 servers that vote respond; quorum needs 2, 1 more may fail", status.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(dead.Address, status.Output, StringComparison.Ordinal);

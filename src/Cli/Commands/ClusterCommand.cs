@@ -30,16 +30,18 @@ static class ClusterCommand
             using var cluster = shared.Connect(parsed);
             var members = (await cluster.MaintainAsync(client => client.ListMembersAsync(new ListMembersRequest(), cancellationToken: token).ResponseAsync)).Members;
             var statuses = await Task.WhenAll(members.Select(member => StatusOfAsync(cluster, member, token)));
+            var lags = await ServerLag.MeasureAsync(members, statuses, index => StatusOfAsync(cluster, members[index], token), token);
             var rows = members.Zip(statuses, (member, status) => (IReadOnlyList<string>)
             [
                 NameOf(member), Role(status?.Role ?? member.Role), member.Api, status?.Version ?? member.Version, Number(status?.Term), Number(status?.AppliedIndex), Number(status?.Revision),
-                Number(status?.Objects), status is null ? "" : $"{status.DataBytes / 1048576.0:0.0} MiB", status is null ? "unreachable" : status.Failure.Length > 0 ? status.Failure : "ok",
+                Number(status?.Objects), status is null ? "" : $"{status.DataBytes / 1048576.0:0.0} MiB", status is null ? "unreachable" : status.Failure.Length > 0 ? status.Failure
+                    : lags[members.IndexOf(member)] is > 0 and var lag ? ServerLag.Text(lag) : "ok",
             ]);
             Console.Write(TextTable.Text(["NAME", "ROLE", "API", "VERSION", "TERM", "INDEX", "REVISION", "OBJECTS", "DATA", "STATUS"], rows.ToList()));
             var votes = members.Zip(statuses).Where(each => each.First.Role != MemberRole.Learner).ToList();
             var alive = votes.Count(each => each.Second is { Failure.Length: 0 });
             var majority = (votes.Count / 2) + 1;
-            Console.WriteLine($"{alive} of {votes.Count} servers that vote respond; quorum needs {majority}, {int.Max(0, alive - majority)} more may fail");
+            Console.WriteLine($"{alive} of {votes.Count} servers that vote respond; quorum needs {majority}, {int.Max(0, alive - lags.Count(lag => lag > 0) - majority)} more may fail");
             return alive >= majority ? 0 : 1;
         });
         return command;

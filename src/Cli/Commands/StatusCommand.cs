@@ -5,6 +5,7 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 
@@ -39,12 +40,21 @@ static class StatusCommand
                 );
                 var (servers, serverProblems) = await ServersAsync(cluster, token);
                 List<Finding> findings = [.. serverProblems, .. found.Diagnoser.Problems()];
+                var warnings = PlacementWarnings.Of(found.View);
                 if (parsed.GetValue(output) is not null)
                     Console.WriteLine(
-                        new JsonObject { ["findings"] = new JsonArray([.. findings.Select(each => each.ToJson())]) }
+                        new JsonObject
+                        {
+                            ["findings"] = new JsonArray([.. findings.Select(each => each.ToJson())]),
+                            ["warnings"] = new JsonArray([.. warnings.Select(each => each.ToJson())]),
+                        }
                     );
                 else
+                {
                     Show(scope, servers, found.View, findings, parsed.GetValue(all));
+                    ShowWarnings(warnings, parsed.GetValue(all));
+                }
+
                 return findings.TrueForAll(each => each.InProgress) ? 0 : 1;
             }
         );
@@ -72,7 +82,7 @@ static class StatusCommand
         CancellationToken token
     )
     {
-        IReadOnlyList<Member> members;
+        Google.Protobuf.Collections.RepeatedField<Member> members;
         try
         {
             members = (
@@ -98,7 +108,24 @@ static class StatusCommand
             .Where(each => each.Failure.Length > 0)
             .Select(each => new Finding(new("Server", "", ClusterCommand.NameOf(each.Member)), each.Failure))
             .ToList();
+        var lags = await ServerLag.MeasureAsync(
+            members,
+            statuses,
+            index => ClusterCommand.StatusOfAsync(cluster, members[index], token),
+            token
+        );
+        var keys = members.Select(member => new ResourceKey("Server", "", ClusterCommand.NameOf(member))).ToList();
+        problems.AddRange(
+            keys.Zip(lags)
+                .Where(each => each.Second > 0)
+                .Select(each => new Finding(each.First, ServerLag.Text(each.Second)) { InProgress = true })
+        );
         var summary = $"{servers.Count - problems.Count} of {servers.Count} healthy";
+        problems.AddRange(
+            keys.Zip(statuses)
+                .SelectMany(each => each.Second?.Conflicts ?? [], (each, conflict) => new Finding(each.First, conflict))
+                .DistinctBy(each => each.Summary)
+        );
         return (
             hasQuorum
                 ? summary
@@ -139,6 +166,14 @@ static class StatusCommand
             Console.WriteLine($"{rest} more, {findings.Count - problems.Count} of them in progress: orch status --all");
         if (problems.Find(each => view.Find(each.Subject) is not null) is { } first)
             Console.WriteLine($"\nFor details: orch why {Located(first)}");
+    }
+
+    static void ShowWarnings(IReadOnlyList<Finding> warnings, bool all)
+    {
+        foreach (var warning in all ? warnings : warnings.Take(MaxShown))
+            Console.WriteLine(TerminalText.Line($"Warning: {Located(warning)}: {warning.Summary}; {warning.Advice}"));
+        if (!all && warnings.Count > MaxShown)
+            Console.WriteLine($"{warnings.Count - MaxShown} more warnings: orch status --all");
     }
 
     static void Show(Finding finding)

@@ -13,6 +13,15 @@ static class NodeFindings
             .Status.Conditions.Where(each => each.Type != NodeConditions.Ready && each.Status == ConditionStatus.True)
             .ToList();
         string[] details = [.. alarms.Select(each => $"{each.Type}: {each.Message ?? each.Reason}")];
+        // These name their cause and remedy. What a node that is down last said of its peers is outdated.
+        var cause = alarms.Find(each =>
+            HostConditions.Has(each.Type) && (node.IsReady() || each.Type != HostConditions.PeersUnreachable)
+        );
+        if (cause is not null)
+            return new(node.Key, $"{(node.IsReady() ? "" : "not ready: ")}{cause.Message}")
+            {
+                Details = alarms.Count > 1 ? details : [],
+            };
         if (!node.IsReady())
         {
             var ready = node.Status.Conditions.Find(NodeConditions.Ready);

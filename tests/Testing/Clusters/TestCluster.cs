@@ -53,13 +53,13 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
     public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, Patient);
 
-    /// <summary>The first host is only a server, with these options; the others are only agents.</summary>
-    public static Task<TestCluster> StartApartAsync(int agents, IReadOnlyList<string> options) => StartAsync(hosts: agents + 1, options, async cluster =>
+    /// <summary>The first host is only a server, with these options; the others are only agents, or spare.</summary>
+    public static Task<TestCluster> StartApartAsync(int agents, IReadOnlyList<string> options, int spareHosts = 0) => StartAsync(hosts: agents + 1 + spareHosts, options, async cluster =>
     {
         var server = cluster.Hosts[0];
         server.Start(["server", "--name", server.Name, "--advertise", server.Address, .. options]);
         await cluster._joined.FollowAsync(server);
-        foreach (var node in cluster.Hosts.Skip(1))
+        foreach (var node in cluster.Hosts.Skip(1).Take(agents))
             node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == agents, $"{agents} ready nodes");
     });
