@@ -37,6 +37,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     {
         Dictionary<string, Attempt> attempts = [];
         Dictionary<string, RenewalAdvice> advice = [];
+        List<string> served = []; // namespaces, the most recent last: one with many orders must not hold up the others
         await ForgetAsync(store.Current.All<Challenge>(Challenge.KindName).Where(each => each.IsOurs()).Select(each => each.Key).ToList(), writer, token); // of a leader before
         while (true)
         {
@@ -49,8 +50,10 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
             }
 
             var isReported = await ReportAsync(attempts, writer, token);
-            if (due.FirstOrDefault(order => !(attempts.GetValueOrDefault(order.Name)?.Until > now)) is { } ready)
+            if (due.Where(order => !(attempts.GetValueOrDefault(order.Name)?.Until > now)).MinBy(order => served.IndexOf(order.Namespace)) is { } ready)
             {
+                served.Remove(ready.Namespace);
+                served.Add(ready.Namespace);
                 attempts[ready.Name] = await TryIssueAsync(state, ready, attempts.GetValueOrDefault(ready.Name), writer, token);
                 continue;
             }

@@ -20,7 +20,7 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
 
     public async Task RunAsync(LeaderWriter writer, CancellationToken token)
     {
-        using var queue = new WorkQueue<Work>(clock);
+        using var queue = new WorkQueue<Work>(clock, work => work.Namespace.Length > 0 ? work.Namespace : $"/{work.Controller}");
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
         var admission = new PlanAdmission(store, writer, clock);
         Task[] parts = [FeedAsync(queue, over.Token), .. Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, admission, writer, over.Token))];

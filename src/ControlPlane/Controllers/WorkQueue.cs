@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.ControlPlane.Controllers;
 
@@ -6,7 +7,8 @@ namespace Orchestrator.ControlPlane.Controllers;
 /// Keys that want attention. A key waits at most once and is worked on by one worker at a time; a key that changes while it is worked on waits
 /// again; a key that failed comes back later and later.
 /// </summary>
-sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
+/// <param name="tenantOf">Tenants are served round-robin, so that one's backlog delays no other.</param>
+sealed class WorkQueue<TKey>(TimeProvider clock, Func<TKey, string>? tenantOf = null) : IDisposable
     where TKey : notnull
 {
     static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(10);
@@ -16,7 +18,8 @@ sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
     static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
     readonly Lock _lock = new();
-    readonly Channel<TKey> _waiting = Channel.CreateUnbounded<TKey>();
+    readonly FairQueue<TKey> _waiting = new();
+    readonly Channel<bool> _signals = Channel.CreateUnbounded<bool>(); // one for each waiting key
     readonly HashSet<TKey> _wanted = [];
     readonly HashSet<TKey> _inWork = [];
     readonly Dictionary<TKey, int> _failures = [];
@@ -27,7 +30,7 @@ sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
     {
         lock (_lock)
         {
-            if (_wanted.Add(key) && !_inWork.Contains(key)) _waiting.Writer.TryWrite(key);
+            if (_wanted.Add(key) && !_inWork.Contains(key)) Enqueue(key);
         }
     }
 
@@ -78,6 +81,12 @@ sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
         }
     }
 
+    void Enqueue(TKey key)
+    {
+        _waiting.Enqueue(tenantOf?.Invoke(key) ?? "", key);
+        _signals.Writer.TryWrite(true);
+    }
+
     void Come(TKey key, long due)
     {
         lock (_lock)
@@ -93,9 +102,10 @@ sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
     /// <summary>The next key; the caller calls <see cref="Done"/> when it has finished with it.</summary>
     public async Task<TKey> TakeAsync(CancellationToken token)
     {
-        var key = await _waiting.Reader.ReadAsync(token);
+        await _signals.Reader.ReadAsync(token);
         lock (_lock)
         {
+            var key = _waiting.Dequeue(static _ => true)!.Value.Item; // it was signalled
             _wanted.Remove(key);
             _inWork.Add(key);
             return key;
@@ -120,7 +130,7 @@ sealed class WorkQueue<TKey>(TimeProvider clock) : IDisposable
                 _failures.Remove(key);
             }
 
-            if (_wanted.Contains(key)) _waiting.Writer.TryWrite(key);
+            if (_wanted.Contains(key)) Enqueue(key);
         }
 
         if (again is { } delay) AddLater(key, delay);

@@ -18,7 +18,7 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeD
     const int MaxAtOnce = 4;
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
-    static readonly SemaphoreSlim Turns = new(MaxAtOnce);
+    static readonly FairLimiter Turns = new(MaxAtOnce);
 
     public override Task<BackupSnapshots> ListBackups(ListBackupsRequest request, ServerCallContext context) =>
         ServeAsync(
@@ -79,15 +79,8 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeD
         {
             var state = await store.ReadAsync(limit.Token);
             Authorization.Require(state, context.User(), access);
-            await Turns.WaitAsync(limit.Token);
-            try
-            {
-                return await serve(state, limit.Token);
-            }
-            finally
-            {
-                Turns.Release();
-            }
+            using var permit = await Turns.AcquireAsync(access.Namespace, limit.Token);
+            return await serve(state, limit.Token);
         }
         catch (VolumeOperationException failure)
         {

@@ -44,6 +44,13 @@ sealed class BuildChannel : IAsyncDisposable
 
     public void Note(string text) => Send(new BuildReply { Note = text });
 
+    /// <summary>The first message, which comes before the build has a thread.</summary>
+    public async Task<BuildStart> ReceiveStartAsync()
+    {
+        await _received.Reader.WaitToReadAsync(Ended);
+        return TryReceive()?.Start ?? throw new IOException("the server did not start the build");
+    }
+
     /// <summary>Null when the server has nothing more to say.</summary>
     public BuildRequest? TryReceive() =>
         _received.Reader.WaitToReadAsync(Ended).AsTask().GetAwaiter().GetResult()

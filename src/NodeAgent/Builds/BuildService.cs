@@ -27,6 +27,9 @@ sealed partial class BuildService(
 
     static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(10);
 
+    readonly FairLimiter _users = new(MaxBuilds);
+
+    /// <summary>Held by each running build, so that a stop can wait for them.</summary>
     readonly SemaphoreSlim _turns = new(MaxBuilds);
     readonly KeyedLock<string> _locks = new();
     readonly BuildDisk _disk = new(options);
@@ -57,12 +60,22 @@ sealed partial class BuildService(
     {
         await using BuildChannel channel = new(server, cancel);
         await channel.SendAsync(new BuildReply { Node = options.NodeName });
-        if (_turns.CurrentCount == 0)
-            await channel.SendAsync(new BuildReply { Note = $"waiting: the node runs {MaxBuilds} builds already" });
+        var start = await channel.ReceiveStartAsync();
+        var waiting = _users.AcquireAsync(start.User, channel.Ended);
+        var noting = waiting.IsCompleted
+            ? Task.CompletedTask
+            : channel.SendAsync(
+                new BuildReply
+                {
+                    Note = $"waiting: the node runs {MaxBuilds} builds at a time, and {MaxBuilds - 1} of one user",
+                }
+            );
+        using var permit = await waiting;
+        await noting;
         await _turns.WaitAsync(channel.Ended);
         try
         {
-            await BuildAsync(channel);
+            await BuildAsync(channel, start);
         }
         finally
         {
@@ -97,12 +110,12 @@ sealed partial class BuildService(
     static string CacheDirectory(NodeAgentOptions options) =>
         Path.GetFullPath(Path.Combine(options.DataDirectory, "builds", "cache"));
 
-    async Task BuildAsync(BuildChannel channel)
+    async Task BuildAsync(BuildChannel channel, BuildStart start)
     {
         var workspace = Workspace.Create(options);
         BuildSandbox sandbox = new(options, network, names, workspace);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(channel.Ended);
-        var building = OnOwnThread(() => Build(channel, workspace, sandbox, stop.Token));
+        var building = OnOwnThread(() => Build(channel, start, workspace, sandbox, stop.Token));
         try
         {
             if ((await _disk.WatchAsync(building, _cache.Value, time) ?? await building) is not { } failure)
@@ -119,12 +132,17 @@ sealed partial class BuildService(
     }
 
     /// <returns>Why the build failed; null if it did not.</returns>
-    string? Build(BuildChannel channel, Workspace workspace, BuildSandbox sandbox, CancellationToken cancel)
+    string? Build(
+        BuildChannel channel,
+        BuildStart start,
+        Workspace workspace,
+        BuildSandbox sandbox,
+        CancellationToken cancel
+    )
     {
         List<LocalImage> used = [];
         try
         {
-            var start = channel.Receive(BuildRequest.PartOneofCase.Start).Start;
             LogBuild(log, workspace.Id, start.User, start.Tags);
             BlobStore blobs = new(Path.Combine(options.DataDirectory, "images"));
             using CacheLease cache = new(_cache.Value, start.User);
