@@ -7,6 +7,7 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
 using Orchestrator.Oci;
 using Orchestrator.Store;
 
@@ -154,7 +155,7 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
             var reply = BuildReply.Parser.ParseFrom(data);
             if (reply.HasBaseImage)
                 await call.WriteAsync(
-                    new BuildRequest { BaseAllowed = MayPull(user, reply.BaseImage) }.ToByteString(),
+                    new BuildRequest { BaseAllowed = MayPull(store.Current, user, reply.BaseImage) }.ToByteString(),
                     token
                 );
             else if (reply.HasManifest && result is null)
@@ -174,13 +175,17 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
     /// <summary>
     /// The node pulls with its own rights. Names that the cluster's registry lacks are not its to guard.
     /// </summary>
-    bool MayPull(Caller user, string image)
+    internal static bool MayPull(ClusterState state, Caller user, string image)
     {
         try
         {
-            return ImageName.Parse(image).ClusterRepository is not { } repository
-                || Authorization.Allows(store.Current, user, RegistryAccess.Pull(repository))
-                || !new RegistryIndex(store.Current).Blobs(repository).Any();
+            if (ImageName.Parse(image).ClusterRepository is not { } named)
+                return true;
+            RegistryIndex index = new(state);
+            // The node may also have a copy under the name as it is written.
+            return ((string[])[named, index.RepositoryFor(named)]).All(repository =>
+                Authorization.Allows(state, user, RegistryAccess.Pull(repository)) || !index.Blobs(repository).Any()
+            );
         }
         catch (ImageException)
         {

@@ -75,7 +75,7 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
                 http,
                 credential,
                 scope,
-                server => options.IsPlain(server) || (api.Scheme == Uri.UriSchemeHttp && server == api.Authority),
+                server => options.AllowsPlainTokenServer(api, server),
                 limits
             ),
             RateLimits = _rateLimits,

@@ -26,6 +26,12 @@ public sealed record RegistryOptions
         return name == "localhost" || (System.Net.IPAddress.TryParse(name, out var address) && System.Net.IPAddress.IsLoopback(address));
     }
 
+    /// <summary>A registry that any user can name must not send the node to its own loopback for a token.</summary>
+    public bool AllowsPlainTokenServer(Uri registry, string server) =>
+        Insecure.Contains(server)
+        || (registry.Scheme == Uri.UriSchemeHttp && server == registry.Authority)
+        || (IsPlain(server) && IsPlain(registry.Authority));
+
     internal Uri BaseOf(string registry)
     {
         var host = registry == "docker.io" ? DockerIoHost : registry;

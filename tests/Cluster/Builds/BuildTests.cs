@@ -83,6 +83,17 @@ public sealed class BuildTests(SharedCluster shared)
             StringComparison.Ordinal
         );
 
+        Assert.Contains(
+            "user builder may not pull",
+            (
+                await BuildAsync(
+                    $"FROM scratch\nCOPY --from={_cluster.Hosts[0].Address}:6440/rights/private / /",
+                    "rights/own"
+                )
+            ).Error,
+            StringComparison.Ordinal
+        );
+
         Task<ShellResult> BuildAsync(string dockerfile, params string[] tags) =>
             Shell.TryAsync(
                 dockerfile,

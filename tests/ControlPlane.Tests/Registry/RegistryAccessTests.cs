@@ -168,6 +168,40 @@ public sealed class RegistryAccessTests : IAsyncLifetime
         Assert.False(await node.HasAsync($"127.0.0.2__{port}/web", _image));
     }
 
+    [Fact]
+    public async Task A_build_needs_the_right_to_a_base_image_under_each_of_its_names()
+    {
+        await UserAsync("puller", "get", "web");
+        await UserAsync("builder", "*", "other");
+        var state = _servers.Index.State;
+        var server = new Uri(Peering.ServerInfo.All(state)[0].Api).Authority;
+        string[] names =
+        [
+            "web:1",
+            "docker.io/library/web:1",
+            "index.docker.io/web:1",
+            $"{server}/web:1",
+            $"{server}/web@{_image.Digest}",
+            $"docker.io/{server.Replace(":", "__")}/web:1",
+        ];
+
+        Assert.All(names, name => Assert.Equal((true, false), (MayPull("puller", name), MayPull("builder", name))));
+        Assert.True(MayPull("builder", "registry.example/web:1"));
+
+        bool MayPull(string user, string name) => Builds.BuildsService.MayPull(state, new(user, []), name);
+    }
+
+    [Theory]
+    [InlineData("https://registry.example", "127.0.0.1:6443", false)]
+    [InlineData("https://registry.example", "localhost", false)]
+    [InlineData("http://localhost:5000", "169.254.169.254", false)]
+    [InlineData("http://localhost:5000", "localhost:5001", true)]
+    public void An_outside_registry_cannot_send_a_node_to_its_loopback_for_a_token(
+        string registry,
+        string server,
+        bool isAllowed
+    ) => Assert.Equal(isAllowed, new Oci.Client.RegistryOptions().AllowsPlainTokenServer(new(registry), server));
+
     async Task<CredentialFiles> UserAsync(string name, string verb, string? repository = null)
     {
         var names = repository is null ? "" : $""","resourceNames":["{repository}"]""";
