@@ -110,18 +110,27 @@ public sealed partial class ManifestReader
         mapping = converted;
         var before = _problems.Count;
         if (KindOf(mapping, path) is not { } kind) return;
+        if (kind.Custom is null && InputLimits.ListEntriesOf(mapping) > InputLimits.MaxListEntries)
+        {
+            _problems.Add(new Problem(mapping.Place, path, InputLimits.TooManyEntries));
+            return;
+        }
+
         var check = new SchemaCheck(_problems, _warnings, kind);
         var json = kind.Custom is { } custom ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
         if (json?["metadata"] is JsonObject metadata && !kind.Namespaced) metadata.Remove("namespace"); // charts set it everywhere
         if (json is null || _problems.Count > before) Findings(mapping, path, json, kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
         else Accept(mapping, path, json, kind);
+        var reported = InputLimits.Reported(_problems.Skip(before)).ToList();
+        _problems.RemoveRange(before, _problems.Count - before);
+        _problems.AddRange(reported);
     }
 
     void Accept(MappingNode mapping, string path, JsonObject json, ResourceDefinition kind)
     {
         if (kind.Namespaced && json["metadata"] is JsonObject metadata && !metadata.ContainsKey("namespace")) metadata["namespace"] = _namespace;
         if (Decoded(json, kind) is not { } written || !Report(mapping, path, written, kind)) return;
-        foreach (var (below, message) in AnnotationWarnings.Of(written)) _warnings.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
+        foreach (var (below, message) in InputLimits.Reported(AnnotationWarnings.Of(written))) _warnings.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
         if (kind.IsBuiltIn) PlainText.PutIntoData(json);
         if (Decoded(json, kind) is { } resource) _objects.Add(new ManifestObject(mapping.Place, json, resource) { Source = mapping });
     }
@@ -130,8 +139,8 @@ public sealed partial class ManifestReader
     /// <param name="said">The fields of which something has been said: what is wrong above or below them may come of that.</param>
     void Findings(MappingNode mapping, string path, JsonObject? json, ResourceDefinition kind, IReadOnlyList<string> said)
     {
-        if (json is null || Decoded(json, kind) is not { } resource) return;
-        foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced).All)
+        if (json is null || said.Count > InputLimits.MaxProblems || Decoded(json, kind) is not { } resource) return;
+        foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced).All.Take(2 * InputLimits.MaxProblems))
         {
             var full = Field.Below(path, below);
             if (!said.Any(each => FieldPath.Covers(each, full) || FieldPath.Covers(full, each)))
@@ -142,8 +151,8 @@ public sealed partial class ManifestReader
     bool Report(MappingNode mapping, string path, Resource resource, ResourceDefinition kind)
     {
         var findings = ObjectValidation.Check(resource, kind.Namespaced);
-        _problems.AddRange(findings.All.Select(Placed));
-        _warnings.AddRange(findings.Warnings.Select(Placed));
+        _problems.AddRange(InputLimits.Reported(findings.All).Select(Placed));
+        _warnings.AddRange(InputLimits.Reported(findings.Warnings).Select(Placed));
         return findings.All.Count == 0;
 
         Problem Placed((string Path, string Message) found) =>

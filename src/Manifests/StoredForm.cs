@@ -35,6 +35,7 @@ public static class StoredForm
 
         var type = kind.RecordOf().Type;
         var read = new SchemaCheck(found, [], kind) { TakesSystemFields = true }.CheckDocument(document, "");
+        problems = [.. InputLimits.Reported(found)];
         if (found.Count > 0)
             return null;
         Defaults.Fill(read, type);

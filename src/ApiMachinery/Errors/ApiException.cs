@@ -46,6 +46,9 @@ public class ApiException(int code, string reason, string message) : Exception(m
 
     public static ApiException Invalid(string group, string kind, string name, IReadOnlyList<FieldError> causes)
     {
+        const int MaxCauses = 200;
+        if (causes.Count > MaxCauses)
+            causes = [.. causes.Take(MaxCauses), FieldError.Invalid("", $"and {causes.Count - MaxCauses} more")];
         var all = causes.Count == 1 ? causes[0].ToString() : $"[{string.Join(", ", causes)}]";
         return new(422, "Invalid", $"{(group.Length == 0 ? kind : $"{kind}.{group}")} \"{name}\" is invalid: {all}")
         {

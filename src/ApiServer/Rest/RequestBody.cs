@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Writers;
+using Orchestrator.Manifests;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.ApiServer.Rest;
@@ -33,7 +34,7 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
     {
         var type = MediaTypeOf(request);
         var bytes = await BytesAsync(request);
-        return type switch
+        var body = type switch
         {
             _ when bytes.Length == 0 => new RequestBody(null, []),
             "" or "application/json" => FromJson(bytes),
@@ -46,6 +47,7 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
                 .. request.Kind.IsBuiltIn ? [Protobuf] : Array.Empty<string>(),
             ]),
         };
+        return body.Bounded(request);
     }
 
     public static async Task<(PatchType Type, RequestBody Body)> ReadPatchAsync(RestRequest request)
@@ -53,10 +55,15 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
         if (!PatchTypes.TryGetValue(MediaTypeOf(request), out var type) || !Takes(type))
             throw Unsupported(PatchTypes.Where(each => Takes(each.Value)).Select(each => each.Key));
         var bytes = await BytesAsync(request);
-        return (type, type == PatchType.Apply ? FromYaml(bytes) : FromJson(bytes));
+        return (type, (type == PatchType.Apply ? FromYaml(bytes) : FromJson(bytes)).Bounded(request));
 
         bool Takes(PatchType type) => type != PatchType.Strategic || request.Kind.IsBuiltIn;
     }
+
+    RequestBody Bounded(RestRequest request) =>
+        request.Kind.Custom is null && InputLimits.ListEntriesOf(Json) > InputLimits.MaxListEntries
+            ? throw ApiException.TooLarge($"Request entity too large: it {InputLimits.TooManyEntries}")
+            : this;
 
     static RequestBody FromJson(byte[] bytes) => new(JsonBody.Parse(bytes, out var duplicates), duplicates);
 

@@ -4,6 +4,7 @@ using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Manifests;
 
 namespace Orchestrator.ApiServer.Writers;
 
@@ -24,6 +25,13 @@ sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Sch
             PatchType.Merge => MergePatch.Apply(live, patch),
             _ => StrategicMergePatch.Apply(live, patch, schema),
         };
+        // A JSON patch can double a list with each operation.
+        if (
+            target.Kind.Custom is null
+            && InputLimits.ListEntriesOf(patched) is > InputLimits.MaxListEntries and var entries
+            && entries > InputLimits.ListEntriesOf(live)
+        )
+            throw ApiException.TooLarge($"the patched object {InputLimits.TooManyEntries}");
         JsonObject decoded;
         try
         {

@@ -21,6 +21,8 @@ sealed class PublishedPorts(PodDraft pod)
         [(4789, "UDP")] = "the pod network",
     };
 
+    readonly HashSet<(int, string)> _declared = [];
+
     public IReadOnlyList<PublishedPort> All { get; } =
     [.. pod.Source["ports"].Items.Select(Read).OfType<PublishedPort>()];
 
@@ -44,7 +46,7 @@ sealed class PublishedPorts(PodDraft pod)
             port.Source.Error("with an IP address, the published port has to be named");
         if (pod.Service.Replicas > 1 && All.FirstOrDefault(IsHostPort) is { } taken)
             taken.Source.Warn("each replica takes this port of its node, so each needs a node of its own");
-        pod.Container.Set(("ports", Json.List(All.SelectMany(ContainerPorts))));
+        pod.Container.Set(("ports", Json.List(All.SelectMany(ContainerPorts).ToList())));
         AddService();
     }
 
@@ -79,10 +81,9 @@ sealed class PublishedPorts(PodDraft pod)
 
     IEnumerable<JsonNode?> ContainerPorts(PublishedPort port)
     {
+        var isFirst = _declared.Add((port.Target, port.Protocol));
         if (!IsHostPort(port))
-            return All.First(each => (each.Target, each.Protocol) == (port.Target, port.Protocol)) == port
-                ? [Entry(null, null)]
-                : [];
+            return isFirst ? [Entry(null, null)] : [];
         // A host port is not open on 127.0.0.1 unless it says so. kubectl can't merge the two entries, so printed
         // manifests have only the first.
         return

@@ -95,6 +95,8 @@ sealed class Consistency(Node project, Diagnostics diagnostics)
     {
         if (name is null or "" || project.Get(kind).Get(name) is not null)
             return true;
+        if (diagnostics.IsFull)
+            return false;
         var near = Spelling.Nearest(name, project.Get(kind).Entries().Select(each => each.Key));
         if (!diagnostics.HasErrorAt($"{kind}.{name}"))
             diagnostics.Error(
@@ -112,8 +114,24 @@ sealed class Consistency(Node project, Diagnostics diagnostics)
             name => name,
             name => project.Get("services").Get(name).Get("depends_on").Entries()
         );
-        while (waiting.Where(each => !each.Value.Any(other => waiting.ContainsKey(other.Key))).ToList() is [_, ..] free)
-            free.ForEach(each => waiting.Remove(each.Key));
+        var dependents = waiting
+            .SelectMany(each => each.Value, (each, other) => (Name: each.Key, Awaited: other.Key))
+            .ToLookup(each => each.Awaited, each => each.Name);
+        var open = waiting.ToDictionary(
+            each => each.Key,
+            each => each.Value.Count(other => waiting.ContainsKey(other.Key))
+        );
+        Queue<string> free = new(enabled.Where(name => open[name] == 0));
+        while (free.TryDequeue(out var name))
+        {
+            waiting.Remove(name);
+            foreach (var dependent in dependents[name])
+            {
+                if (--open[dependent] == 0)
+                    free.Enqueue(dependent);
+            }
+        }
+
         List<string> chain = [.. enabled.Where(waiting.ContainsKey).Take(1)];
         while (chain is [.., var last])
         {

@@ -60,7 +60,11 @@ static class Defaults
                 var path = item.Text() ?? item.Get("path").Text() ?? "/dev/null";
                 files.Guard(item.Place, key, () =>
                 {
-                    if (path == "/dev/null" || (item.Get("required").Text() == "false" && files.Stat(path) is null))
+                    if (
+                        loader.Limits.IsExceeded
+                        || path == "/dev/null"
+                        || (item.Get("required").Text() == "false" && files.Stat(path) is null)
+                    )
                         return;
                     var text = files.ReadText(path, item.Place, key) ?? "";
                     loader.ReadEnvFile(

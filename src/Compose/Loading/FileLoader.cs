@@ -23,7 +23,13 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
     int _files;
 
     /// <summary>False if a file could not be read, so that references to what it defines can't be checked.</summary>
-    public bool IsComplete { get; private set; } = true;
+    public bool IsComplete
+    {
+        get => field && !Limits.IsExceeded;
+        private set;
+    } = true;
+
+    public ProjectLimits Limits { get; } = new(diagnostics);
 
     public ParsedFile Parse(string path, string? text)
     {
@@ -49,7 +55,11 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
         Func<string, string?> outer,
         Dictionary<string, string> values,
         bool isRaw = false
-    ) => new EnvFile(files.Display(path), text, outer, values, _interpolation, diagnostics).Read(isRaw);
+    )
+    {
+        if (Limits.AllowCopy(text, new(files.Display(path), 0, 0)))
+            new EnvFile(files.Display(path), text, outer, values, _interpolation, diagnostics).Read(isRaw);
+    }
 
     public string? Interpolate(Node scalar, string path, IReadOnlyDictionary<string, string> variables) =>
         _interpolation.Expand(scalar.Text() ?? "", variables.GetValueOrDefault, scalar.Place, path);
@@ -81,8 +91,9 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
 
     Node Canonical(Node document, string directory, IReadOnlyDictionary<string, string> variables) =>
         (
-            Interpolated(document, "", variables) is { } expanded
-                ? Schema.File(expanded, new("", directory, files, diagnostics))
+            (document.Get("services") is not { } services || Limits.AllowServices(services))
+            && Interpolated(document, "", variables) is { } expanded
+                ? Schema.File(expanded, new("", directory, files, diagnostics, Limits))
                 : null
         ) ?? Mapping(document.Place);
 
@@ -134,8 +145,14 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
 
     ParsedFile Open(string path, Place place, string key)
     {
+        if (Limits.IsExceeded)
+            return Parse(path, null);
         if (++_files <= MaxFiles)
-            return Parse(path, files.ReadText(path, place, key));
+        {
+            var parsed = Parse(path, files.ReadText(path, place, key));
+            return parsed.Documents.All(each => Limits.AllowCopy(each, place, key)) ? parsed : Parse(path, null);
+        }
+
         diagnostics.Error(place, key, $"the project includes and extends more than {MaxFiles} files");
         return Parse(path, null);
     }
@@ -153,7 +170,7 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
 
         Node Resolve(Node? services, string file, string name, Node service)
         {
-            if (service.Get("extends") is not MappingNode extends)
+            if (loader.Limits.IsExceeded || service.Get("extends") is not MappingNode extends)
                 return service;
             var (own, path) = (service.With("extends", null), $"services.{name}.extends");
             var (other, parent) = (extends.Find("file").Text(), extends.Find("service").Text() ?? "");
@@ -173,9 +190,11 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
             }
 
             _chain.Add((file, parent));
-            var inherited = Merging.Finish(Resolve(services, file, parent, found));
+            var inherited = Resolve(services, file, parent, found);
             _chain.RemoveAt(_chain.Count - 1);
-            return Merging.Merge(inherited, own);
+            return loader.Limits.AllowCopy(inherited, extends.Place, path)
+                ? Merging.Merge(Merging.Finish(inherited), own)
+                : own;
         }
 
         Node? ServicesOf(string file, Place place, string path)

@@ -76,6 +76,8 @@ public sealed class ProjectLoader
                 (key, each) => selected.Contains(key) ? Defaults.WithFiles(each, key, variables, _loader, _files) : each
             )
         );
+        if (_loader.Limits.IsExceeded)
+            return new() { Name = name, Diagnostics = _diagnostics };
         if (_loader.IsComplete)
             new Consistency(project, _diagnostics).Check(enabled);
         if (project.Get("services").Entries().Count == 0 && !_diagnostics.HasErrors)

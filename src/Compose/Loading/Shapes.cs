@@ -11,7 +11,13 @@ namespace Orchestrator.Compose.Loading;
 delegate Node? Shape(Node node, ShapeScope scope);
 
 /// <param name="Directory">What relative paths start from.</param>
-sealed record ShapeScope(string Path, string Directory, ProjectFiles Files, Diagnostics Diagnostics)
+sealed record ShapeScope(
+    string Path,
+    string Directory,
+    ProjectFiles Files,
+    Diagnostics Diagnostics,
+    ProjectLimits Limits
+)
 {
     public ShapeScope At(string key) => this with { Path = Below(Path, key) };
 
@@ -141,7 +147,10 @@ static class Shapes
                     )
             )
             {
-                var hint = Spelling.Nearest(entry.Key, shapes.Keys) is { } near ? $"; did you mean {near}?" : "";
+                var hint =
+                    !scope.Diagnostics.IsFull && Spelling.Nearest(entry.Key, shapes.Keys) is { } near
+                        ? $"; did you mean {near}?"
+                        : "";
                 scope.Diagnostics.Error(entry.Place, scope.At(entry.Key).Path, $"unknown key{hint}");
             }
 

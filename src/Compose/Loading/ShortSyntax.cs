@@ -97,7 +97,11 @@ static class ShortSyntax
                 ? Dictionary(OneOrList(Verbatim))(node, scope)
                     .Entries()
                     .SelectMany(entry =>
-                        entry.Value.Items().Select(item => Scalar(item.Place, $"{entry.Key}={item.Text()}"))
+                        entry
+                            .Value.Items()
+                            .Select(item =>
+                                Scalar(item.Place, $"{Manifests.InputLimits.Shorten(entry.Key)}={item.Text()}")
+                            )
                     )
                 : List(Verbatim)(node, scope).Items();
         List<Node> hosts = [];
@@ -105,7 +109,8 @@ static class ShortSyntax
         {
             var text = line.Text() ?? "";
             if (
-                text.Split(text.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2) is [[_, ..] host, var addresses]
+                text.Split(text.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2)
+                is [{ Length: > 0 and <= 253 } host, var addresses]
             )
                 hosts.AddRange(
                     addresses.Split(',').Select(each => Scalar(line.Place, $"{host}={each.Trim('[', ']')}"))
@@ -131,9 +136,11 @@ static class ShortSyntax
 
     static Node? Port(Node node, ShapeScope scope)
     {
-        if (String(node, scope).Text() is not { } text)
+        if (scope.Limits.IsExceeded || String(node, scope).Text() is not { } text)
             return null;
         var (ports, error) = PortSyntax.Parse(text);
+        if (!scope.Limits.AllowPorts(ports.Count, node.Place, scope.Path))
+            return null;
         var place = node.Place;
         return error is not null
             ? scope.Fail(node, error)

@@ -8,21 +8,27 @@ public sealed class Diagnostics
     readonly Dictionary<(Place, string), Problem> _errors = [];
     readonly Dictionary<(Place, string), Problem> _warnings = [];
 
-    public IReadOnlyList<Problem> Errors => Sorted(_errors.Values);
+    public IReadOnlyList<Problem> Errors => [.. InputLimits.Reported(Sorted(_errors.Values))];
 
     public IReadOnlyList<Problem> Warnings => Sorted(_warnings.Values);
 
     public bool HasErrors => _errors.Count > 0;
 
-    public void Error(Place place, string path, string message) =>
-        _errors.TryAdd((place, message), new(place, path, message));
+    /// <summary>Further errors are dropped.</summary>
+    internal bool IsFull => _errors.Count > InputLimits.MaxProblems;
+
+    public void Error(Place place, string path, string message)
+    {
+        if (!IsFull)
+            _errors.TryAdd((place, message), new(place, path, message));
+    }
 
     public void Warn(Place place, string path, string message) =>
         _warnings.TryAdd((place, message), new(place, path, message));
 
     /// <summary>Whether a key, or one inside it, was rejected. What follows from its absence is not reported.</summary>
     internal bool HasErrorAt(string path) =>
-        _errors.Values.Any(each => $"{each.Path}.".StartsWith($"{path}.", StringComparison.Ordinal));
+        IsFull || _errors.Values.Any(each => $"{each.Path}.".StartsWith($"{path}.", StringComparison.Ordinal));
 
     static List<Problem> Sorted(IEnumerable<Problem> problems) =>
         [

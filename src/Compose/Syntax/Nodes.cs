@@ -86,7 +86,7 @@ static class Nodes
         };
 
     public static string Below(string path, string key) =>
-        path.Length == 0 || key.StartsWith('[') ? path + key : $"{path}.{key}";
+        InputLimits.Shorten(path.Length == 0 || key.StartsWith('[') ? path + key : $"{path}.{key}");
 
     /// <summary>With dollar signs doubled, so that it reads the same again.</summary>
     public static JsonNode? ToJson(this Node node) =>

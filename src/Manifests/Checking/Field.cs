@@ -26,5 +26,5 @@ static class Field
 
     public static JsonTypeInfo SchemaOf(Type type) => ModelJson.SchemaOf(type);
 
-    public static string Below(string path, string field) => path.Length == 0 ? field : $"{path}.{field}";
+    public static string Below(string path, string field) => InputLimits.Shorten(path.Length == 0 ? field : $"{path}.{field}");
 }

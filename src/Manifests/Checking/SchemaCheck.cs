@@ -19,6 +19,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
 
     public static readonly string TooDeep = $"is nested more than {MaxDepth} levels deep";
 
+    readonly int _earlier = problems.Count;
     readonly List<string> _fields = []; // from the document to what is being checked
     readonly HashSet<string> _meant = new(StringComparer.Ordinal);
 
@@ -126,7 +127,7 @@ sealed class SchemaCheck(List<Problem> problems, List<Problem> warnings, Resourc
         if (!upstream.Contains(entry.Key))
         {
             var declared = schema.Properties.Where(property => !property.IsExtensionData).ToLookup(property => property.Said<SystemWrittenAttribute>() is null, property => property.Name);
-            var near = Spelling.Nearest(entry.Key, declared[true].Union(upstream.Except(declared[false])));
+            var near = problems.Count - _earlier > InputLimits.MaxProblems ? null : Spelling.Nearest(entry.Key, declared[true].Union(upstream.Except(declared[false])));
             if (near is not null) _meant.Add(Field.Below(path, near));
             problems.Add(new Problem(entry.Place, below, near is null ? "unknown field" : $"unknown field; did you mean {near}?"));
             return false;

@@ -47,7 +47,7 @@ public static class Apply
         var resource = (Resource)merged.Deserialize(schema)!; // both sides were objects
         if (resource is Service { Spec.IsOnNodes: false } inside && wanted.Resource is Service { Spec.Ports: var said } && said.All(port => port.NodePort is null))
             resource = inside with { Spec = inside.Spec with { Ports = [.. inside.Spec.Ports.Select(port => port with { NodePort = null })] } }; // the cluster gave them, and takes them back
-        if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => Dated(taint, (Node)live))] } };
+        if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = Dated(node.Spec.Taints, (Node)live) } };
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
         var problems = new ObjectRules(Namespaced: live.Namespace.Length > 0).CheckUpdate(resource, live);
@@ -68,7 +68,11 @@ public static class Apply
     }
 
     // A manifest seldom says since when a taint is there, and the cluster has noted it.
-    static Taint Dated(Taint taint, Node live) => taint.TimeAdded is null ? live.Spec.Taints.FirstOrDefault(known => known with { TimeAdded = null } == taint) ?? taint : taint;
+    static List<Taint> Dated(IEnumerable<Taint> taints, Node live)
+    {
+        var known = live.Spec.Taints.ToLookup(taint => taint with { TimeAdded = null });
+        return [.. taints.Select(taint => known[taint].FirstOrDefault(taint))];
+    }
 
     // What comes from `get -o yaml` has the manifest before it inside, which would go on growing.
     static JsonObject Remembered(JsonObject written)

@@ -84,7 +84,7 @@ public sealed class Rebase
         List<JsonNode?> order = [.. live];
         for (var i = 0; i < after.Count; i++)
         {
-            if (keys.Find(live, after[i]) is null) order.Insert(i == 0 ? 0 : 1 + order.FindIndex(item => keys.AreSame(item, after[i - 1])), after[i]);
+            if (keys.Find(live, after[i]) is null) order.Insert(i == 0 ? 0 : 1 + order.LastIndexOf(keys.Find(live, after[i - 1]) ?? after[i - 1]), after[i]);
         }
 
         return order;

@@ -40,11 +40,12 @@ public static class UndeclaredFields
         }
         else if ((wanted, live, schema.ElementType) is (JsonArray items, JsonArray had, { } element))
         {
+            var keys = key is null ? null : new ElementKeys(schema, key);
             // Elements without a key are the same ones only while the list keeps its length.
             for (var i = 0; i < items.Count; i++)
             {
                 var same =
-                    key is not null ? new ElementKeys(schema, key).Find(had, items[i])
+                    keys is not null ? keys.Find(had, items[i])
                     : had.Count == items.Count ? had[i]
                     : null;
                 CarryOver(items[i], same, Field.SchemaOf(element), key: null);

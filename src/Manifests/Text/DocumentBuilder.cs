@@ -2,7 +2,7 @@ namespace Orchestrator.Manifests.Text;
 
 /// <summary>Builds the nodes of one document from a parser's events. Hostile text costs no more than its length.</summary>
 /// <param name="events">At the start of the document.</param>
-sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place> placeOf)
+sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place> placeOf, int aliasedBefore = 0)
 {
     /// <summary>In characters: what the store takes as one object.</summary>
     public const int MaxLength = 1_500_000;
@@ -10,12 +10,21 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
     /// <summary>How deep mappings and lists may nest.</summary>
     public const int MaxDepth = 100;
 
-    /// <summary>After aliases are followed, so that a few lines can't grow without end.</summary>
-    const int MaxNodes = 1_000_000;
+    /// <summary>Characters that aliases add to a document: as many as a request may have.</summary>
+    const int MaxAliased = 3 << 20;
+
+    /// <summary>The same for all documents of a file.</summary>
+    const int MaxAliasedInFile = 32 << 20;
+
+    /// <summary>What a node counts beside its text, so that empty ones are bounded too.</summary>
+    const int NodeSize = 8;
 
     readonly Dictionary<string, (Node Node, int Size)> _anchors = [];
     readonly YamlEvent _start = events.Current;
-    int _nodes;
+    int _size;
+
+    /// <summary>Characters that aliases have added.</summary>
+    public int Aliased { get; private set; }
 
     /// <exception cref="YamlSyntaxException">The document is malformed or too large.</exception>
     public Node Build() => Read(Next(), depth: 0);
@@ -38,14 +47,14 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
                     first,
                     $"undefined anchor {first.Value}; define it earlier in the same document"
                 );
-            Count(target.Size, first);
+            CountAlias(target.Size, first);
             return target.Node;
         }
 
         if (depth > MaxDepth)
             throw new YamlSyntaxException(first, $"nests deeper than {MaxDepth} levels");
-        var before = _nodes;
-        Count(1, first);
+        var before = _size;
+        _size += NodeSize + first.Value.Length;
         var place = placeOf(first.Line, first.Column);
         Node node = first.Kind switch
         {
@@ -56,7 +65,7 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
         if (first.Tag is not null)
             node = node with { Tag = first.Tag };
         if (first.Anchor is { } anchor)
-            _anchors[anchor] = (node, _nodes - before);
+            _anchors[anchor] = (node, _size - before);
         return node;
     }
 
@@ -101,10 +110,16 @@ sealed class DocumentBuilder(IEnumerator<YamlEvent> events, Func<int, int, Place
             _ => throw new YamlSyntaxException(key, $"<< takes a mapping or a list of them, not {value.Described}"),
         };
 
-    void Count(int nodes, YamlEvent at)
+    void CountAlias(int size, YamlEvent at)
     {
-        _nodes += nodes;
-        if (_nodes > MaxNodes)
-            throw new YamlSyntaxException(at, $"has more than {MaxNodes:N0} nodes after expanding aliases");
+        _size += size;
+        Aliased += size;
+        if (Aliased > MaxAliased)
+            throw new YamlSyntaxException(at, $"is more than {MaxAliased >> 20} MiB larger after expanding aliases");
+        if (aliasedBefore + Aliased > MaxAliasedInFile)
+            throw new YamlSyntaxException(
+                at,
+                $"the file is more than {MaxAliasedInFile >> 20} MiB larger after expanding aliases"
+            );
     }
 }

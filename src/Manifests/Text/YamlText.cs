@@ -47,12 +47,15 @@ static class YamlText
     static (List<Node> Documents, YamlSyntaxException? Failure) Parse(IEnumerable<YamlEvent> parsed, Place origin)
     {
         List<Node> documents = [];
+        var aliased = 0;
         using var events = parsed.GetEnumerator();
         try
         {
             for (var more = events.MoveNext(); more; )
             {
-                var node = new DocumentBuilder(events, PlaceOf).Build();
+                DocumentBuilder builder = new(events, PlaceOf, aliased);
+                var node = builder.Build();
+                aliased += builder.Aliased;
                 more = events.MoveNext(); // a document counts once its end is known to be well-formed
                 if (node is not ScalarNode { Kind: ScalarKind.Null })
                     documents.Add(node);

@@ -19,13 +19,15 @@ static class QuotaValidation
             );
         }
 
-        foreach (var (i, scope) in spec.Scopes.Index())
+        foreach (var (i, scope) in spec.Scopes.Index().DistinctBy(each => each.Item))
             Scope(findings, $"spec.scopes[{i}]", scope, spec);
+        HashSet<QuotaScope> seen = [];
         foreach (var (i, each) in (spec.ScopeSelector?.MatchExpressions ?? []).Index())
         {
             var path = $"spec.scopeSelector.matchExpressions[{i}]";
             var takesValues = each.Operator is LabelOperator.In or LabelOperator.NotIn;
-            Scope(findings, $"{path}.scopeName", each.ScopeName, spec);
+            if (seen.Add(each.ScopeName))
+                Scope(findings, $"{path}.scopeName", each.ScopeName, spec);
             findings.Require(
                 each.Operator == LabelOperator.Exists
                     || each.ScopeName is QuotaScope.PriorityClass or QuotaScope.VolumeAttributesClass,

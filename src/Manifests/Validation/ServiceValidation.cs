@@ -7,6 +7,9 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>What must hold in services and in the routes that lead to them.</summary>
 static class ServiceValidation
 {
+    /// <summary>Every node compares them with each other.</summary>
+    const int MaxSourceRanges = 5_000;
+
     public static void Service(Findings findings, ServiceSpec spec)
     {
         Names.Labels(findings, "spec.selector", spec.Selector);
@@ -20,6 +23,7 @@ static class ServiceValidation
         if (spec.SessionAffinity == SessionAffinity.ClientIP && spec.SessionAffinityConfig is { ClientIp.TimeoutSeconds: var seconds })
             findings.Require(seconds is > 0 and <= 86400, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", $"is {seconds}, but must be between 1 and 86400");
         findings.Require(spec.LoadBalancerSourceRanges.Count == 0 || spec.Type == ServiceType.LoadBalancer, "spec.loadBalancerSourceRanges", "is for services of type LoadBalancer only");
+        findings.Require(spec.LoadBalancerSourceRanges.Count <= MaxSourceRanges, "spec.loadBalancerSourceRanges", $"may have at most {MaxSourceRanges:N0} ranges");
         for (var i = 0; i < spec.LoadBalancerSourceRanges.Count; i++) AddressRanges.Read(findings, $"spec.loadBalancerSourceRanges[{i}]", spec.LoadBalancerSourceRanges[i]);
         for (var i = 0; i < spec.Ports.Count; i++)
         {

@@ -61,12 +61,12 @@ static class ContainerProcess
         foreach (var (name, value) in api is null ? [] : KubernetesService.Variables(api))
             known[name] = value;
         foreach (var (name, value) in place.Content.VariablesFrom(place.Container))
-            known[name] = value;
+            known[scope.Counted(name)] = scope.Counted(value);
         foreach (var variable in place.Container.Env)
         {
             // Only what the manifest itself says is expanded: a password may contain anything.
             if (place.Content.ValueOf(variable, place.Container) is { } value)
-                known[variable.Name] = variable.ValueFrom is null ? scope.Expand(value) : value;
+                known[variable.Name] = variable.ValueFrom is null ? scope.Expand(value) : scope.Counted(value);
         }
 
         foreach (var (name, value) in known.ToList())

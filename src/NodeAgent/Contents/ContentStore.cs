@@ -40,15 +40,18 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
 
     /// <summary>The content of a ConfigMap or Secret by key, as a pod is to see it.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>
-    public IReadOnlyDictionary<string, byte[]> Of(Pod pod, string kind, string name, bool optional)
+    public IReadOnlyDictionary<string, byte[]> Of(Pod pod, string kind, string name, bool optional) => Decode(pod, kind, name, optional, static all => all);
+
+    /// <param name="choose">The keys to decode: a pod may refer to a small key of a large object many times.</param>
+    Dictionary<string, byte[]> Decode(Pod pod, string kind, string name, bool optional, Func<IReadOnlyDictionary<string, string>, IReadOnlyDictionary<string, string>> choose)
     {
         var (contents, named) = (_contents, new ResourceKey(kind, pod.Namespace, name));
         if (contents.GetValueOrDefault(pod.Kept(named) is { } copy && contents.ContainsKey(copy) ? copy : named) is not { } found)
             return optional ? new Dictionary<string, byte[]>() : throw new MissingContentException($"{Word(kind)} \"{name}\" not found");
         return found switch
         {
-            ConfigMap map => map.Content().ToDictionary(),
-            Secret secret => secret.Content().ToDictionary(),
+            ConfigMap map => (map with { Data = choose(map.Data), BinaryData = choose(map.BinaryData) }).Content().ToDictionary(),
+            Secret secret => (secret with { Data = choose(secret.Data) }).Content().ToDictionary(),
             _ => throw new InvalidOperationException($"a {found.Kind} has no content"),
         };
     }
@@ -56,7 +59,7 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
     /// <summary>The content of one key; null when it is missing and optional.</summary>
     /// <exception cref="MissingContentException">There is none, and it is not optional.</exception>
     public byte[]? Of(Pod pod, string kind, string name, string key, bool optional) =>
-        Of(pod, kind, name, optional).TryGetValue(key, out var content) ? content
+        Decode(pod, kind, name, optional, all => all.TryGetValue(key, out var value) ? new Dictionary<string, string> { [key] = value } : []).TryGetValue(key, out var content) ? content
         : optional ? null : throw new MissingContentException($"couldn't find key {key} in {Word(kind)} {pod.Namespace}/{name}");
 
     /// <summary>When a claim was made; null when none is known.</summary>

@@ -10,6 +10,14 @@ namespace Orchestrator.NodeAgent.Contents;
 /// <param name="Allocatable">What the node has: the limit of containers without one.</param>
 sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, ContentStore Contents, IReadOnlyDictionary<string, Quantity> Allocatable)
 {
+    /// <summary>Of all such volumes of a pod, which may name one Secret thousands of times. The agent holds them in memory.</summary>
+    const int MaxBytes = 128 << 20;
+
+    /// <summary>What even an empty file counts.</summary>
+    const int PageBytes = 4096;
+
+    readonly System.Collections.Concurrent.ConcurrentDictionary<string, long> _volumeBytes = new();
+
     /// <summary>True when a volume's files come from somewhere that changes.</summary>
     public static bool IsIn(Volume volume) => volume is { ConfigMap: not null } or { Secret: not null } or { DownwardApi: not null } or { Projected: not null };
 
@@ -35,7 +43,17 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
             }),
             _ => [],
         };
-        return [.. files.GroupBy(file => file.Path).Select(same => same.Last()).OrderBy(file => file.Path, StringComparer.Ordinal)];
+        SortedDictionary<string, ContentFile> byPath = new(StringComparer.Ordinal);
+        var (others, own) = (_volumeBytes.Where(each => each.Key != volume.Name).Sum(each => each.Value), 0L);
+        foreach (var file in files)
+        {
+            _volumeBytes[volume.Name] = own += Math.Max(PageBytes, file.Content.Length);
+            if (others + own > MaxBytes)
+                throw new ContainerConfigException($"volume {volume.Name}: the pod's ConfigMap, Secret and projected volumes are larger than {MaxBytes >> 20} MiB in all");
+            byPath[file.Path] = file;
+        }
+
+        return [.. byPath.Values];
     }
 
     /// <summary>The variables a container gets from elsewhere by envFrom, and then its own in order; later ones win.</summary>

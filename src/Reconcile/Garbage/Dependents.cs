@@ -71,7 +71,11 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
     /// </summary>
     sealed class OwnerSearch(ClusterState state)
     {
+        /// <summary>Searches before it pays to index a kind: one object may have thousands of references.</summary>
+        const int MaxScans = 64;
+
         readonly Dictionary<(string Kind, string Uid), Resource?> _searched = [];
+        readonly Dictionary<string, ILookup<string?, Resource>> _byUid = [];
 
         public Resource? Find(Resource dependent, OwnerReference reference) =>
             state.OwnerOf(dependent, reference)
@@ -83,6 +87,15 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
         Resource? Search(string kind, string uid) =>
             _searched.TryGetValue((kind, uid), out var found)
                 ? found
-                : _searched[(kind, uid)] = state.All<Resource>(kind).FirstOrDefault(each => each.Metadata.Uid == uid);
+                : _searched[(kind, uid)] = Candidates(kind, uid).FirstOrDefault(each => each.Metadata.Uid == uid);
+
+        IEnumerable<Resource> Candidates(string kind, string uid)
+        {
+            if (_searched.Count < MaxScans)
+                return state.All<Resource>(kind);
+            if (!_byUid.TryGetValue(kind, out var index))
+                _byUid[kind] = index = state.All<Resource>(kind).ToLookup(each => each.Metadata.Uid);
+            return index[uid];
+        }
     }
 }
