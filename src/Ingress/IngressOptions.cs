@@ -36,9 +36,6 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
     /// <summary>False leaves all forwarding to YARP. The environment variable is for the benchmark.</summary>
     internal bool UsesFastPath { get; init; } = Environment.GetEnvironmentVariable("ORCH_INGRESS_FAST_PATH") != "0";
 
-    /// <summary>For tests: a name that a user wrote may lead to a loopback address.</summary>
-    internal bool AllowsLocalNames { get; init; }
-
     /// <summary>A directory for files with a line for each request; null for none.</summary>
     public string? AccessLog { get; init; }
 

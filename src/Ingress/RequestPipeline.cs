@@ -39,6 +39,7 @@ static class RequestPipeline
             proxy.UseMiddleware<RedirectMiddleware>();
             proxy.UseMiddleware<CorsMiddleware>();
             proxy.UseMiddleware<TimeoutMiddleware>();
+            proxy.UseMiddleware<NginxHeadersMiddleware>();
             proxy.UseMiddleware<AuthenticationMiddleware>();
             proxy.UseMiddleware<BodyLimitMiddleware>();
 

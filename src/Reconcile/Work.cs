@@ -90,6 +90,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
         if (change.Key == ControllerSwitches.Key) yield return Balanced;
+        foreach (var routes in RouteAdmission.Concerns(change, state) ? (Work[])[Ingresses, Gateways] : []) yield return routes;
         if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy
             or GrpcRoutes.StorageName or ReferenceGrants.Kind) yield return Gateways;
         switch (resource)

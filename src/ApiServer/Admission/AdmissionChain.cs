@@ -1,3 +1,4 @@
+using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
@@ -8,6 +9,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Routes;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.ApiServer.Admission;
@@ -61,6 +63,7 @@ public sealed class AdmissionChain
             return new Decision([.. draft.Steps.Select(chain.MutatePod)], []);
         var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Fit(draft, step))).ToList();
         steps = QuotaAdmission.Admit(draft, chain._policies, steps);
+        chain.CheckRoutes(steps);
         return new Decision(AdmissionWarnings.Add(draft.State, chain._policies, steps), chain._problems);
     }
 
@@ -184,6 +187,14 @@ public sealed class AdmissionChain
         return Deletions.Admit(_draft, step, delete, _context.Members);
     }
 
+    void CheckRoutes(List<WriteStep> steps)
+    {
+        var written = steps.FindAll(step => step.Operation is Create or Update);
+        var problems = RouteAdmission.Check(_draft.State, written.ConvertAll(step => step.Resource!)); // both have one
+        foreach (var same in problems.GroupBy(each => each.Key, each => ("spec", each.Problem)))
+            Report(written.First(step => step.Key == same.Key), same.Key, same, ProblemKind.Forbidden);
+    }
+
     void CheckNamespace(WriteStep step, Resource created)
     {
         if (created.Namespace is not { Length: > 0 } name)
@@ -228,6 +239,8 @@ public sealed class AdmissionChain
         ProblemKind kind = ProblemKind.Invalid
     ) =>
         _problems.AddRange(
-            found.Select(each => new WriteProblem(step.Index, each.Path, each.Message, kind) { Key = key })
+            InputLimits
+                .Reported(found)
+                .Select(each => new WriteProblem(step.Index, each.Path, each.Message, kind) { Key = key })
         );
 }

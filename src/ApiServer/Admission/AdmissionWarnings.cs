@@ -24,7 +24,7 @@ static class AdmissionWarnings
                     [
                         .. step.Warnings,
                         .. OfClass(resource),
-                        .. blocked[resource.Key],
+                        .. blocked[resource.Key].Take(Manifests.InputLimits.MaxProblems),
                         .. OfLimits(policies, resource),
                     ],
                 }

@@ -16,6 +16,8 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
     : ReconcileTask("bootstrap", store, pipeline, clock)
 {
     public const string Label = "kubernetes.io/bootstrapping";
+    const string Reading = """["get","list","watch"]""";
+    const string Writing = """["create","delete","deletecollection","patch","update"]""";
     const string AutoUpdate = "rbac.authorization.kubernetes.io/autoupdate";
 
     /// <summary>In Kubernetes, metrics-server brings such a role.</summary>
@@ -36,12 +38,24 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
 
     /// <summary>Moves, backups and restores of a namespace's volumes. Their locations are the administrator's.</summary>
     static string VolumeRole(string name, string aggregate, string verbs) =>
+        AggregatedRole(
+            name,
+            aggregate,
+            verbs,
+            "storage.orchestrator",
+            """["volumebackups","volumebackupschedules","volumemoves","volumerestores"]"""
+        );
+
+    /// <summary>Gateways are the administrator's, as they choose certificates for any host.</summary>
+    static string RouteRole(string name, string aggregate, string verbs, string resources) =>
+        AggregatedRole(name, aggregate, verbs, ControllerSwitches.GatewayApi, resources);
+
+    static string AggregatedRole(string name, string aggregate, string verbs, string group, string resources) =>
         $$"""
             {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
              "metadata":{"name":"orchestrator:{{name}}","labels":{"kubernetes.io/bootstrapping":"rbac-defaults",
                "rbac.authorization.k8s.io/aggregate-to-{{aggregate}}":"true"} },
-             "rules":[{"verbs":{{verbs}},"apiGroups":["storage.orchestrator"],
-               "resources":["volumebackups","volumebackupschedules","volumemoves","volumerestores"]}]}
+             "rules":[{"verbs":{{verbs}},"apiGroups":["{{group}}"],"resources":{{resources}} }]}
             """;
 
     protected override bool Concerns(Change change) =>
@@ -95,8 +109,17 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             .Split('\n')
             .Where(line => line.StartsWith('{'))
             .Append(MetricsReader)
-            .Append(VolumeRole("volume-viewer", "view", """["get","list","watch"]"""))
-            .Append(VolumeRole("volume-editor", "edit", """["create","delete","deletecollection","patch","update"]"""))
+            .Append(VolumeRole("volume-viewer", "view", Reading))
+            .Append(VolumeRole("volume-editor", "edit", Writing))
+            .Append(
+                RouteRole(
+                    "route-viewer",
+                    "view",
+                    Reading,
+                    """["gateways","grpcroutes","httproutes","referencegrants"]"""
+                )
+            )
+            .Append(RouteRole("route-editor", "edit", Writing, """["grpcroutes","httproutes","referencegrants"]"""))
             .Append(ImageRole("image-puller", """["get","list"]"""))
             .Append(ImageRole("image-pusher", """["create","get","list"]"""))
             .Select(json => (Unstructured)ModelJson.DecodeResource(Encoding.UTF8.GetBytes(json)));

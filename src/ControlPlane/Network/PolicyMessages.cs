@@ -102,6 +102,7 @@ static class PolicyMessages
                 {
                     Url = external.Url,
                     Backend = access.AuthBackend,
+                    AllowedRanges = { access.AllowedRanges },
                     Method = external.Method,
                     SigninUrl = external.SigninUrl,
                     ResponseHeaders = { external.ResponseHeaders },

@@ -19,6 +19,9 @@ static class RouteMessages
         message.Certificates.AddRange(table.Certificates.Select(each => new Contract.SiteCertificate { Id = each.Id, Hosts = { each.Hosts }, OptionalHosts = { each.OptionalHosts },
             Chain = ByteString.CopyFrom(each.Chain), Key = ByteString.CopyFrom(each.Key) }));
         message.Challenges.AddRange(table.Challenges.Select(each => new Contract.Challenge { Host = each.Spec.DnsName, Token = each.Spec.Token, Answer = each.Spec.Key }));
+        message.InternalRanges.AddRange(table.Protected.Internal.Select(each => $"{each}"));
+        message.MachineRanges.AddRange(table.Protected.Machines.Select(each => $"{each}"));
+        message.HostOwners.AddRange(table.HostOwners.Select(each => new Contract.HostOwner { Host = each.Host, Namespace = each.Namespace }));
         return message;
     }
 
@@ -49,6 +52,7 @@ static class RouteMessages
         Missing = route.Missing,
         Blocked = route.IsBlocked,
         TextPrefix = route.TextPrefix,
+        NginxHeaders = route.NginxHeaders,
         Compress = route.Settings.Compresses,
     };
 
@@ -80,6 +84,8 @@ static class RouteMessages
         ConnectTimeoutSeconds = backend.Upstream.ConnectTimeoutSeconds,
         IdleTimeoutSeconds = backend.Upstream.IdleTimeoutSeconds,
         HashKey = backend.Upstream.HashKey,
+        AllowedRanges = { backend.AllowedRanges },
+        ExternalName = backend.IsExternalName,
         Destinations = { backend.Destinations.Select(each => new Contract.Destination { Id = each.Id, Address = each.Address, CanaryPercent = each.CanaryPercent, Group = each.Group, Weight = each.Weight }) },
     };
 }

@@ -14,7 +14,7 @@ using Contract = Orchestrator.Contracts;
 namespace Orchestrator.ControlPlane.Network;
 
 /// <summary>Sends every ingress the whole route table, at once and whenever it changes.</summary>
-sealed partial class RoutesService(ClusterStore store, Followers followers, HeardMetrics metrics, MajorityContact majority, TimeProvider clock, ILogger<RoutesService> log) : Contract.Routes.RoutesBase
+sealed partial class RoutesService(ClusterStore store, Followers followers, HeardMetrics metrics, MajorityContact majority, ControlPlaneOptions options, TimeProvider clock, ILogger<RoutesService> log) : Contract.Routes.RoutesBase
 {
     /// <summary>The least time between two tables: a change after quiet goes out at once, those of a burst together.</summary>
     static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
@@ -27,12 +27,13 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         if (!await requestStream.MoveNext(context.CancellationToken)) return;
         if (!await HearsAsync(context.CancellationToken)) throw Deaf(); // its table may be older than the ingress's own
         Connected(requestStream.Current.Ingress);
+        IngressPorts ports = new(requestStream.Current.HttpPort, requestStream.Current.HttpsPort);
         using var follower = followers.AddIngress(context.Caller().Name);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         var listening = ListenAsync(context.Caller().Name, follower, requestStream, over.Token);
         try
         {
-            await await Task.WhenAny(SendAsync(follower, responseStream, over.Token), listening, WhileHeardAsync(over.Token));
+            await await Task.WhenAny(SendAsync(context.Caller().Name, ports, follower, responseStream, over.Token), listening, WhileHeardAsync(over.Token));
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException && context.CancellationToken.IsCancellationRequested)
         {
@@ -86,13 +87,43 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         }
     }
 
-    async Task SendAsync(Follower follower, IServerStreamWriter<Contract.RouteTable> responses, CancellationToken token)
+    /// <summary>Until it is stored, a table would lack the routes of the listeners on these ports.</summary>
+    async Task AnnounceAsync(string caller, Operation ports, CancellationToken token)
+    {
+        try
+        {
+            var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"ingress/{caller}") { Operations = [ports] };
+            if (await store.WriteAsync(command, token) is not Applied) throw RpcErrors.Unavailable("failed to store the ingress's ports");
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            throw RpcErrors.Unavailable($"failed to store the ingress's ports: {unavailable.Message}");
+        }
+    }
+
+    /// <summary>Adds what no Node object shows: servers without an agent, and the whole ranges of pods.</summary>
+    void AddProtectedRanges(Contract.RouteTable table, ClusterState state)
+    {
+        table.InternalRanges.Add($"{options.ClusterCidr}");
+        if (options.Ipv6 is { } plan) table.InternalRanges.Add($"{plan.Prefix}");
+        table.MachineRanges.AddRange(ServerInfo.All(state).SelectMany(server => ClusterAddresses.RangeOf(new Uri(server.Api).DnsSafeHost)).Select(each => $"{each}"));
+    }
+
+    async Task SendAsync(string caller, IngressPorts ports, Follower follower, IServerStreamWriter<Contract.RouteTable> responses, CancellationToken token)
     {
         Contract.RouteTable? sent = null;
         while (true)
         {
             var state = store.Current;
-            var table = RouteMessages.Of(RouteReconciler.Compute(state));
+            if (ports.Announce(state, caller) is { } announcement)
+            {
+                await AnnounceAsync(caller, announcement, token);
+                await store.ChangeAsync(state.Revision, Spread.WakesFeeds, token);
+                continue;
+            }
+
+            var table = RouteMessages.Of(RouteReconciler.Compute(state, ports));
+            AddProtectedRanges(table, state);
             if (sent is null || !SameRoutes(sent, table))
             {
                 follower.Sending(table.Revision);
@@ -108,7 +139,8 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     }
 
     static bool SameRoutes(Contract.RouteTable left, Contract.RouteTable right) => left.Routes.Equals(right.Routes) && left.Backends.Equals(right.Backends) && left.Certificates.Equals(right.Certificates) && left.Challenges.Equals(right.Challenges)
-        && left.Passthroughs.Equals(right.Passthroughs);
+        && left.Passthroughs.Equals(right.Passthroughs) && left.HostOwners.Equals(right.HostOwners)
+        && left.InternalRanges.Equals(right.InternalRanges) && left.MachineRanges.Equals(right.MachineRanges);
 
     [LoggerMessage(EventIds.Woken, LogLevel.Information, "{Because}")]
     partial void Woken(string because);

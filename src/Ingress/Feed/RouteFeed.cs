@@ -62,7 +62,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
         try
         {
             using var call = new Routes.RoutesClient(channel).Watch(cancellationToken: over.Token);
-            await call.RequestStream.WriteAsync(new RoutesRequest { Ingress = options.Name }, over.Token);
+            await call.RequestStream.WriteAsync(new RoutesRequest { Ingress = options.Name, HttpPort = options.Endpoint.Port, HttpsPort = options.TlsEndpoint?.Port ?? 0 }, over.Token);
             var reporting = reports.SendAsync(call.RequestStream, over.Token);
             var unsaved = Channel.CreateBounded<RouteTable>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
             var saving = SaveAsync(unsaved.Reader);

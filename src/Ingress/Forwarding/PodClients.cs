@@ -18,8 +18,9 @@ sealed class PodClients(PodSockets sockets) : ForwarderHttpClientFactory
         handler.ConnectTimeout = context.NewMetadata?.GetValueOrDefault(RouteConfigs.ConnectTimeoutKey) is { } seconds
             ? TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture))
             : PodSockets.ConnectTimeout;
+        var allowed = context.NewMetadata?.GetValueOrDefault(RouteConfigs.AllowedKey);
         handler.ConnectCallback = async (connection, cancel) =>
-            new NetworkStream(await sockets.ConnectAsync(connection.DnsEndPoint, isListed: true, cancel), ownsSocket: true);
+            new NetworkStream(await sockets.ConnectAsync(connection.DnsEndPoint, allowed, cancel), ownsSocket: true);
         if (context.NewMetadata?.GetValueOrDefault(RouteConfigs.TlsKey) is { } tls)
             handler.SslOptions = BackendTlsOptions.Of(BackendTls.Parser.ParseFrom(Convert.FromBase64String(tls)));
         handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1; // every byte as it came
@@ -28,7 +29,7 @@ sealed class PodClients(PodSockets sockets) : ForwarderHttpClientFactory
     protected override HttpMessageHandler WrapHandler(ForwarderHttpClientContext context, HttpMessageHandler handler) => new AtOnce(handler);
 
     protected override bool CanReuseOldClient(ForwarderHttpClientContext context) =>
-        base.CanReuseOldClient(context) && ((string[])[RouteConfigs.TlsKey, RouteConfigs.ConnectTimeoutKey])
+        base.CanReuseOldClient(context) && ((string[])[RouteConfigs.TlsKey, RouteConfigs.ConnectTimeoutKey, RouteConfigs.AllowedKey])
             .All(key => context.OldMetadata?.GetValueOrDefault(key) == context.NewMetadata?.GetValueOrDefault(key));
 
     /// <summary>

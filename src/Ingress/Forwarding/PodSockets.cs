@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Orchestrator.Ingress.Listeners;
 using Orchestrator.Ingress.Routing;
@@ -20,16 +21,19 @@ sealed class PodSockets : IDisposable
     const int MaxRetransmissionsWithdrawn = 3;
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
-    static readonly IPNetwork LinkLocal = IPNetwork.Parse("169.254.0.0/16");
+    static readonly TimeSpan OwnAddressesMaxAge = TimeSpan.FromSeconds(30);
 
     readonly ConcurrentDictionary<Socket, Watch> _open = new();
     readonly RouteConfigProvider _routes;
-    readonly bool _allowsLocal;
+    readonly int[] _publicPorts;
+    readonly TimeProvider _time;
     readonly ITimer _timer;
+    volatile Tuple<IPAddress[], long>? _own;
 
     public PodSockets(RouteConfigProvider routes, IngressOptions options, TimeProvider time)
     {
-        (_routes, _allowsLocal) = (routes, options.AllowsLocalNames);
+        (_routes, _time) = (routes, time);
+        _publicPorts = [80, 443, options.Endpoint.Port, options.TlsEndpoint?.Port ?? 443];
         _timer = time.CreateTimer(_ => Check(), null, Interval, Interval);
     }
 
@@ -51,18 +55,25 @@ sealed class PodSockets : IDisposable
         }
     }
 
-    /// <summary>To an address of the table, or to a name, which must not lead to this machine's loopback or link.</summary>
-    /// <param name="isListed">The host is that of a destination, and not from a URL that a user wrote.</param>
-    public async ValueTask<Socket> ConnectAsync(DnsEndPoint target, bool isListed, CancellationToken cancel)
+    /// <summary>To an address of the table, or to a name, whose addresses <see cref="DialPolicy"/> checks.</summary>
+    /// <param name="allowed">For a host that a user wrote, the granted ranges with commas between; null for a pod.</param>
+    public async ValueTask<Socket> ConnectAsync(DnsEndPoint target, string? allowed, CancellationToken cancel)
     {
-        if (isListed && IPAddress.TryParse(target.Host, out var listed))
-            return await ConnectAsync(new IPEndPoint(listed, target.Port), cancel);
-        SocketException failure = new(
-            (int)SocketError.AccessDenied,
-            $"{target.Host} is a loopback or link-local address"
-        );
-        foreach (var address in (await Dns.GetHostAddressesAsync(target.Host, cancel)).Where(MayBeNamed))
+        if (IPAddress.TryParse(target.Host, out var literal) && allowed is null)
+            return await ConnectAsync(new IPEndPoint(literal, target.Port), cancel);
+        DialPolicy policy = new(_routes.Latest, OwnAddresses(), _publicPorts);
+        SocketException failure = new((int)SocketError.HostNotFound);
+        foreach (var address in literal is null ? await Dns.GetHostAddressesAsync(target.Host, cancel) : [literal])
         {
+            if (policy.Refusal(address, target.Port, allowed ?? "") is { } what)
+            {
+                failure = new(
+                    (int)SocketError.AccessDenied,
+                    $"{target.Host} leads to {what} ({address}), which needs the namespace's annotation ingress.orchestrator/allowed-upstreams"
+                );
+                continue;
+            }
+
             try
             {
                 return await ConnectAsync(new IPEndPoint(address, target.Port), cancel);
@@ -87,18 +98,20 @@ sealed class PodSockets : IDisposable
         return info[2] >= limit || info[3] >= limit;
     }
 
-    // There are the node's own services, and a cloud's metadata with its credentials.
-    bool MayBeNamed(IPAddress address)
+    // A machine that only runs an ingress is no Node, so the table lacks its addresses.
+    IPAddress[] OwnAddresses()
     {
-        var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        return _allowsLocal
-            || !(
-                IPAddress.IsLoopback(plain)
-                || LinkLocal.Contains(plain)
-                || plain.IsIPv6LinkLocal
-                || plain.Equals(IPAddress.Any)
-                || plain.Equals(IPAddress.IPv6Any)
-            );
+        if (_own is var (known, read) && _time.GetElapsedTime(read) < OwnAddressesMaxAge)
+            return known;
+        IPAddress[] addresses =
+        [
+            .. NetworkInterface
+                .GetAllNetworkInterfaces()
+                .SelectMany(each => each.GetIPProperties().UnicastAddresses)
+                .Select(each => each.Address),
+        ];
+        _own = new(addresses, _time.GetTimestamp());
+        return addresses;
     }
 
     void Check()

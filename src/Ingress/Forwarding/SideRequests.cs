@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Net;
 using System.Net.Sockets;
@@ -18,22 +19,26 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
         .OfOneConnection.Concat([HeaderNames.Host, HeaderNames.Expect])
         .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    readonly HttpMessageInvoker _outside = new(
-        new SocketsHttpHandler
-        {
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            ConnectTimeout = TimeSpan.FromSeconds(5),
-            PooledConnectionLifetime = TimeSpan.FromMinutes(1), // so that names are resolved again
-            RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-            ConnectCallback = async (context, cancel) =>
-                new NetworkStream(
-                    await sockets.ConnectAsync(context.DnsEndPoint, isListed: false, cancel),
-                    ownsSocket: true
-                ),
-        }
-    );
+    /// <summary>By granted ranges, so that no namespace reuses a connection that only another may make.</summary>
+    readonly ConcurrentDictionary<string, HttpMessageInvoker> _outside = new();
+
+    HttpMessageInvoker NewClient(string allowed) =>
+        new(
+            new SocketsHttpHandler
+            {
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+                ConnectTimeout = TimeSpan.FromSeconds(5),
+                PooledConnectionLifetime = TimeSpan.FromMinutes(1), // so that names are resolved again
+                RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+                ConnectCallback = async (context, cancel) =>
+                    new NetworkStream(
+                        await sockets.ConnectAsync(context.DnsEndPoint, allowed, cancel),
+                        ownsSocket: true
+                    ),
+            }
+        );
 
     /// <summary>With the client's headers and those that name the client, but without a body.</summary>
     public static HttpRequestMessage CopyOf(HttpContext context, string method, Uri url)
@@ -63,11 +68,12 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
         Func<HttpRequestMessage> create,
         string backend,
         CancellationToken cancel,
-        int attempts = RetryMiddleware.MaxTries
+        int attempts = RetryMiddleware.MaxTries,
+        IEnumerable<string>? allowed = null
     )
     {
         if (backend.Length == 0)
-            return await _outside.SendAsync(create(), cancel);
+            return await _outside.GetOrAdd(string.Join(',', allowed ?? []), NewClient).SendAsync(create(), cancel);
         if (
             !backends.TryGetCluster(backend, out var cluster)
             || cluster.DestinationsState.AvailableDestinations is not { Count: > 0 } pods
@@ -102,5 +108,9 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
         }
     }
 
-    public void Dispose() => _outside.Dispose();
+    public void Dispose()
+    {
+        foreach (var client in _outside.Values)
+            client.Dispose();
+    }
 }

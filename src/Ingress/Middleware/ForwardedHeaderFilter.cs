@@ -21,6 +21,7 @@ sealed class ForwardedHeaderFilter(RequestDelegate next)
     // Many frameworks see no difference between X_Forwarded_For and X-Forwarded-For.
     public static bool IsClaim(ReadOnlySpan<char> name)
     {
+        if (name.Equals("Proxy", StringComparison.OrdinalIgnoreCase)) return true; // CGI makes it HTTP_PROXY (httpoxy)
         if (name.Length == 0 || name[0] is not ('x' or 'X' or 'f' or 'F')) return false;
         Span<char> plain = stackalloc char[Math.Min(name.Length, "X-Forwarded-".Length)];
         name[..plain.Length].Replace(plain, '_', '-');

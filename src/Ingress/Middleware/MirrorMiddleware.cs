@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Ingress.Forwarding;
@@ -19,7 +20,8 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    int _pending;
+    /// <summary>By namespace, so that a slow mirror costs no other its copies.</summary>
+    readonly ConcurrentDictionary<string, int> _pending = new();
 
     public Task InvokeAsync(HttpContext context) =>
         context.Entry().Route.Mirrors.Count == 0 || context.Request.Headers.Upgrade.Count > 0
@@ -66,15 +68,15 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
                     copy.Content.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)request.Headers[name]);
             }
 
-            _ = SendAsync(copy, mirror.Backend); // handles its own failures
+            _ = SendAsync(copy, mirror.Backend, context.Entry().Namespace); // handles its own failures
         }
     }
 
-    async Task SendAsync(HttpRequestMessage copy, string backend)
+    async Task SendAsync(HttpRequestMessage copy, string backend, string @namespace)
     {
         try
         {
-            if (Interlocked.Increment(ref _pending) > MaxPending)
+            if (_pending.AddOrUpdate(@namespace, 1, static (_, count) => count + 1) > MaxPending)
                 return;
             using CancellationTokenSource timeout = new(Timeout);
             using var response = await requests.SendAsync(() => copy, backend, timeout.Token, attempts: 1);
@@ -86,7 +88,7 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
         }
         finally
         {
-            Interlocked.Decrement(ref _pending);
+            _pending.AddOrUpdate(@namespace, 0, static (_, count) => count - 1);
             copy.Dispose();
         }
     }

@@ -7,6 +7,10 @@ namespace Orchestrator.Ingress.Routing;
 /// <summary>Expands nginx's variables in an annotation's text. The control plane lets only the known ones through.</summary>
 static partial class NginxVariables
 {
+    /// <summary>Several times a request's headers. A text may name a large one thousands of times.</summary>
+    const int MaxExpandedLength = 256 << 10;
+
+    /// <exception cref="BadHttpRequestException">The variables of this request have become too long in all.</exception>
     /// <param name="escape">Applied to each value that the client chose freely.</param>
     /// <param name="groups">For $1 to $9.</param>
     public static string Expand(
@@ -23,7 +27,7 @@ static partial class NginxVariables
                     var free = name is [>= '1' and <= '9' and var digit]
                         ? groups?.Groups[digit - '0'].Value ?? ""
                         : FreeText(name, context.Request);
-                    return free is null ? UrlPart(name, context) : escape?.Invoke(free) ?? free;
+                    return Counted(context, free is null ? UrlPart(name, context) : escape?.Invoke(free) ?? free);
                 })
             : text;
 
@@ -36,6 +40,18 @@ static partial class NginxVariables
     /// <summary>For a part of a URL: leaves / and = as nginx does, and nothing that ends the part.</summary>
     public static string EscapeForUrl(string value) =>
         string.Join('/', value.Split('/').Select(Uri.EscapeDataString)).Replace("%3D", "=", StringComparison.Ordinal);
+
+    static string Counted(HttpContext context, string value)
+    {
+        if (context.Features.Get<Expanded>() is not { } total)
+            context.Features.Set(total = new Expanded());
+        return (total.Length += value.Length) <= MaxExpandedLength
+            ? value
+            : throw new BadHttpRequestException(
+                $"the variables of the route's annotations expand to more than {MaxExpandedLength >> 10} KiB",
+                StatusCodes.Status431RequestHeaderFieldsTooLarge
+            );
+    }
 
     static string? FreeText(string name, HttpRequest request) =>
         name switch
@@ -68,4 +84,9 @@ static partial class NginxVariables
 
     [GeneratedRegex(@"\$(?:(?<name>[1-9])|(?<name>[A-Za-z_][A-Za-z0-9_]*)|\{(?<name>[A-Za-z0-9_]+)\})")]
     private static partial Regex Variable();
+
+    sealed class Expanded
+    {
+        public int Length { get; set; }
+    }
 }

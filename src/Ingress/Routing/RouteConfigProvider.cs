@@ -26,6 +26,9 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
     /// <summary>True once requests have gone by any table.</summary>
     public bool HasTable => _hasTable;
 
+    /// <summary>The table in force, or the one that is being applied.</summary>
+    public RouteTable Latest => _config.Table;
+
     public IProxyConfig GetConfig() => _config;
 
     /// <summary>Connects it to YARP: what that accepts, and the endpoints that it makes of routes.</summary>
@@ -81,7 +84,7 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
         var entries = table.Routes.Where(route => !route.Superseded)
             .Select(route => new RouteEntry(route, endpoints.Remove(route.Id, out var own) ? own : null, patterns))
             .Where(entry => entry.Endpoint is not null || entry.IsRestricted);
-        Index = new RouteIndex(entries, table.Passthroughs);
+        Index = new RouteIndex(entries, table.Passthroughs, table.HostOwners);
         HasHttp2Backends = table.Backends.Any(backend => backend.Http2);
         Addresses = table.Backends.SelectMany(backend => backend.Destinations).Select(each => each.Address).ToHashSet();
     }

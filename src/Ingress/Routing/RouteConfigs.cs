@@ -24,6 +24,9 @@ static class RouteConfigs
     /// <summary>Metadata of a backend for its HTTP client: its TLS settings, and its connect timeout in seconds.</summary>
     public const string TlsKey = "tls", ConnectTimeoutKey = "connect";
 
+    /// <summary>Metadata of a backend whose destination a user wrote: the granted ranges, for <see cref="DialPolicy"/>.</summary>
+    public const string AllowedKey = "allowed";
+
     /// <summary>How long a request, an answer or a websocket may move no byte before it is given up: as long as the longest timeout that an Ingress may ask for. A machine that is gone is found out much sooner (<see cref="TcpKeepAlive"/>).</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromDays(1);
 
@@ -94,6 +97,7 @@ static class RouteConfigs
     static Dictionary<string, string> MetadataOf(Backend backend)
     {
         Dictionary<string, string> metadata = [];
+        if (backend.ExternalName) metadata[AllowedKey] = string.Join(',', backend.AllowedRanges);
         if (backend.Wakes) metadata[WakesKey] = "";
         if (backend.Tls is { } tls) metadata[TlsKey] = tls.ToByteString().ToBase64();
         if (backend.ConnectTimeoutSeconds > 0) metadata[ConnectTimeoutKey] = $"{backend.ConnectTimeoutSeconds}";

@@ -19,6 +19,8 @@ sealed class RouteEntry(Route route, Endpoint? endpoint, Patterns patterns)
     /// <summary>The object that it comes from, as namespace/name.</summary>
     public string Owner { get; } = route.Id[..Math.Max(0, route.Id.LastIndexOf('/'))];
 
+    public string Namespace { get; } = route.Id.Split('/')[0];
+
     /// <summary>Leads into YARP's pipeline. Null if YARP rejected the route.</summary>
     public Endpoint? Endpoint => endpoint;
 

@@ -11,9 +11,18 @@ sealed class RouteIndex
     readonly FrozenDictionary<string, RouteEntry[]>.AlternateLookup<ReadOnlySpan<char>> _byHost;
     readonly FrozenSet<string> _withClientCertificates;
     readonly FrozenDictionary<string, Passthrough> _passthroughs;
+    readonly FrozenDictionary<string, string[]>.AlternateLookup<ReadOnlySpan<char>> _owners;
 
-    public RouteIndex(IEnumerable<RouteEntry> entries, IEnumerable<Passthrough> passthroughs)
+    public RouteIndex(
+        IEnumerable<RouteEntry> entries,
+        IEnumerable<Passthrough> passthroughs,
+        IEnumerable<HostOwner>? owners = null
+    )
     {
+        _owners = (owners ?? [])
+            .GroupBy(each => KeyOf(each.Host), each => each.Namespace, StringComparer.OrdinalIgnoreCase)
+            .ToFrozenDictionary(same => same.Key, same => same.ToArray(), StringComparer.OrdinalIgnoreCase)
+            .GetAlternateLookup<ReadOnlySpan<char>>();
         var byHost = entries
             .OrderBy(entry => entry.Route.Order)
             .GroupBy(entry => KeyOf(entry.Route.Host), StringComparer.OrdinalIgnoreCase)
@@ -34,6 +43,7 @@ sealed class RouteIndex
     public RouteEntry? Find(HttpRequest request, string host, string path)
     {
         RouteEntry? best = null;
+        var owners = OwnersOf(host);
         if (host is not ['.', ..])
             Consider(host, oneLabel: true);
         var first = host.IndexOf('.', StringComparison.Ordinal);
@@ -50,7 +60,11 @@ sealed class RouteIndex
             {
                 if (entry.Route.Order >= best?.Route.Order)
                     return;
-                if ((oneLabel || entry.Route.AnyLabels) && entry.Takes(request, path))
+                if (
+                    (oneLabel || entry.Route.AnyLabels)
+                    && owners?.Contains(entry.Namespace) != false
+                    && entry.Takes(request, path)
+                )
                     best = entry;
             }
         }
@@ -66,8 +80,26 @@ sealed class RouteIndex
         );
 
     public Passthrough? PassthroughOf(string host) =>
-        _passthroughs.GetValueOrDefault(host)
-        ?? (_byHost.ContainsKey(host) ? null : _passthroughs.GetValueOrDefault(WildcardOf(host)));
+        (
+            _passthroughs.GetValueOrDefault(host)
+            ?? (_byHost.ContainsKey(host) ? null : _passthroughs.GetValueOrDefault(WildcardOf(host)))
+        )
+            is { } found
+        && OwnersOf(host)?.Contains(found.Backend.Split('/')[0]) != false
+            ? found
+            : null;
+
+    /// <summary>Null for a host that was given to no namespace. Others must not get its requests by a wildcard or a default backend.</summary>
+    string[]? OwnersOf(string host)
+    {
+        for (var at = 0; at >= 0 && at < host.Length && _owners.Dictionary.Count > 0; at = host.IndexOf('.', at + 1))
+        {
+            if (_owners.TryGetValue(host.AsSpan(at), out var owners))
+                return owners;
+        }
+
+        return null;
+    }
 
     static string WildcardOf(string host) =>
         host.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? host[dot..] : host;

@@ -42,7 +42,10 @@ sealed class TlsPassthrough(RouteConfigProvider routes, IProxyStateLookup backen
             || !backends.TryGetCluster(passthrough.Backend, out var backend)
         )
             return;
-        using var pod = await ConnectAsync([.. backend.DestinationsState.AvailableDestinations]);
+        using var pod = await ConnectAsync(
+            [.. backend.DestinationsState.AvailableDestinations],
+            backend.Model.Config.Metadata?.GetValueOrDefault(RouteConfigs.AllowedKey)
+        );
         if (pod is null)
             return;
         await using NetworkStream stream = new(pod);
@@ -75,7 +78,7 @@ sealed class TlsPassthrough(RouteConfigProvider routes, IProxyStateLookup backen
         }
     }
 
-    async Task<Socket?> ConnectAsync(DestinationState[] pods)
+    async Task<Socket?> ConnectAsync(DestinationState[] pods, string? allowed)
     {
         Random.Shared.Shuffle(pods);
         foreach (var url in pods.Take(RetryMiddleware.MaxTries).Select(pod => new Uri(pod.Model.Config.Address)))
@@ -83,11 +86,7 @@ sealed class TlsPassthrough(RouteConfigProvider routes, IProxyStateLookup backen
             try
             {
                 using CancellationTokenSource timeout = new(PodSockets.ConnectTimeout);
-                return await sockets.ConnectAsync(
-                    new DnsEndPoint(url.IdnHost, url.Port),
-                    isListed: true,
-                    timeout.Token
-                );
+                return await sockets.ConnectAsync(new DnsEndPoint(url.IdnHost, url.Port), allowed, timeout.Token);
             }
             catch (Exception failed) when (failed is SocketException or OperationCanceledException)
             {

@@ -25,24 +25,38 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
         var named = gateway.Spec.Listeners.Where(listener => parent.SectionName is null || listener.Name == parent.SectionName).ToList();
         if (named.Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no listener {parent.SectionName}");
         if (PortOf(state, route, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");
-        var open = named.Where(listener => Allows(state, gateway, listener, route)).ToList();
+        if (!named.Exists(listener => IngressPorts.AnyServes(state, listener))) return Refused("NoMatchingParent", IngressPorts.Refusal(named[0]));
+        var open = named.Where(listener => IngressPorts.AnyServes(state, listener)).Where(listener => Allows(state, gateway, listener, route)).ToList();
         if (open.Count == 0) return Refused("NotAllowedByListeners", $"gateway {gateway.Namespace}/{gateway.Name} does not allow routes from namespace {route.Namespace}; see its listeners' allowedRoutes");
-        if ((open = open.FindAll(listener => TakesKind(listener, route))).Count == 0)
+        if ((open = open.FindAll(listener => TakesKind(listener, route.Kind))).Count == 0)
             return Refused("NotAllowedByListeners", $"the allowedRoutes of gateway {gateway.Namespace}/{gateway.Name} have no kind {route.Kind}");
         var attached = open.Select(listener => new AttachedListener(listener, Hosts(listener.Hostname, route.Spec.Hostnames))).Where(each => each.Hosts.Count > 0).ToList();
+        if (attached is [{ Hosts: [var first, ..] }, ..] && (attached = attached.ConvertAll(WithoutForeign).FindAll(each => each.Hosts.Count > 0)).Count == 0)
+            return Refused("NotAllowedByListeners", HostOwners.Refusal(first));
         return attached.Count == 0
-            ? Refused("NoMatchingListenerHostname", $"no listener of gateway {gateway.Name} matches {string.Join(", ", route.Spec.Hostnames)}")
+            ? Refused("NoMatchingListenerHostname", $"no listener of gateway {gateway.Name} matches {string.Join(", ", route.Spec.Hostnames.Take(16))}")
             : new Attachment(parent, attached, "Accepted", null);
 
         Attachment Refused(string reason, string problem) => new(parent, [], reason, problem);
+
+        AttachedListener WithoutForeign(AttachedListener each) => each with { Hosts = [.. each.Hosts.Where(host => HostOwners.Allow(state, route.Namespace, host))] };
     }
+
+    /// <summary>As <see cref="Of"/>, but a route beyond its namespace's limits attaches nowhere.</summary>
+    public static Attachment? WithinLimits(ClusterState state, HttpRoute route, ParentRef parent) =>
+        RouteLimits.Exceeded(state, route) is not { } limit ? Of(state, route, parent)
+        : state.Find<Gateway>(Gateway.KindName, parent.Namespace ?? route.Namespace, parent.Name) is { IsOurs: false } ? null
+        : new(parent, [], "UnsupportedValue", $"it exceeds {limit}");
+
+    public static IEnumerable<string> HostsOf(ClusterState state, HttpRoute route) =>
+        route.Spec.ParentRefs.SelectMany(parent => Of(state, route, parent)?.Listeners ?? []).SelectMany(each => each.Hosts).Distinct();
 
     // Without the real CRD the field is announced as having no effect, and routes may rely on that.
     static int? PortOf(ClusterState state, HttpRoute route, ParentRef parent) =>
         parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && (route.IsGrpc() || state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null) ? port : null;
 
-    static bool TakesKind(GatewayListener listener, HttpRoute route) => listener.AllowedRoutes?.Kinds is not [_, ..] kinds
-        || kinds.Any(each => each.Kind == route.Kind && each.Group is null or ControllerSwitches.GatewayApi);
+    public static bool TakesKind(GatewayListener listener, string kind) => listener.AllowedRoutes?.Kinds is not [_, ..] kinds
+        || kinds.Any(each => each.Kind == kind && each.Group is null or ControllerSwitches.GatewayApi);
 
     static bool Allows(ClusterState state, Gateway gateway, GatewayListener listener, HttpRoute route) => listener.AllowedRoutes?.Namespaces switch
     {

@@ -16,12 +16,7 @@ public static class BlockWarnings
         List<(ResourceKey Key, string Warning)> warnings = [];
         if (requested.Any(resource => resource is Ingress or HttpRoute))
         {
-            var applied = requested
-                .Where(resource =>
-                    resource is Ingress or HttpRoute or Gateway or Service or Namespace or Secret or ConfigMap
-                    || resource.Key.Kind == IngressClasses.Kind
-                )
-                .Aggregate(state, (known, resource) => known.With(WithAge(state, resource)));
+            var applied = Applied(state, requested);
             warnings.AddRange(
                 requested
                     .OfType<Ingress>()
@@ -32,6 +27,7 @@ public static class BlockWarnings
             var blocks = new RouteBlocks(applied, RouteReconciler.OldestFirst(applied));
             warnings.AddRange(
                 from resource in requested
+                where RouteLimits.Exceeded(applied, resource) is null
                 from blocked in blocks.Explain(WithAge(state, resource))
                 where blocked.Source != resource.Key
                 select (
@@ -44,8 +40,27 @@ public static class BlockWarnings
         return warnings.ToLookup(each => each.Key, each => each.Warning);
     }
 
+    /// <summary>The state with those of the objects that routes depend on.</summary>
+    internal static ClusterState Applied(ClusterState state, IEnumerable<Resource> requested) =>
+        requested
+            .Where(resource =>
+                resource
+                    is Ingress
+                        or HttpRoute
+                        or Gateway
+                        or Service
+                        or Namespace
+                        or Secret
+                        or ConfigMap
+                        or Model.Policies.NetworkPolicy
+                || resource.Key.Kind is IngressClasses.Kind or ReferenceGrants.Kind or GrpcRoutes.StorageName
+            )
+            .Aggregate(state, (known, resource) => known.With(WithAge(state, resource)));
+
     static IEnumerable<string> Of(ClusterState state, Ingress ingress)
     {
+        if (RouteLimits.Exceeded(state, ingress) is { } limit)
+            return [$"spec: exceeds {limit}, so the Ingress is blocked and responds with 503"];
         // It may be meant for another controller; more often it comes from another cluster.
         if (!IngressClasses.IsOurs(state, ingress))
             return
@@ -63,7 +78,8 @@ public static class BlockWarnings
             .Select(each =>
                 $"metadata.annotations.{each.Key}: {each.Why}, so the Ingress is blocked and responds with 503"
             )
-            .Concat(IngressReconciler.Unserved(state, ingress).Select(problem => $"spec: {problem}"));
+            .Concat(IngressReconciler.Unserved(state, ingress).Select(problem => $"spec: {problem}"))
+            .Concat(AuthServices.Warnings(state, ingress));
     }
 
     // A new object is younger than all stored ones.

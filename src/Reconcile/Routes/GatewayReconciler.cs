@@ -1,6 +1,5 @@
 using System.Globalization;
 using Orchestrator.Model;
-using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -12,6 +11,9 @@ namespace Orchestrator.Reconcile.Routes;
 /// <summary>Says in the status of gateways where they are served, and in that of HTTPRoutes which gateways take them and what of them is not there. Source: Gateway API, "Status".</summary>
 public static class GatewayReconciler
 {
+    /// <summary>The Gateway API's limit for a route's status.</summary>
+    const int MaxParents = 32;
+
     public static Plan Reconcile(ClusterState state, DateTimeOffset now)
     {
         List<Operation> operations = [];
@@ -20,16 +22,17 @@ public static class GatewayReconciler
             .. state.All<Node>(Node.KindName).Where(node => node.Metadata.Labels.ContainsKey(Node.IngressRole)).Select(node => node.Status.InternalIp()).OfType<string>()
                 .Order(StringComparer.Ordinal).Select(address => new GatewayAddress { Value = address }),
         ];
+        var attached = ListenerStatus.CountRoutes(state);
         foreach (var gateway in GatewayRoutes.OwnGateways(state))
         {
-            var status = Status(state, gateway, addresses, now);
+            var status = ListenerStatus.Add(state, gateway, Status(state, gateway, addresses, now), attached, now);
             if (!ModelJson.Same(status, gateway.Status)) operations.Add(new UpdateStatus(gateway with { Status = status }));
         }
 
         var blocks = new RouteBlocks(state, RouteReconciler.OldestFirst(state));
         foreach (var route in GatewayRoutes.OldestFirst(state))
         {
-            var blocked = string.Join("; ", blocks.Explain(route).Select(each => each.Message));
+            var blocked = RouteLimits.Exceeded(state, route) is not null ? "" : string.Join("; ", blocks.Explain(route).Select(each => each.Message));
             if (route.IsGrpc() && state.Find<Unstructured>(GrpcRoutes.StorageName, route.Namespace, route.Name) is { } stored)
             {
                 var own = Status(state, route with { Status = GrpcRouteStatus.Read(stored) }, blocked, now);
@@ -49,30 +52,21 @@ public static class GatewayReconciler
 
     static GatewayStatus Status(ClusterState state, Gateway gateway, IReadOnlyList<GatewayAddress> addresses, DateTimeOffset now)
     {
-        var problems = (from listener in gateway.Spec.Listeners
-                        from reference in listener.Tls?.CertificateRefs ?? []
-                        let secret = ReferenceGrants.SecretOf(state, gateway, reference)
-                        where secret?.Type != SecretTypes.Tls
-                        select !ReferenceGrants.Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name)
-                            ? ReferenceGrants.Refusal(gateway, Secret.KindName, reference.Namespace, reference.Name)
-                            : secret is null ? $"there is no secret {reference.Name} with a certificate" : $"secret {reference.Name} is of type {secret.Type}, not {SecretTypes.Tls}").Distinct().ToList();
-        if (gateway.Spec.Listeners.Count == 0) problems.Add("no listener can be served");
+        var problems = gateway.Spec.Listeners.SelectMany(listener => ListenerStatus.Unresolved(state, gateway, listener)).Select(each => each.Message).Distinct().ToList();
+        var unserved = gateway.Spec.Listeners.Where(listener => !IngressPorts.AnyServes(state, listener)).Select(IngressPorts.Refusal).ToList();
+        var servesAny = gateway.Spec.Listeners.Count > unserved.Count;
+        if (gateway.Spec.WhyUnsupported() is { } why) unserved.Insert(0, why);
+        if (!servesAny) problems.Add("no listener can be served");
         return new GatewayStatus
         {
             Addresses = addresses,
             Conditions = gateway.Status.Conditions
-                .With(gateway.Spec.WhyUnsupported() is { } why
-                    ? Holds(GatewayStatus.Accepted, gateway.Spec.Listeners.Count > 0, "ListenersNotValid", why, now)
-                    : Holds(GatewayStatus.Accepted, true, "Accepted", OtherPorts(gateway), now))
+                .With(unserved.Count > 0
+                    ? Holds(GatewayStatus.Accepted, servesAny, "ListenersNotValid", string.Join("; ", unserved), now)
+                    : Holds(GatewayStatus.Accepted, true, "Accepted", null, now))
                 .With(Holds(GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
         };
     }
-
-    // Where the ingresses listen is said to them, and may be such a port.
-    static string? OtherPorts(Gateway gateway) =>
-        gateway.Spec.Listeners.Where(static listener => listener.Port != (listener.Protocol == GatewayProtocol.HTTPS ? 443 : 80)).Select(static listener => listener.Name).ToList() is { Count: > 0 } other
-            ? $"{string.Join(", ", other)} is served on the ingress's ports, regardless of the port it specifies"
-            : null;
 
     static HttpRouteStatus Status(ClusterState state, HttpRoute route, string blocked, DateTimeOffset now)
     {
@@ -88,8 +82,8 @@ public static class GatewayReconciler
             Parents =
             [
                 .. route.Status.Parents.Where(each => each.ControllerName != RouteParentStatus.Controller),
-                .. from parent in route.Spec.ParentRefs
-                   let attachment = Attachment.Of(state, route, parent)
+                .. from parent in route.Spec.ParentRefs.Take(MaxParents)
+                   let attachment = Attachment.WithinLimits(state, route, parent)
                    where attachment is not null
                    let before = Own(route.Status).Parents.FirstOrDefault(each => ModelJson.EncodeDeclared(each.ParentRef).SequenceEqual(ModelJson.EncodeDeclared(parent)) && PortOf(each.ParentRef) == PortOf(parent))?.Conditions ?? []
                    select new RouteParentStatus
@@ -108,8 +102,8 @@ public static class GatewayReconciler
 
     static string PortOf(ParentRef parent) => $"{parent.OtherFields?.GetValueOrDefault("port")}";
 
-    static Condition Holds(string type, bool holds, string reason, string? message, DateTimeOffset now) => new()
+    internal static Condition Holds(string type, bool holds, string reason, string? message, DateTimeOffset now) => new()
     {
-        Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = message, LastTransitionTime = now,
+        Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = StatusMessages.Shorten(message), LastTransitionTime = now,
     };
 }

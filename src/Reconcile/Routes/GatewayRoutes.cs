@@ -13,14 +13,16 @@ static class GatewayRoutes
 {
     static readonly HttpRouteMatch Everything = new();
 
-    public static (IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates) Compute(ClusterState state, ILookup<(string, string), EndpointSlice> slices, IReadOnlyList<HorizontalPodAutoscaler> sleepers)
+    public static (IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates) Compute(ClusterState state, ILookup<(string, string), EndpointSlice> slices, IReadOnlyList<HorizontalPodAutoscaler> sleepers, IngressPorts ports)
     {
         var (routes, backends, hosts) = (new List<Route>(), new GatewayBackends(state, slices, sleepers), new HashSet<string>(StringComparer.Ordinal));
         foreach (var route in OldestFirst(state))
         {
-            var listeners = route.Spec.ParentRefs.Select(parent => Attachment.Of(state, route, parent)).OfType<Attachment>().SelectMany(each => each.Listeners).ToList();
+            var listeners = route.Spec.ParentRefs.Select(parent => Attachment.WithinLimits(state, route, parent)).OfType<Attachment>().SelectMany(each => each.Listeners)
+                .Where(each => ports.Serves(each.Listener)).ToList();
             if (listeners.Count == 0) continue;
             var settings = IngressSettings.Read(route.Metadata.Annotations, static (_, _) => { }); // an invalid value is left out, or blocks the route below
+            var doors = Doors(listeners).ToList();
             hosts.UnionWith(listeners.SelectMany(each => each.Hosts));
             for (var i = 0; i < route.Spec.Rules.Count; i++)
             {
@@ -32,7 +34,7 @@ static class GatewayRoutes
                 var isBlocked = RouteRestrictions.Of(state, route, rule).Any();
                 foreach (var match in rule.Matches.DefaultIfEmpty(Everything).Where(IsUsable))
                 {
-                    foreach (var door in Doors(listeners))
+                    foreach (var door in doors)
                     {
                         var made = RouteOf(rule, match, door, backend, string.Create(CultureInfo.InvariantCulture, $"{owner}/{i}.{routes.Count}"), settings) with { Missing = missing, Policy = policy };
                         routes.Add(isBlocked ? made.AsBlocked() : made);
@@ -44,7 +46,7 @@ static class GatewayRoutes
         // Whoever names a host comes first: the others are for the rest.
         var named = Named(state);
         hosts.RemoveWhere(host => IsNamed(named, host));
-        var certificates = OwnGateways(state).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts));
+        var certificates = OwnGateways(state).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts, ports));
         return (routes, backends.All, [.. certificates.OrderBy(each => each.Hosts.Contains(""))]);
     }
 
@@ -120,9 +122,9 @@ static class GatewayRoutes
         timeouts.Select(text => text is null ? TimeSpan.Zero : GatewayDuration.Parse(text) ?? TimeSpan.Zero).Where(each => each > TimeSpan.Zero).DefaultIfEmpty(TimeSpan.Zero).Min();
 
     // A listener without a name is for all hosts, which "" stands for; those that routes name are said, too, for ingresses of releases that don't know that.
-    static IEnumerable<SiteCertificate> CertificatesOf(ClusterState state, Gateway gateway, IReadOnlySet<string> attached) =>
+    static IEnumerable<SiteCertificate> CertificatesOf(ClusterState state, Gateway gateway, IReadOnlySet<string> attached, IngressPorts ports) =>
         from listener in gateway.Spec.Listeners
-        where listener.Protocol == GatewayProtocol.HTTPS
+        where listener.Protocol == GatewayProtocol.HTTPS && ports.Serves(listener)
         from reference in listener.Tls?.CertificateRefs ?? []
         let secret = ReferenceGrants.SecretOf(state, gateway, reference)
         where secret?.Type == SecretTypes.Tls

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
@@ -9,8 +11,14 @@ namespace Orchestrator.Reconcile.Routes;
 /// What an Ingress's annotations do to a whole host, and so to the routes of other objects. As with blocks, it never
 /// changes a route of an older object of another namespace.
 /// </summary>
-sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Route> routes)
+sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Route> computed)
 {
+    static readonly ConditionalWeakTable<ClusterState, ILookup<string, Resource>> Claimants = [];
+
+    readonly OrderedDictionary<string, List<Route>> _byHost = new(
+        computed.GroupBy(route => route.Host, (host, routes) => KeyValuePair.Create(host, routes.ToList()))
+    );
+    readonly HashSet<string> _aliases = [];
     int _added;
 
     public List<Passthrough> Passthroughs { get; } = [];
@@ -19,15 +27,18 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
     public List<(string Alias, Ingress Ingress)> Aliases { get; } = [];
 
     /// <summary>The older object of another namespace that keeps an Ingress from taking all of a host; null for none.</summary>
-    public static Model.Meta.Resource? Rival(ClusterState state, Ingress ingress, string host) =>
-        state
-            .All<Ingress>(Ingress.KindName)
-            .Where(other => other.Hosts().Contains(host) && IngressClasses.IsOurs(state, other))
-            .Concat<Model.Meta.Resource>(GatewayRoutes.All(state).Where(other => other.Spec.Hostnames.Contains(host)))
-            .FirstOrDefault(other => !RouteBlocks.HasRightOver(ingress, other));
+    public static Resource? Rival(ClusterState state, Ingress ingress, string host) =>
+        Claimants.GetValue(state, ClaimantsOf)[host].FirstOrDefault(other => !RouteBlocks.HasRightOver(ingress, other));
+
+    /// <summary>The host whose routes its aliases copy.</summary>
+    public static string? AliasedHost(Ingress ingress) =>
+        ingress
+            .Spec.Rules.Where(rule => rule.Host is [_, ..])
+            .MinBy(rule => rule.Http is null && ingress.Spec.DefaultBackend is null)
+            ?.Host;
 
     /// <param name="ingresses">Oldest first.</param>
-    public void Apply(IEnumerable<Ingress> ingresses)
+    public List<Route> Apply(IEnumerable<Ingress> ingresses)
     {
         List<(Ingress Ingress, string Host)> hosts =
         [
@@ -46,13 +57,36 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
                 RequireCertificates(ingress, host, ownOnly);
         }
 
+        var aliased = ingresses
+            .Where(each => each.Nginx().Aliases.Count > 0)
+            .Select(each => (each.Key, AliasedHost(each)))
+            .ToHashSet();
         foreach (var (ingress, host) in hosts.Where(each => each.Host.Length > 0))
         {
             if (ingress.Nginx().PassesThrough)
                 PassThrough(ingress, host);
-            AddAliases(ingress, host);
+            if (aliased.Contains((ingress.Key, host)))
+                AddAliases(ingress, host);
+            AddWwwRedirect(ingress, host);
         }
+
+        return [.. _byHost.Values.SelectMany(routes => routes)];
     }
+
+    static ILookup<string, Resource> ClaimantsOf(ClusterState state) =>
+        state
+            .All<Ingress>(Ingress.KindName)
+            .Where(each => IngressClasses.IsOurs(state, each))
+            .SelectMany(each => each.Hosts(), (each, host) => (Host: host, Route: (Resource)each))
+            .Concat(
+                GatewayRoutes
+                    .All(state)
+                    .SelectMany(each => each.Spec.Hostnames, (each, host) => (Host: host, Route: (Resource)each))
+            )
+            .Where(each => HostOwners.Allow(state, each.Route.Namespace, each.Host))
+            .ToLookup(each => each.Host, each => each.Route);
+
+    List<Route> RoutesOf(string host) => _byHost.TryGetValue(host, out var routes) ? routes : _byHost[host] = [];
 
     Route Own(Ingress ingress, string host, string path = "/", bool exact = false)
     {
@@ -63,12 +97,11 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
 
     void AddAppRoot(Ingress ingress, string host)
     {
+        var routes = RoutesOf(host);
         if (
             ingress.Nginx().AppRoot is { } root and not "/"
             && !routes.Exists(route =>
-                route.Host == host
-                && route.Path == "/"
-                && (route.Exact || route.IsBlocked || !MayChange(ingress, route))
+                route.Path == "/" && (route.Exact || route.IsBlocked || !MayChange(ingress, route))
             )
         )
             routes.Add(
@@ -84,6 +117,7 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
 
     void RequireCertificates(Ingress ingress, string host, bool ownOnly)
     {
+        var routes = RoutesOf(host);
         // Nothing of the host falls through to a route for every host.
         if (!ownOnly && Rival(state, ingress, host) is null)
             routes.Add(
@@ -97,7 +131,7 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
         for (var i = 0; i < routes.Count; i++)
         {
             var route = routes[i];
-            if (route.Host != host || route.IsBlocked || route.Policy.Access?.Rules.Certificates is not null)
+            if (route.IsBlocked || route.Policy.Access?.Rules.Certificates is not null)
                 continue;
             if (ownOnly ? RouteBlocks.OwnerOf(state, route).Key == ingress.Key : MayChange(ingress, route))
                 routes[i] = route with
@@ -109,15 +143,13 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
 
     void PassThrough(Ingress ingress, string host)
     {
-        if (
-            Passthroughs.Exists(each => each.Host == host)
-            || routes.Exists(route => route.Host == host && !MayChange(ingress, route))
-        )
+        var routes = RoutesOf(host);
+        if (Passthroughs.Exists(each => each.Host == host) || routes.Exists(route => !MayChange(ingress, route)))
             return;
-        var paths = RouteReconciler.PathsOf(ingress).Where(each => each.Host == host).OrderBy(each => each.Path.Length);
+        var paths = PathSyntax.WrittenOn(ingress, host).OrderBy(each => each.Path.Length);
         var service = paths.Select(each => each.Backend).Append(ingress.Spec.DefaultBackend).First()?.Service;
-        var isBlocked = routes.Exists(route => route.Host == host && route.IsBlocked);
-        routes.RemoveAll(route => route.Host == host);
+        var isBlocked = routes.Exists(route => route.IsBlocked);
+        routes.Clear();
         if (service is not null && !isBlocked)
             Passthroughs.Add(
                 new(host, backends.Add(ingress.Namespace, service, IngressSettings.None, new()), ingress.Nginx().Access)
@@ -135,30 +167,38 @@ sealed class HostPolicies(ClusterState state, IngressBackends backends, List<Rou
 
     void AddAliases(Ingress ingress, string host)
     {
-        foreach (var alias in ingress.Nginx().Aliases.Where(IsFree))
+        // Neither the routes of other namespaces, nor copies: aliases of aliases would multiply past the limits.
+        var own = _aliases.Contains(host)
+            ? []
+            : RoutesOf(host).FindAll(route => RouteBlocks.OwnerOf(state, route).Namespace == ingress.Namespace);
+        foreach (var alias in ingress.Nginx().Aliases.Where(alias => IsFree(ingress, alias)))
         {
-            routes.AddRange([
-                .. routes
-                    .Where(route => route.Host == host)
-                    .Select(route => route with { Id = $"{route.Id}+{alias}", Host = alias }),
-            ]);
+            RoutesOf(alias).AddRange(own.Select(route => route with { Id = $"{route.Id}+{alias}", Host = alias }));
             Aliases.Add((alias, ingress));
+            _aliases.Add(alias);
         }
+    }
 
+    void AddWwwRedirect(Ingress ingress, string host)
+    {
         var other = host.StartsWith("www.", StringComparison.Ordinal) ? host[4..] : "www." + host;
-        if (!ingress.Nginx().RedirectsWww || host.StartsWith('*') || !IsFree(other))
+        if (!ingress.Nginx().RedirectsWww || host.StartsWith('*') || !IsFree(ingress, other))
             return;
-        routes.Add(
-            Own(ingress, other) with
-            {
-                Does = RouteActions.None with
+        RoutesOf(other)
+            .Add(
+                Own(ingress, other) with
                 {
-                    Redirect = new HttpRequestRedirect { Hostname = host, StatusCode = 308 },
-                },
-            }
-        );
+                    Does = RouteActions.None with
+                    {
+                        Redirect = new HttpRequestRedirect { Hostname = host, StatusCode = 308 },
+                    },
+                }
+            );
         Aliases.Add((other, ingress));
     }
 
-    bool IsFree(string host) => !routes.Exists(route => route.Host == host);
+    // Requests ignore a trailing dot, so it must not make a name look free.
+    bool IsFree(Ingress ingress, string host) =>
+        RoutesOf(host).Count + RoutesOf(host.TrimEnd('.')).Count == 0
+        && HostOwners.Allow(state, ingress.Namespace, host);
 }

@@ -29,11 +29,9 @@ sealed class IngressBackends(
             .Append(nginx.FallbackService)
             .OfType<string>()
             .Select(name => state.Find<Service>(Service.KindName, ingress.Namespace, name))
-            .Append(
-                nginx.Access.External is { } external ? Locate(state, external.Url, ingress.Namespace)?.Service : null
-            )
+            .Append(AuthServices.Of(state, ingress)?.Find(state))
             .Select(service =>
-                service?.Spec.ExternalName is { } name && IsAlias(service) ? InCluster(state, name, null) : service
+                service?.Spec.ExternalName is { } name && IsAlias(service) ? InCluster(state, name) : service
             )
             .OfType<Service>()
             .Select(service => (service.Namespace, service.Name));
@@ -74,19 +72,25 @@ sealed class IngressBackends(
         {
             Upstream = upstream,
             Keys = keys,
+            IsExternalName =
+                service is { Spec.ExternalName: { } name } && IsAlias(service) && InCluster(state, name) is null,
+            AllowedRanges =
+                service is not null && IsAlias(service)
+                    ? ClusterAddresses.AllowedFor(state, @namespace, service.Spec.ExternalName?.TrimEnd('.') ?? "")
+                    : [],
         };
         return id;
     }
 
     /// <summary>The ingress does not use the cluster's DNS, so a URL that names a Service leads to its pods.</summary>
     /// <returns>Empty for any other URL.</returns>
-    public string AddUrl(string url, string @namespace) =>
-        Locate(state, url, @namespace) is var (service, port, tls)
+    public string AddAuthService(Ingress ingress) =>
+        AuthServices.Of(state, ingress) is var (home, name, port, tls)
             ? Add(
-                service.Namespace,
+                home,
                 new IngressServiceBackend
                 {
-                    Name = service.Name,
+                    Name = name,
                     Port = new() { Number = port },
                 },
                 IngressSettings.None,
@@ -97,21 +101,12 @@ sealed class IngressBackends(
 
     static bool IsAlias(Service service) => service.Spec.Type == ServiceType.ExternalName;
 
-    static (Service Service, int Port, bool Tls)? Locate(ClusterState state, string url, string @namespace) =>
-        Uri.TryCreate(string.Join('/', url.Split('/', '?').Take(3)), UriKind.Absolute, out var at)
-        && InCluster(state, at.Host, @namespace) is { } service
-            ? (service, at.Port, at.Scheme == Uri.UriSchemeHttps)
-            : null;
-
-    /// <param name="home">For the short forms of a name; null takes only the full ones.</param>
-    static Service? InCluster(ClusterState state, string host, string? home) =>
+    static Service? InCluster(ClusterState state, string host) =>
         host.TrimEnd('.').Split('.') switch
         {
             [var name, var space, "svc", "cluster", "local"] => state.Find<Service>(Service.KindName, space, name),
             [var name, var space, "svc"] => state.Find<Service>(Service.KindName, space, name),
-            // Only the own namespace, or a namespace named "com" could hijack example.com.
-            [var name, var space] when space == home => state.Find<Service>(Service.KindName, space, name),
-            [var name] when home is not null => state.Find<Service>(Service.KindName, home, name),
+
             _ => null,
         };
 
@@ -120,7 +115,7 @@ sealed class IngressBackends(
         if (!IsAlias(service) || service.Spec.ExternalName is not { } name)
             return RouteReconciler.Destinations(state, slices, service, port, wakes);
         var number = port.TargetPort is { Text: null } target ? target.Number : port.Port;
-        if (InCluster(state, name, null) is { } other)
+        if (InCluster(state, name) is { } other)
             // An Ingress reaches only its own namespace, also by way of a name (CVE-2021-25740).
             return
                 other.Namespace == service.Namespace
@@ -134,13 +129,12 @@ sealed class IngressBackends(
     /// <summary>Of an ExternalName Service; null for one that is served.</summary>
     public static string? WhyUnserved(ClusterState state, Service service) =>
         !IsAlias(service) || service.Spec.ExternalName is not { } name ? null
-        : InCluster(state, name, null) is { } other
+        : InCluster(state, name) is { } other
             ? other.Namespace == service.Namespace ? null
                 : "is a name for a Service of another namespace; use an HTTPRoute with a ReferenceGrant"
         : name.TrimEnd('.').EndsWith(".svc.cluster.local", StringComparison.Ordinal)
             ? $"is a name for {name}, which does not exist"
-        // Addresses are not resolved, so the ingress could not keep them from its machine's loopback.
-        : System.Net.IPAddress.TryParse(name.TrimEnd('.'), out _) && !EndpointAddresses.IsAllowed(name, IpFamily.IPv4)
-            ? "is a name for a loopback or link-local address"
+        : ClusterAddresses.Refusal(state, service.Namespace, name.TrimEnd('.')) is { } address
+            ? $"is a name for {address}"
         : null;
 }

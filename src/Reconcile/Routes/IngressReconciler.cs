@@ -21,17 +21,20 @@ public static class IngressReconciler
         List<Operation> operations = [];
         var ingresses = RouteReconciler.OldestFirst(state);
         var blocks = new RouteBlocks(state, ingresses);
-        foreach (var ingress in ingresses)
+        var mains = ingresses.Where(each => each.Nginx().Canary is null)
+            .SelectMany(each => RouteReconciler.PathsOf(each), (each, path) => (Key: (each.Namespace, path.Host, path.Path, path.Exact), Main: each))
+            .ToLookup(each => each.Key, each => each.Main);
+        var ofServed = ingresses.ToDictionary(ingress => ingress.Key, ProblemsOf);
+        foreach (var ingress in state.All<Ingress>(Ingress.KindName).Where(each => IngressClasses.IsOurs(state, each)).OrderBy(each => each.Metadata.CreationTimestamp))
         {
-            List<string> blocked = [.. blocks.Explain(ingress).Select(each => each.Message)];
-            List<string> problems = [.. blocked, .. ingress.Nginx().Canary is null ? Taken(ingress, taken) : WithoutMain(ingress, ingresses), .. Unserved(state, ingress),
-                .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress)];
+            var (blocked, others) = ofServed.GetValueOrDefault(ingress.Key, ([], []));
+            List<string> problems = [.. blocked, .. HostOwners.Foreign(state, ingress).Select(HostOwners.Refusal), .. others];
             var condition = new Condition
             {
                 Type = IngressStatus.Served,
                 Status = problems.Count == 0 ? ConditionStatus.True : ConditionStatus.False,
-                Reason = problems.Count == 0 ? "Served" : blocked.Count > 0 ? "UnsupportedRestriction" : "NotAll",
-                Message = problems.Count == 0 ? null : string.Join("; ", problems),
+                Reason = problems.Count == 0 ? "Served" : RouteLimits.Exceeded(state, ingress) is not null ? "LimitExceeded" : blocked.Count > 0 ? "UnsupportedRestriction" : "NotAll",
+                Message = problems.Count == 0 ? null : StatusMessages.Shorten(string.Join("; ", problems)),
                 LastTransitionTime = now,
             };
             var status = new IngressStatus { LoadBalancer = new LoadBalancerStatus { Ingress = addresses }, Conditions = ingress.Status.Conditions.With(condition) };
@@ -39,11 +42,21 @@ public static class IngressReconciler
         }
 
         return operations.Count == 0 ? Plan.Nothing : new Plan(operations);
+
+        (List<string> Blocked, List<string> Others) ProblemsOf(Ingress ingress) =>
+        (
+            [.. blocks.Explain(ingress).Select(each => each.Message)],
+            [
+                .. ingress.Nginx().Canary is null ? Taken(ingress, taken) : WithoutMain(ingress, mains),
+                .. RouteLimits.Exceeded(state, ingress) is null ? Unserved(state, ingress) : [], .. WithoutCertificate(state, ingress), .. WithoutService(state, ingress),
+            ]
+        );
     }
 
     /// <summary>Paths that are left out for what they say themselves.</summary>
     internal static IEnumerable<string> Unserved(ClusterState state, Ingress ingress)
     {
+        foreach (var problem in new NginxReferences(state, ingress).Unserved()) yield return problem;
         foreach (var (host, path, _, backend) in RouteReconciler.PathsOf(ingress))
         {
             if (PathSyntax.Problem(ingress, host, path) is { } why)
@@ -54,10 +67,9 @@ public static class IngressReconciler
         }
     }
 
-    static IEnumerable<string> WithoutMain(Ingress canary, IReadOnlyList<Ingress> ingresses) =>
+    static IEnumerable<string> WithoutMain(Ingress canary, ILookup<(string, string, string, bool), Ingress> mains) =>
         from path in RouteReconciler.PathsOf(canary)
-        let main = ingresses.FirstOrDefault(each => each.Namespace == canary.Namespace && each.Nginx().Canary is null
-            && RouteReconciler.PathsOf(each).Any(its => (its.Host, its.Path, its.Exact) == (path.Host, path.Path, path.Exact)))
+        let main = mains[(canary.Namespace, path.Host, path.Path, path.Exact)].FirstOrDefault()
         where main is null || !IngressRoutes.MayBeCanaryOf(canary, main)
         select main is null
             ? $"the canary for {path.Host}{path.Path} has no main Ingress with that host and path in its namespace"

@@ -1,4 +1,5 @@
 using Orchestrator.Model.Gateways;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
@@ -11,6 +12,7 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
 {
     readonly HashSet<(string, string, bool)> _taken = [];
     readonly List<Route> _routes = [];
+    readonly Dictionary<ResourceKey, Shared> _shared = [];
     readonly ILookup<(string, string, string, bool), (Ingress Ingress, IngressBackend Backend)> _canaries = (
         from ingress in ingresses
         where ingress.Nginx().Canary is not null
@@ -87,44 +89,45 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
         var (host, path, exact, backend) = rule;
         if (PathSyntax.Problem(ingress, host, path) is not null || !_taken.Add((host, path, exact)))
             return;
-        // An invalid value is left out; RouteBlocks blocks the route if it may be a restriction.
-        var (settings, nginx) = (
-            IngressSettings.Read(ingress.Metadata.Annotations, static (_, _) => { }),
-            ingress.Nginx()
-        );
+        var shared = SharedOf(ingress);
+        if (shared.IsBlocked && (isDefault || RouteLimits.Exceeded(state, ingress) is not null))
+        {
+            Route blocked = new(
+                $"{ingress.Namespace}/{ingress.Name}/{_routes.Count}",
+                host,
+                path,
+                exact,
+                "",
+                0,
+                IngressSettings.None
+            );
+            _routes.Add(blocked.AsBlocked() with { IsDefault = isDefault });
+            return;
+        }
+
+        var (settings, nginx) = (shared.Settings, ingress.Nginx());
         if (nginx.BodyLimit > 0 && (settings.BodyLimit == 0 || nginx.BodyLimit < settings.BodyLimit))
             settings = settings with { BodyLimit = nginx.BodyLimit };
         var upstream = nginx.Upstream;
         // Else the cookies of two paths with one name would replace each other.
         if (upstream.Cookie is { Name.Length: > 0, Path: "" } cookie && !PathSyntax.IsRegex(ingress))
             upstream = upstream with { Cookie = cookie with { Path = path } };
-        var id = backends.Add(
-            ingress.Namespace,
-            backend.Service,
-            settings,
-            upstream,
-            new NginxReferences(state, ingress).BackendKeys()
-        );
+        var id = backends.Add(ingress.Namespace, backend.Service, settings, upstream, shared.Keys);
         var route = new Route($"{ingress.Namespace}/{ingress.Name}/{_routes.Count}", host, path, exact, id, 0, settings)
         {
             Does = ActionsOf(ingress, backend.Service.Name),
             Policy = PolicyOf(ingress, rule, settings, upstream),
             IsDefault = isDefault,
+            NginxHeaders = !ReferenceEquals(nginx, NginxSettings.None) || ingress.ClassName() == Ingress.NginxClass,
         };
-        if (
-            isDefault
-            && (
-                RouteRestrictions.Of(state, ingress).Count > 0
-                || RouteRestrictions.OfService(state, ingress.Namespace, backend.Service.Name).Any()
-            )
-        )
+        if (isDefault && RouteRestrictions.OfService(state, ingress.Namespace, backend.Service.Name).Any())
             route = route.AsBlocked();
         // A host without a certificate is served as if nothing had been asked: over TLS nobody would answer.
         var redirects =
             settings.RedirectsToTls || (nginx.SslRedirect ?? IngressClasses.HasNginxDefaults(state, ingress));
         if (
             !route.IsBlocked
-            && (nginx.ForceSslRedirect || (redirects && RouteCertificates.Lists(ingress, host) && hasCertificate(host)))
+            && (nginx.ForceSslRedirect || (redirects && shared.HasTlsEntry(host) && hasCertificate(host)))
         )
             _routes.Add(
                 route with
@@ -138,6 +141,30 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
         _routes.Add(route);
     }
 
+    /// <summary>What all paths of an Ingress have in common.</summary>
+    sealed record Shared(
+        IngressSettings Settings,
+        bool IsBlocked,
+        Func<string, bool> HasTlsEntry,
+        RouteAccess? Access,
+        BackendKeys? Keys
+    );
+
+    Shared SharedOf(Ingress ingress)
+    {
+        if (_shared.TryGetValue(ingress.Key, out var known))
+            return known;
+        var references = RouteLimits.Exceeded(state, ingress) is null ? new NginxReferences(state, ingress) : null;
+        // An invalid value is left out; RouteBlocks blocks the route if it may be a restriction.
+        return _shared[ingress.Key] = new(
+            IngressSettings.Read(ingress.Metadata.Annotations, static (_, _) => { }),
+            RouteRestrictions.Of(state, ingress).Count > 0,
+            RouteCertificates.Lists(ingress),
+            references?.Access(backends),
+            references?.BackendKeys()
+        );
+    }
+
     RoutePolicy PolicyOf(
         Ingress ingress,
         (string Host, string Path, bool Exact, IngressBackend Backend) rule,
@@ -148,7 +175,7 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
         var nginx = ingress.Nginx();
         if (ReferenceEquals(nginx, NginxSettings.None) && _canaries.Count == 0)
             return RoutePolicy.None;
-        NginxReferences references = new(state, ingress);
+        var shared = SharedOf(ingress);
         var target = nginx.RewriteTarget is { } text && text != rule.Path ? text : "";
         var leaves = target.Split("://", 2) is ["http" or "https" or "$scheme", _];
         var (canary, toCanary) = _canaries[(ingress.Namespace, rule.Host, rule.Path, rule.Exact)]
@@ -156,16 +183,13 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
         var fallback = state.Find<Service>(Service.KindName, ingress.Namespace, nginx.FallbackService ?? "");
         return new RoutePolicy
         {
-            Access = references.Access(url => backends.AddUrl(url, ingress.Namespace)),
+            Access = shared.Access,
             RewriteTarget = leaves ? "" : target,
             Redirect = nginx.Redirect ?? (leaves ? (target + "$is_args$args", 302) : null),
             Cors = nginx.Cors,
             Limits = nginx.Limits,
             Canary = canary?.Nginx().Canary is { } rules
-                ? (
-                    backends.Add(ingress.Namespace, toCanary.Service, settings, upstream, references.BackendKeys()),
-                    rules
-                )
+                ? (backends.Add(ingress.Namespace, toCanary.Service, settings, upstream, shared.Keys), rules)
                 : null,
             FallbackBackend = fallback?.Spec.Ports is [var port, ..]
                 ? backends.Add(

@@ -19,6 +19,8 @@ sealed class NginxReferences(ClusterState state, Ingress ingress)
         var (access, upstream) = (_settings.Access, _settings.Upstream);
         if (access.Basic is { } basic && Lacks(basic.Secret, basic.IsMap ? null : "auth") is { } noUsers)
             yield return Problem("auth-secret", noUsers);
+        if (AuthServices.Refusal(state, ingress) is { } isolated)
+            yield return Problem("auth-url", isolated);
         if (access.Certificates is { } certificates)
         {
             if (Lacks(certificates.Secret, AuthorityKey) is { } noAuthority)
@@ -36,13 +38,30 @@ sealed class NginxReferences(ClusterState state, Ingress ingress)
             yield return Problem("auth-proxy-set-headers", $"names ConfigMap {map}, which does not exist");
     }
 
+    /// <summary>What keeps clients out without blocking the routes.</summary>
+    public IEnumerable<string> Unserved()
+    {
+        if (
+            _settings.Access.Basic is { } basic
+            && UsersOf(basic).Values.Count(hash => !PasswordCosts.IsBounded(hash)) is > 0 and var users
+        )
+            yield return $"{users} of the users in Secret {basic.Secret} can't log in, because their password hash is too costly or unknown: {PasswordCosts.Limits}";
+        if (AuthServices.Of(state, ingress) is { } service && service.Find(state) is null)
+            yield return $"there is no service {service.Namespace}/{service.Name} for auth-url, so requests get 500";
+    }
+
     /// <summary>Without client certificates; null if that leaves nothing.</summary>
-    public RouteAccess? Access(Func<string, string> backendOfUrl) =>
+    public RouteAccess? Access(IngressBackends backends) =>
         _settings.Access is { GuardsPaths: true } rules
             ? new RouteAccess(rules with { Certificates = null })
             {
-                Users = rules.Basic is { } basic ? UsersOf(basic) : [],
-                AuthBackend = rules.External is { } external ? backendOfUrl(external.Url) : "",
+                Users = rules.Basic is { } basic
+                    ? UsersOf(basic).Where(each => PasswordCosts.IsBounded(each.Value)).ToDictionary()
+                    : [],
+                AuthBackend = backends.AddAuthService(ingress),
+                AllowedRanges = rules.External is null
+                    ? []
+                    : ClusterAddresses.AllowedFor(state, ingress.Namespace, AuthServices.UrlOf(ingress)?.Host ?? ""),
                 AuthHeaders = HeadersOf(rules.External?.HeadersConfigMap) ?? new Dictionary<string, string>(),
             }
             : null;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Services.Nginx;
 
@@ -17,6 +18,21 @@ sealed class PathSyntax(IReadOnlyList<Ingress> ingresses)
         from host in ingress.Hosts()
         select (Host: host, ingress.Namespace)
     ).ToLookup(each => each.Host, each => each.Namespace);
+
+    readonly Lazy<ILookup<string, Ingress>> _byHost = new(() =>
+        ingresses
+            .SelectMany(each => each.Hosts(), (each, host) => (each, host))
+            .ToLookup(pair => pair.host, pair => pair.each)
+    );
+    readonly Dictionary<(string Namespace, string Host), List<(int Length, string Literal)>> _literals = [];
+
+    static readonly ConditionalWeakTable<IngressSpec, PathIndex> Indexes = [];
+
+    public static IEnumerable<IngressPath> WrittenOn(Ingress ingress, string host) => IndexOf(ingress).ByHost[host];
+
+    /// <param name="path">As <see cref="RouteReconciler.PathsOf"/> gives it.</param>
+    public static IEnumerable<IngressPath> WrittenAs(Ingress ingress, string host, string path) =>
+        IndexOf(ingress).ByPath[(host, path)];
 
     public static bool IsRegex(Ingress ingress) =>
         ingress.Nginx() is { UsesRegex: true } or { RewriteTarget: not null };
@@ -65,23 +81,42 @@ sealed class PathSyntax(IReadOnlyList<Ingress> ingresses)
     /// </summary>
     int? RankOf(Ingress ingress, Route route)
     {
-        var onHost = ingresses.Where(each => each.Hosts().Contains(route.Host)).ToList();
-        if (onHost[0].Namespace == ingress.Namespace || !_withRegex[route.Host].Contains(ingress.Namespace))
+        var onHost = _byHost.Value[route.Host];
+        if (onHost.First().Namespace == ingress.Namespace || !_withRegex[route.Host].Contains(ingress.Namespace))
             return null;
-        return onHost
-            .Where(each => each.Namespace == ingress.Namespace)
-            .SelectMany(each => RouteReconciler.PathsOf(each, withDefault: false))
-            .Where(each => each.Host == route.Host && each.Path.Length >= route.Path.Length)
-            .Select(each => Literal(each.Path))
-            .Where(literal => Literal(route.Path).StartsWith(literal, StringComparison.OrdinalIgnoreCase))
-            .Min(literal => literal.Length);
+        if (!_literals.TryGetValue((ingress.Namespace, route.Host), out var literals))
+            _literals[(ingress.Namespace, route.Host)] = literals = [
+                .. onHost
+                    .Where(each => each.Namespace == ingress.Namespace)
+                    .SelectMany(each => WrittenOn(each, route.Host))
+                    .Select(Normalized)
+                    .Select(path => (path.Length, Literal(path))),
+            ];
+        var own = Literal(route.Path);
+        return literals
+            .Where(each =>
+                each.Length >= route.Path.Length && own.StartsWith(each.Literal, StringComparison.OrdinalIgnoreCase)
+            )
+            .Min(each => each.Literal.Length);
 
         static string Literal(string path) => PathPatterns.Bounds(path)?.Text ?? path;
     }
 
     static IngressPath? Written(Ingress ingress, string host, string path) =>
-        ingress
-            .Spec.Rules.Where(rule => (rule.Host ?? "") == host)
-            .SelectMany(rule => rule.Http?.Paths ?? [])
-            .FirstOrDefault(each => RoutePaths.Read(each.Path, each.PathType == IngressPathType.Exact) == path);
+        WrittenAs(ingress, host, path).FirstOrDefault();
+
+    static string Normalized(IngressPath path) => RoutePaths.Read(path.Path, path.PathType == IngressPathType.Exact);
+
+    static PathIndex IndexOf(Ingress ingress) => Indexes.GetValue(ingress.Spec, static spec =>
+        {
+            var all = spec
+                .Rules.SelectMany(rule => rule.Http?.Paths ?? [], (rule, path) => (Host: rule.Host ?? "", Path: path))
+                .ToList();
+            return new(
+                all.ToLookup(each => each.Host, each => each.Path),
+                all.ToLookup(each => (each.Host, Normalized(each.Path)), each => each.Path)
+            );
+        });
+
+    sealed record PathIndex(ILookup<string, IngressPath> ByHost, ILookup<(string, string), IngressPath> ByPath);
 }

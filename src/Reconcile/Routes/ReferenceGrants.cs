@@ -35,7 +35,7 @@ static class ReferenceGrants
         $"no ReferenceGrant in namespace {@namespace} lets a {from.Kind} of namespace {from.Namespace} use {kind} {name}";
 
     static bool IsFrom(JsonElement entry, Resource from) =>
-        entry.Text("group") == ControllerSwitches.GatewayApi
+        entry.Text("group") == from.ApiVersion.Split('/')[0]
         && entry.Text("kind") == from.Kind
         && entry.Text("namespace") == from.Namespace;
 

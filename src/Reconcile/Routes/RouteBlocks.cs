@@ -24,6 +24,9 @@ sealed class RouteBlocks
         public bool HasRightOver(Resource owner) => RouteBlocks.HasRightOver(Ingress, owner);
     }
 
+    /// <summary>Causes that are named for one path.</summary>
+    const int MaxExplained = 8;
+
     readonly ClusterState _state;
     readonly ILookup<string, Block> _byHost;
 
@@ -68,7 +71,7 @@ sealed class RouteBlocks
     /// <summary>One message for each cause that blocks paths of an Ingress or HTTPRoute, with the annotated object.</summary>
     public IEnumerable<(ResourceKey Source, string Message)> Explain(Resource owner) =>
         from path in PathsOf(owner)
-        from cause in path.Own.Concat(CausesFor(owner, path.Host, path.Path, path.Exact))
+        from cause in path.Own.Concat(CausesFor(owner, path.Host, path.Path, path.Exact)).Distinct().Take(MaxExplained)
         group $"{(path.Host.Length > 0 ? path.Host : "*")}{path.Path}" by (
             cause.Source.Key,
             Why: cause.ToString()
@@ -131,18 +134,19 @@ sealed class RouteBlocks
 
     static bool IsTextPrefix(Ingress ingress, string host, string path) =>
         ForeignAnnotations.MatchesText(ingress.Metadata.Annotations)
-        || ingress
-            .Spec.Rules.Where(rule => (rule.Host ?? "") == host)
-            .SelectMany(rule => rule.Http?.Paths ?? [])
-            .Any(each =>
-                each.PathType == IngressPathType.ImplementationSpecific
-                && RoutePaths.Read(each.Path, exact: false) == path
-            );
+        || PathSyntax
+            .WrittenAs(ingress, host, path)
+            .Any(each => each.PathType == IngressPathType.ImplementationSpecific);
 
     /// <summary>The routes that a text prefix would take requests from: of the same path in any case, and the next broader.</summary>
     static IEnumerable<Route> Enclosing(IEnumerable<Route> routes, string path)
     {
-        var prefixes = routes.Where(route => !route.Exact).ToList();
+        var prefixes = routes
+            .Where(route =>
+                !route.Exact
+                && path.AsSpan().StartsWith(route.Path.AsSpan().TrimEnd('/'), StringComparison.OrdinalIgnoreCase)
+            )
+            .ToList();
         var broader = prefixes
             .Where(route =>
                 route.Path.Length < path.Length
@@ -161,13 +165,12 @@ sealed class RouteBlocks
             Ingress ingress when IngressClasses.IsOurs(_state, ingress) => RouteReconciler
                 .PathsOf(ingress)
                 .Select(each => (each.Host, each.Path, each.Exact, Enumerable.Empty<Cause>())),
-            HttpRoute route => from parent in route.Spec.ParentRefs
-            from listener in Attachment.Of(_state, route, parent)?.Listeners ?? []
-            from host in listener.Hosts
+            HttpRoute route => from host in Attachment.HostsOf(_state, route)
             from rule in route.Spec.Rules
+            let own = RouteRestrictions.Of(_state, route, rule).Distinct().Take(MaxExplained).ToList()
             from match in rule.Matches.Select(match => match.Path).DefaultIfEmpty()
             let exact = match?.Type == HttpPathMatchType.Exact
-            select (host, GatewayRoutes.PathOf(match), exact, RouteRestrictions.Of(_state, route, rule)),
+            select (host, GatewayRoutes.PathOf(match), exact, own.AsEnumerable()),
             _ => [],
         };
 

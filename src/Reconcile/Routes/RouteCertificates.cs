@@ -11,19 +11,29 @@ static class RouteCertificates
     public static bool IsCertificate(Secret secret) =>
         secret.Data.ContainsKey(SecretTypes.TlsChain) && secret.Data.ContainsKey(SecretTypes.TlsKey);
 
-    /// <summary>Whether a TLS entry is for the host, with a Secret or without.</summary>
-    public static bool Lists(Ingress ingress, string host) =>
-        ingress.Spec.Tls.Any(tls => tls.Hosts.Count == 0 || GatewayRoutes.IsNamed([.. tls.Hosts], host));
+    /// <summary>Whether a TLS entry is for a host, with a Secret or without.</summary>
+    public static Func<string, bool> Lists(Ingress ingress)
+    {
+        var hosts = ingress.Spec.Tls.SelectMany(tls => tls.Hosts.DefaultIfEmpty("")).ToHashSet();
+        return host => hosts.Contains("") || GatewayRoutes.IsNamed(hosts, host);
+    }
 
     /// <param name="aliases">Further names of its hosts.</param>
     public static IEnumerable<SiteCertificate> Of(ClusterState state, Ingress ingress, IEnumerable<string> aliases) =>
-        from tls in ingress.Spec.Tls
+        // Each entry repeats the Ingress's hosts, so those that follow each other with one Secret become one.
+        from tls in Merged(ingress.Spec.Tls)
         let secret = state.Find<Secret>(Secret.KindName, ingress.Namespace, tls.SecretName)
         where secret is not null && IsCertificate(secret)
         let content = secret.Content().ToDictionary(StringComparer.Ordinal)
         let hosts = tls.Hosts.Count > 0
             ? tls.Hosts
-            : [.. RouteReconciler.PathsOf(ingress).Select(path => path.Host).Distinct()]
+            :
+            [
+                .. ingress
+                    .Spec.Rules.Where(rule => rule.Http?.Paths.Count > 0)
+                    .Select(rule => rule.Host ?? "")
+                    .Union(ingress.Spec.DefaultBackend is null ? [] : [""]),
+            ]
         select new SiteCertificate(
             $"{ingress.Namespace}/{tls.SecretName}",
             hosts,
@@ -33,4 +43,20 @@ static class RouteCertificates
         {
             OptionalHosts = [.. ingress.Hosts().Concat(aliases).Where(host => host.Length > 0).Except(hosts)],
         };
+
+    static IEnumerable<IngressTls> Merged(IReadOnlyList<IngressTls> entries)
+    {
+        for (var (start, end) = (0, 1); start < entries.Count; end++)
+        {
+            if (end < entries.Count && KeyOf(entries[end]) == KeyOf(entries[start]))
+                continue;
+            yield return entries[start] with
+            {
+                Hosts = [.. entries.Take(start..end).SelectMany(each => each.Hosts)],
+            };
+            start = end;
+        }
+
+        static (string, bool) KeyOf(IngressTls tls) => (tls.SecretName, tls.Hosts.Count == 0);
+    }
 }

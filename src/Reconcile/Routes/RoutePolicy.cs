@@ -38,6 +38,9 @@ public sealed record RouteAccess(AccessRules Rules)
     /// <summary>For the host of the authentication URL; empty if that is outside the cluster.</summary>
     public string AuthBackend { get; init; } = "";
 
+    /// <summary>Protected addresses that the authentication URL may lead to, in CIDR notation.</summary>
+    public IReadOnlyList<string> AllowedRanges { get; init; } = [];
+
     public IReadOnlyDictionary<string, string> AuthHeaders { get; init; } = new Dictionary<string, string>();
 
     /// <summary>PEM.</summary>

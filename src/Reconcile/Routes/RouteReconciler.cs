@@ -15,7 +15,8 @@ namespace Orchestrator.Reconcile.Routes;
 /// </summary>
 public static class RouteReconciler
 {
-    public static RouteTable Compute(ClusterState state)
+    /// <param name="ports">Of the ingress that the table is for.</param>
+    public static RouteTable Compute(ClusterState state, IngressPorts ports = default)
     {
         var sleepers = Awakening.Sleepers(state);
         var ingresses = OldestFirst(state);
@@ -23,7 +24,7 @@ public static class RouteReconciler
         var slices = EndpointSliceReconciler.ByService(
             state, [.. ingresses.SelectMany(ingress => IngressBackends.ServicesOf(state, ingress)), .. GatewayRoutes.ServicesOf(state)]);
         IngressBackends backends = new(state, slices, sleepers);
-        var gateways = GatewayRoutes.Compute(state, slices, sleepers);
+        var gateways = GatewayRoutes.Compute(state, slices, sleepers, ports);
         HashSet<string> secured =
             [.. ingresses.SelectMany(ingress => RouteCertificates.Of(state, ingress, [])).Concat(gateways.Certificates).SelectMany(each => each.Hosts)];
         var routes = new IngressRoutes(state, ingresses, backends).Compute(host => GatewayRoutes.IsNamed(secured, host) || secured.Contains(""));
@@ -34,7 +35,7 @@ public static class RouteReconciler
         var all = new RouteBlocks(state, ingresses).Apply([.. routes, .. gateways.Routes])
             .ConvertAll(route => route.IsBlocked ? route : syntax.Apply(() => RouteBlocks.OwnerOf(state, route), route));
         HostPolicies hosts = new(state, backends, all);
-        hosts.Apply(ingresses);
+        all = hosts.Apply(ingresses);
 
         // The pods of the others would still get health checks.
         var used = all.SelectMany(BackendsOf).Concat(hosts.Passthroughs.Select(each => each.Backend)).ToHashSet();
@@ -52,7 +53,12 @@ public static class RouteReconciler
             .Select((route, order) => route with { Order = order })
             .ToList();
         return new RouteTable(state.Revision, ordered, [.. backends.All.Values.Where(each => used.Contains(each.Id))], Certificates(),
-            [.. state.All<Challenge>(Challenge.KindName).Where(challenge => challenge.IsOurs())]) { Passthroughs = hosts.Passthroughs };
+            [.. state.All<Challenge>(Challenge.KindName).Where(challenge => challenge.IsOurs())])
+        {
+            Passthroughs = hosts.Passthroughs,
+            Protected = ClusterAddresses.Of(state),
+            HostOwners = [.. HostOwners.Of(state).SelectMany(owners => owners, (owners, name) => (owners.Key, name))],
+        };
 
         // Any Ingress may ask to be shown for all hosts: those that a gateway names come first.
         IReadOnlyList<SiteCertificate> Certificates()
@@ -69,10 +75,11 @@ public static class RouteReconciler
         [route.Backend, route.Policy.Canary?.Backend, route.Policy.FallbackBackend, route.Policy.Access?.AuthBackend,
             .. route.Policy.Mirrors.Select(each => each.Backend)];
 
-    /// <summary>Those that are for the ingresses here. Of two that want the same, the older one has it.</summary>
+    /// <summary>Those that are for the ingresses here, without foreign hosts and cut to the limits. Of two that want the same, the older one has it.</summary>
     public static IReadOnlyList<Ingress> OldestFirst(ClusterState state) =>
     [
         .. state.All<Ingress>(Ingress.KindName).Where(ingress => IngressClasses.IsOurs(state, ingress))
+            .Select(ingress => HostOwners.WithoutForeign(state, ingress)).OfType<Ingress>().Select(ingress => RouteLimits.Truncate(state, ingress))
             .OrderBy(ingress => ingress.Metadata.CreationTimestamp).ThenBy(ingress => ingress.Namespace, StringComparer.Ordinal).ThenBy(ingress => ingress.Name, StringComparer.Ordinal),
     ];
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
@@ -24,9 +25,24 @@ static class RouteRestrictions
     /// <summary>A kind of the Gateway API's CRDs. It demands TLS to a Service, which the ingress does not speak.</summary>
     public const string BackendTlsPolicy = $"BackendTLSPolicy.{ControllerSwitches.GatewayApi}";
 
+    /// <summary>Of one object. Each is repeated for every path, and one is enough to block it.</summary>
+    const int MaxCauses = 8;
+
+    static readonly ConditionalWeakTable<Service, Cause[]> OfServices = [];
+
     /// <summary>Those of an Ingress or HTTPRoute itself.</summary>
     public static List<Cause> Of(ClusterState state, Resource route)
     {
+        if (route is Ingress large && RouteLimits.CauseOf(state, large) is { } limit)
+            return
+            [
+                limit,
+                .. ForeignAnnotations
+                    .OfIngress(large)
+                    .Where(each => each.WholeHost)
+                    .Take(1)
+                    .Select(each => new Cause(route, each)),
+            ];
         List<Restriction> found = route is Ingress ingress
             ?
             [
@@ -40,7 +56,14 @@ static class RouteRestrictions
             if (IngressSettings.MayRestrict(key))
                 found.Add(new Restriction(key, "an invalid or unknown setting", WholeHost: false));
         });
-        return [.. found.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => new Cause(route, each))];
+        return
+        [
+            .. found
+                .OrderByDescending(each => each.WholeHost)
+                .Take(MaxCauses)
+                .OrderBy(each => each.Key, StringComparer.Ordinal)
+                .Select(each => new Cause(route, each)),
+        ];
     }
 
     /// <summary>Annotations that are valid, and can't be enforced as the cluster is.</summary>
@@ -74,7 +97,14 @@ static class RouteRestrictions
 
     public static IEnumerable<Cause> OfService(ClusterState state, string @namespace, string name) =>
         state.Find<Service>(Service.KindName, @namespace, name) is { } service
-            ? ForeignAnnotations.OfService(service.Metadata.Annotations).Select(each => new Cause(service, each))
+            ? OfServices.GetValue(service, static service =>
+                [
+                    .. ForeignAnnotations
+                        .OfService(service.Metadata.Annotations)
+                        .Take(MaxCauses)
+                        .Select(each => new Cause(service, each)),
+                ]
+            )
             : [];
 
     public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>

@@ -8,6 +8,11 @@ namespace Orchestrator.Reconcile.Routes;
 public sealed record RouteTable(long Revision, IReadOnlyList<Route> Routes, IReadOnlyList<Backend> Backends, IReadOnlyList<SiteCertificate> Certificates, IReadOnlyList<Challenge> Challenges)
 {
     public IReadOnlyList<Passthrough> Passthroughs { get; init; } = [];
+
+    public ClusterAddresses Protected { get; init; } = new([], []);
+
+    /// <summary>The hosts and wildcards that namespaces were given.</summary>
+    public IReadOnlyList<(string Host, string Namespace)> HostOwners { get; init; } = [];
 }
 
 /// <summary>Sends the requests for a host and path to a backend.</summary>
@@ -47,6 +52,9 @@ public sealed record Route(string Id, string Host, string Path, bool Exact, stri
     /// <summary>Its path ignores case, and need not end at a slash.</summary>
     public bool TextPrefix { get; init; }
 
+    /// <summary>It was written for ingress-nginx, whose request headers its pods expect.</summary>
+    public bool NginxHeaders { get; init; }
+
     /// <summary>Takes the same requests and serves none of them.</summary>
     internal Route AsBlocked() => this with { Backend = Routes.Backend.Blocked.Id, Settings = IngressSettings.None, Does = RouteActions.None, Missing = 0, Policy = RoutePolicy.None };
 }
@@ -78,6 +86,12 @@ public sealed record Backend(string Id, IReadOnlyList<Destination> Destinations,
 
     /// <summary>Null unless the pods are spoken to over TLS.</summary>
     public BackendKeys? Keys { get; init; }
+
+    /// <summary>Protected addresses that an ExternalName may lead to, in CIDR notation.</summary>
+    public IReadOnlyList<string> AllowedRanges { get; init; } = [];
+
+    /// <summary>A user wrote its destination, so the ingress checks the address that it dials.</summary>
+    public bool IsExternalName { get; init; }
 
     /// <summary>The backend of blocked routes. It has no pods, so an ingress of any release responds with 503.</summary>
     public static readonly Backend Blocked = new("blocked", [], KeepsPod: false, Wakes: false);

@@ -34,9 +34,11 @@ public sealed partial class RbacDifferentialTests(ReferenceServer reference)
             "system:aggregate-to-admin",
             "system:aggregate-to-edit",
             "orchestrator:volume-editor",
+            "orchestrator:route-editor",
             "system:aggregate-to-view",
             "orchestrator:metrics-reader",
             "orchestrator:volume-viewer",
+            "orchestrator:route-viewer",
         ];
         foreach (var role in (string[])["admin", "edit", "view"])
             Assert.Equal(

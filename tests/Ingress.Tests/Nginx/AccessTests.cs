@@ -188,11 +188,10 @@ public sealed class AccessTests
     public async Task A_name_that_a_user_wrote_does_not_lead_to_the_nodes_own_services(bool allowed, int status)
     {
         await using var own = await Pod.Named("ok");
-        await using ManifestSite site = new(
-            await RunningIngress.StartAsync(with: options => options with { AllowsLocalNames = allowed })
-        );
+        await using ManifestSite site = new(await RunningIngress.StartAsync());
         var port = own.Address.Split(':')[1];
         await site.ApplyAsync(
+            NamespaceOf("default", allowed ? "allowed-upstreams: 127.0.0.1/32" : null),
             Web($"auth-url=http://localhost:{port}/"),
             $$"""{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "alias"}, "spec": {"type": "ExternalName", "externalName": "localhost", "ports": [{"port": 80, "targetPort": {{port}} }]} }""",
             IngressOf("alias", ["/"], [], "alias.example")

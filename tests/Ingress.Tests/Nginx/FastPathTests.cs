@@ -73,7 +73,9 @@ public sealed class FastPathTests
                         $"{method} {scheme}://{Host}{path}",
                         isKnown ? client : null,
                         method == "POST" ? new StringContent("body") : null,
-                        isKnown ? [Basic("ann:secret"), "Origin: https://a.example"] : []
+                        isKnown
+                            ? [Basic("ann:secret"), "Origin: https://a.example", "X-Request-ID: 1"]
+                            : ["X-Request-ID: 1"]
                     );
             }
         }

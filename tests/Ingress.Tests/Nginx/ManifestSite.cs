@@ -89,6 +89,10 @@ sealed class ManifestSite(RunningIngress ingress) : IAsyncDisposable
             """;
     }
 
+    /// <param name="grant">An annotation of the ingress, as "name: value" without its prefix.</param>
+    public static string NamespaceOf(string name, string? grant = null) =>
+        $$"""{apiVersion: v1, kind: Namespace, metadata: {name: {{name}}, annotations: { {{(grant is null ? "" : "ingress.orchestrator/" + grant)}} } } }""";
+
     public static string Web(params string[] annotations) => IngressOf("web", ["/"], annotations);
 
     public static string SecretOf(string name, params (string Key, string Value)[] data) =>

@@ -187,7 +187,7 @@ public sealed class GatewayTests
     public void A_listener_for_TLS_shows_its_certificate_and_its_routes_come_over_TLS_only()
     {
         var gateway = Gateway("a.example");
-        gateway = gateway with { Spec = gateway.Spec with { Listeners = [gateway.Spec.Listeners[0] with { Protocol = GatewayProtocol.HTTPS, Tls = new GatewayTls { CertificateRefs = [new GatewaySecret { Name = "cert" }] } }] } };
+        gateway = gateway with { Spec = gateway.Spec with { Listeners = [gateway.Spec.Listeners[0] with { Port = 443, Protocol = GatewayProtocol.HTTPS, Tls = new GatewayTls { CertificateRefs = [new GatewaySecret { Name = "cert" }] } }] } };
         var secret = new Secret
         {
             Metadata = new ObjectMeta { Name = "cert", Namespace = "shop" },
@@ -205,7 +205,7 @@ public sealed class GatewayTests
     [Fact]
     public void The_certificate_for_all_hosts_is_shown_where_no_other_one_is_for_them()
     {
-        GatewayListener Listener(string name, string? host) => Gateway(host).Spec.Listeners[0] with { Name = name, Protocol = GatewayProtocol.HTTPS, Tls = new GatewayTls { CertificateRefs = [new GatewaySecret { Name = name }] } };
+        GatewayListener Listener(string name, string? host) => Gateway(host).Spec.Listeners[0] with { Name = name, Port = 443, Protocol = GatewayProtocol.HTTPS, Tls = new GatewayTls { CertificateRefs = [new GatewaySecret { Name = name }] } };
         Secret Certificate(string name) => new()
         {
             Metadata = new ObjectMeta { Name = name, Namespace = "shop" },

@@ -32,6 +32,7 @@ static class PlainRequest
             && (body.CanHaveBody ? SmallBody.CanForward(context) : isSafe && request.ContentLength is (null or 0))
             && context.GetReverseProxyFeature() is { Cluster.Config.SessionAffinity: null } proxy
             && proxy.Cluster.Config.Metadata?.ContainsKey(RouteConfigs.ConnectTimeoutKey) != true
+            && proxy.Cluster.Config.Metadata?.ContainsKey(RouteConfigs.AllowedKey) != true
             && !context.Entry().Route.Compress && RouteTransforms.IsNothing(proxy.Route.Config.Transforms)
             && request.Headers is { Upgrade.Count: 0, Expect.Count: 0, TE.Count: 0 } headers
             && (headers.Connection.Count == 0 || headers.Connection is [var connection] && IsOrdinary(connection));

@@ -18,8 +18,13 @@ sealed class AuthenticationMiddleware(RequestDelegate next, BasicAuthenticator b
         await InlineCompletions.YieldAsync();
         // Before anything can let the request in: backends trust these.
         ExternalAuthenticator.RemoveResponseHeaders(context.Request, access.External);
-        if (access.SatisfyAny ? await AnyAsync(context, access) : await AllAsync(context, access))
-            await next(context);
+        var sent = context.Request.Headers.Authorization;
+        if (!(access.SatisfyAny ? await AnyAsync(context, access) : await AllAsync(context, access)))
+            return;
+        // The password is the ingress's. What the authentication service put in its place is for the pod.
+        if (access.Basic is not null && context.Request.Headers.Authorization == sent)
+            context.Request.Headers.Remove("Authorization");
+        await next(context);
     }
 
     async Task<bool> AllAsync(HttpContext context, AccessPolicy access) =>

@@ -1,14 +1,15 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Middleware.Access;
 
 /// <summary>HTTP basic authentication (RFC 7617).</summary>
-sealed class BasicAuthenticator : IDisposable
+sealed partial class BasicAuthenticator(ILogger<BasicAuthenticator> log)
 {
     const string Scheme = "Basic ";
 
@@ -17,10 +18,8 @@ sealed class BasicAuthenticator : IDisposable
 
     const int MaxVerified = 10_000;
 
-    /// <summary>Hashes are slow on purpose, so guessing gets half of the processors at most.</summary>
-    readonly ConcurrencyLimiter _hashing = new(
-        new() { PermitLimit = Math.Max(1, Environment.ProcessorCount / 2), QueueLimit = 1000 }
-    );
+    /// <summary>Hashes are slow on purpose, so guessing in one namespace gets half of the processors at most.</summary>
+    internal FairLimiter Hashing { get; } = new(Math.Max(1, Environment.ProcessorCount / 2) + 1, queueLimit: 1000);
 
     /// <summary>For each hash, a keyed digest of the password that matched it: browsers send it with every request.</summary>
     readonly ConcurrentDictionary<string, byte[]> _verified = new();
@@ -34,14 +33,14 @@ sealed class BasicAuthenticator : IDisposable
             var digest = HMACSHA256.HashData(_key, password);
             if (_verified.TryGetValue(hash, out var known) && CryptographicOperations.FixedTimeEquals(known, digest))
                 return true;
-            using var turn = await _hashing.AcquireAsync(1, context.RequestAborted);
-            if (!turn.IsAcquired)
+            using var turn = await Hashing.AcquireAsync(context.Entry().Namespace, context.RequestAborted);
+            if (turn is null || Matches(context, hash, password) is not { } matches)
             {
                 context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
                 return false;
             }
 
-            if (PasswordHash.Matches(hash, password))
+            if (matches)
             {
                 if (_verified.Count >= MaxVerified)
                     _verified.Clear();
@@ -60,7 +59,21 @@ sealed class BasicAuthenticator : IDisposable
         return false;
     }
 
-    public void Dispose() => _hashing.Dispose();
+    /// <summary>Null if this machine can't compute the hash.</summary>
+    bool? Matches(HttpContext context, string hash, byte[] password)
+    {
+        var matches = PasswordHash.Matches(hash, password, SystemCrypt.Installed);
+        if (matches is null)
+            LogNoLibrary(log, context.Entry().Owner);
+        return matches;
+    }
+
+    [LoggerMessage(
+        3072,
+        LogLevel.Error,
+        "A login at Ingress {Ingress} gets 503: its password hash needs libcrypt.so.1 or libcrypt.so.2; install libxcrypt"
+    )]
+    private static partial void LogNoLibrary(ILogger log, string ingress);
 
     static (string User, byte[] Password)? Read(HttpRequest request)
     {

@@ -37,7 +37,8 @@ sealed partial class ExternalAuthenticator(SideRequests requests, ILogger<Extern
             using var response = await requests.SendAsync(
                 () => Request(context, policy),
                 policy.Backend,
-                timeout.Token
+                timeout.Token,
+                allowed: policy.AllowedRanges
             );
             return Decide(context, policy, response);
         }

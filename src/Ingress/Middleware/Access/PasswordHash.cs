@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -13,7 +12,8 @@ static class PasswordHash
     const string Apr1 = "$apr1$";
     const int Sha1Bytes = 20;
 
-    public static bool Matches(string hash, byte[] password)
+    /// <summary>Null if the hash needs <paramref name="crypt"/>, and there is none.</summary>
+    public static bool? Matches(string hash, byte[] password, SystemCrypt? crypt)
     {
         var (scheme, rest) =
             hash.StartsWith('{') && hash.IndexOf('}') is > 0 and var end ? (hash[..++end], hash[end..]) : ("", hash);
@@ -26,9 +26,11 @@ static class PasswordHash
             ),
             _ => (
                 Encoding.UTF8.GetBytes(hash),
-                hash.StartsWith(Apr1, StringComparison.Ordinal) ? HashApr1(password, hash) : Crypt(password, hash)
+                hash.StartsWith(Apr1, StringComparison.Ordinal) ? HashApr1(password, hash) : crypt?.Hash(password, hash)
             ),
         };
+        if (computed is null && crypt is null)
+            return null;
         return computed is not null && CryptographicOperations.FixedTimeEquals(stored, computed);
     }
 
@@ -80,17 +82,4 @@ static class PasswordHash
 
         return Encoding.UTF8.GetBytes(text.ToString());
     }
-
-    /// <summary>bcrypt, SHA-crypt, md5crypt and DES, by the system's libxcrypt. Null if it does not know the hash.</summary>
-    static byte[]? Crypt(byte[] password, string hash)
-    {
-        const int DataBytes = 32768; // sizeof(struct crypt_data), whose first member is the output
-        var data = new byte[DataBytes];
-        return CryptRn([.. password, 0], Encoding.UTF8.GetBytes(hash + '\0'), data, DataBytes) == 0
-            ? null
-            : data[..Array.IndexOf(data, (byte)0)];
-    }
-
-    [DllImport("libcrypt.so.1", EntryPoint = "crypt_rn")]
-    static extern nint CryptRn(byte[] password, byte[] setting, [Out] byte[] data, int size);
 }
