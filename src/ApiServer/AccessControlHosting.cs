@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Authentication;
@@ -22,6 +23,11 @@ static class AccessControlHosting
             .AddSingleton<IAdmissionPlugin, RbacAdmission>()
             .AddSingleton<IAdmissionPlugin, AccountAdmission>()
             .AddSingleton<IAdmissionPlugin, ExternalIpPlugin>()
+            .AddSingleton<IAdmissionPlugin, NamespaceGrantPlugin>()
+            .Configure<KestrelServerOptions>(kestrel =>
+                kestrel.Limits.Http2.MaxRequestHeaderFieldSize = kestrel.Limits.MaxRequestHeadersTotalSize =
+                    RequestAuthentication.MaxHeaderBytes
+            )
             .AddSingleton<IAdmissionPlugin, VolumeOperationPlugin>()
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()

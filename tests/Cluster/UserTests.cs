@@ -15,7 +15,9 @@ public sealed class UserTests(JoiningServer cluster)
     public async Task A_user_works_in_one_namespace_with_both_clients_until_a_revocation_ends_their_streams()
     {
         await AdminAsync("create namespace shop");
-        var config = await WriteAsync("deploy.yaml", await AdminAsync("user add deploy --role edit -n shop"));
+        var added = (await cluster.OrchAsync("user add deploy --role edit -n shop".Split(' '))).Succeeded();
+        Assert.Contains("kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline", added.Error);
+        var config = await WriteAsync("deploy.yaml", added.Output);
         await Shell.RunAsync(Kubectl(config, "create configmap first"));
         await Shell.RunAsync(Orch(config, "create secret generic second --from-literal=k=never-audited"));
         Assert.Contains(

@@ -49,6 +49,10 @@ public sealed partial class OidcTokens : IDisposable
 
     public string Issuer => _options.IssuerUrl;
 
+    /// <summary>Google also issues tokens whose issuer lacks the scheme.</summary>
+    public bool IsIssuer(string name) =>
+        name == Issuer || (Issuer, name) is ("https://accounts.google.com", "accounts.google.com");
+
     public void Dispose() => _http.Dispose();
 
     /// <exception cref="ApiMachinery.Errors.ApiException">401.</exception>
@@ -65,7 +69,7 @@ public sealed partial class OidcTokens : IDisposable
                 token,
                 new()
                 {
-                    ValidIssuer = Issuer,
+                    ValidIssuer = IsIssuer(token.Issuer) ? token.Issuer : Issuer,
                     ValidAudience = _options.ClientId,
                     IssuerSigningKeys = keys,
                     ValidAlgorithms = Algorithms,
@@ -96,6 +100,8 @@ public sealed partial class OidcTokens : IDisposable
                 new HttpDocumentRetriever(_http),
                 CancellationToken.None
             );
+            if (provider.SigningKeys.Count == 0)
+                throw new IOException("its key set has no usable key");
             _provider =
                 provider.Issuer == Issuer
                     ? provider
@@ -118,6 +124,18 @@ public sealed partial class OidcTokens : IDisposable
             throw Authorization.Unauthorized($"the token lacks the required value of claim \"{required.Name}\"");
 
         name = (_options.UsernamePrefix is "-" ? "" : _options.UsernamePrefix ?? (isEmail ? "" : $"{Issuer}#")) + name;
+        // Without its groups the user would lose rights for no visible reason, and pass policies that restrict a group.
+        if (
+            _options.GroupsClaim is { } wanted
+            && claims.Field(wanted) is null
+            && (
+                claims.Field("_claim_names")?.Field(wanted) is not null
+                || (wanted == "groups" && claims.Field("hasgroups") is not null)
+            )
+        )
+            throw Authorization.Unauthorized(
+                $"the provider left claim \"{wanted}\" out of the token, usually because the user has too many groups; have it send only those assigned to this application"
+            );
         var named =
             _options.GroupsClaim is not { } claim ? []
             : claims.Text(claim) is { } one ? [one]

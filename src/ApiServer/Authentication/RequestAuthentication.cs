@@ -16,6 +16,9 @@ public sealed class RequestAuthentication(
     AuditSink? sink = null
 )
 {
+    /// <summary>Room for a token with a thousand groups.</summary>
+    public const int MaxHeaderBytes = 128 << 10;
+
     /// <summary>Browsers can't set headers on a WebSocket, so they send the token as a subprotocol.</summary>
     const string TokenProtocol = "base64url.bearer.authorization.k8s.io.";
 
@@ -63,7 +66,7 @@ public sealed class RequestAuthentication(
             ),
             { } token
                 when oidc is not null
-                    && token.Issuer == oidc.Issuer
+                    && oidc.IsIssuer(token.Issuer)
                     && audiences.Contains(ServiceAccountTokens.Issuer) => (
                 await oidc.VerifyAsync(token, cancel),
                 [ServiceAccountTokens.Issuer]

@@ -62,7 +62,7 @@ static class UserCommand
                 };
                 using var cluster = shared.Connect(parsed);
                 var reply = await cluster.AskAccessAsync(client =>
-                    client.AddUserAsync(request, cancellationToken: token).ResponseAsync
+                    client.AddUserAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
                 );
                 var server = cluster.Server.GetLeftPart(UriPartial.Authority);
                 Console.Write(

@@ -4,6 +4,7 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.ApiServer.Rbac;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
@@ -25,6 +26,7 @@ sealed partial class AccessService
             var life = request.TtlSeconds == 0 ? options.CertificateLife : TimeSpan.FromSeconds(request.TtlSeconds);
 
             var reply = new JoinReply { Servers = { ServerInfo.All(store.Current).Select(server => server.Api) } };
+            string? warning = null;
             await WriteUserAsync(context, draft =>
             {
                 foreach (
@@ -33,6 +35,8 @@ sealed partial class AccessService
                         .Select(role => UserBindings.For(draft.State, request.Name, role, request.Namespace))
                 )
                     draft.Add(draft.State.Find(binding.Key) is null ? new Create(binding) : new Update(binding));
+                var bound = draft.Steps.Aggregate(draft.State, (state, step) => state.With(step.Resource!)); // the bindings
+                warning = UnconfinedUsers.Warning(bound, new(request.Name, [.. request.Groups]), request.Namespace);
                 var user = UserRecord.FindOrNew(draft.State, request.Name);
                 try
                 {
@@ -50,6 +54,8 @@ sealed partial class AccessService
                 reply.Roots = authority.Record.RootsPem;
                 return user.Issued(request.Groups, draft.Now + life, authority.Record.SignerDigest);
             });
+            if (warning is not null)
+                context.ResponseTrailers.Add(ResponseWarnings.Trailer, warning);
             return reply;
         });
 

@@ -21,6 +21,7 @@ public sealed class OidcTests : IAsyncLifetime
     WebApplication? _provider;
     (string Id, RSA Rsa) _key = ("first", RSA.Create(2048));
     string _issuer = "";
+    bool _hasKeys = true;
 
     [Fact]
     public async Task Only_a_valid_token_of_the_provider_authenticates_its_user_also_after_a_key_rotation()
@@ -76,6 +77,49 @@ public sealed class OidcTests : IAsyncLifetime
         Assert.Equal(401, await CodeAsync(server, Token()));
     }
 
+    [Fact]
+    public async Task An_empty_key_set_leaves_the_known_keys_in_force()
+    {
+        await using var server = await StartAsync([_certificate]);
+        var known = Token();
+        Assert.Equal(201, await CodeAsync(server, known));
+
+        (_hasKeys, _key) = (false, ("unknown", RSA.Create(2048)));
+        _clock.Skip(TimeSpan.FromSeconds(11));
+        Assert.Equal((401, 201), (await CodeAsync(server, Token()), await CodeAsync(server, known)));
+    }
+
+    [Fact]
+    public async Task Very_many_groups_are_all_taken_or_their_absence_is_explained()
+    {
+        await using var server = await StartAsync([_certificate]);
+        var large = Token(
+            $"{{'groups':[{string.Join(',', Enumerable.Range(0, 1000).Select(_ => $"'{Guid.NewGuid()}'"))}]}}"
+        );
+        Assert.Equal(
+            1001,
+            (await server.Api.WithToken(large).WhoAmIAsync())
+                .Succeeded()["status"]
+                ?["userInfo"]?["groups"]?.AsArray()
+                .Count
+        );
+
+        var refused = await server
+            .Api.WithToken(Token("{'groups':null,'_claim_names':{'groups':'src1'}}"))
+            .WhoAmIAsync();
+        Assert.Equal(401, refused.Code);
+        Assert.Contains("too many groups", refused.Text);
+    }
+
+    [Theory]
+    [InlineData("accounts.google.com", true)]
+    [InlineData("login.example", false)]
+    public void Only_googles_issuer_may_lack_its_scheme(string host, bool isAccepted)
+    {
+        using OidcTokens tokens = new(new($"https://{host}", "cluster"), _clock, NullLogger<OidcTokens>.Instance);
+        Assert.Equal(isAccepted, tokens.IsIssuer(host));
+    }
+
     public async Task InitializeAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
@@ -89,9 +133,10 @@ public sealed class OidcTests : IAsyncLifetime
         _provider.Run(http =>
             http.Response.WriteAsync(
                 Json(
-                    http.Request.Path == "/keys"
+                    http.Request.Path == "/keys" && !_hasKeys ? "{'keys':[]}"
+                    : http.Request.Path == "/keys"
                         ? $"{{'keys':[{{'kty':'RSA','kid':'{_key.Id}','e':'AQAB','n':'{Base64Url.EncodeToString(_key.Rsa.ExportParameters(false).Modulus)}'}}]}}"
-                        : $"{{'issuer':'{_issuer}','jwks_uri':'{_issuer}/keys'}}"
+                    : $"{{'issuer':'{_issuer}','jwks_uri':'{_issuer}/keys'}}"
                 )
             )
         );
@@ -132,7 +177,7 @@ public sealed class OidcTests : IAsyncLifetime
         static string Encoded(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));
     }
 
-    static X509Certificate2 NewCertificate()
+    internal static X509Certificate2 NewCertificate()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
