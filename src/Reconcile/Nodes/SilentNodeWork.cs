@@ -42,7 +42,7 @@ static class SilentNodeWork
                 yield return new(Controller.Deployments, set.Namespace, deployment.Name);
         }
 
-        foreach (var pod in pods.Where(NodeHealth.WasReady))
+        foreach (var pod in pods)
         {
             foreach (var service in state.In<Service>(Service.KindName, pod.Namespace).Where(each => each.Chooses(pod)))
                 yield return new(Controller.Endpoints, service.Namespace, service.Name);

@@ -123,16 +123,22 @@ public static class EndpointSliceReconciler
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
             .ToList();
         var hasNoneReady = !chosen.Exists(each => each.Pod.IsReady() && !each.Pod.IsBeingDeleted());
+        var hasReachable = service.Spec.PublishNotReadyAddresses && chosen.Exists(each => !each.Pod.IsBeingDeleted() && !IsUnreachable(each.Pod));
         var parts = chosen
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
             .GroupBy(each => string.Join(',', each.Ports.Select(port => $"{port.Name}={port.Port}/{port.Protocol}")))
             .OrderBy(group => group.Key, StringComparer.Ordinal)
             .Select(group => new EndpointGroup(group.First().Ports,
-                [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod, IsServing(each.Pod))))]))
+                [.. group.Select(each => EndpointHints.Added(state, service, Listed(service, family, each.Pod, IsServing(each.Pod), IsPublished(each.Pod))))]))
             .ToList();
         return parts.Count > 0 ? parts : [new EndpointGroup([], [])];
 
         bool IsServing(Pod pod) => pod.IsReady() || (hasNoneReady && Nodes.EvictionBrake.PresumesReady(state, pod));
+
+        // Traffic leaves a silent node here too, if it has somewhere to go. A StatefulSet's peers keep their names.
+        bool IsPublished(Pod pod) => service.Spec.PublishNotReadyAddresses && !(hasReachable && IsUnreachable(pod) && !Nodes.Fencing.RunsAtMostOnce(pod));
+
+        bool IsUnreachable(Pod pod) => Nodes.NodeFailurePolicy.NodeOf(state, pod) is { } node && Nodes.NodeHealth.IsSilent(node) && !node.Serves();
     }
 
     static EndpointSlice Slice(
@@ -172,7 +178,7 @@ public static class EndpointSliceReconciler
         return ports;
     }
 
-    static Endpoint Listed(Service service, IpFamily family, Pod pod, bool isServing)
+    static Endpoint Listed(Service service, IpFamily family, Pod pod, bool isServing, bool isPublished)
     {
         var leaves = pod.IsBeingDeleted();
         return new Endpoint
@@ -180,7 +186,7 @@ public static class EndpointSliceReconciler
             Addresses = [pod.Status.AddressOf(family)!], // asked for above
             Conditions = new EndpointConditions
             {
-                Ready = service.Spec.PublishNotReadyAddresses || (!leaves && isServing),
+                Ready = isPublished || (!leaves && isServing),
                 Serving = isServing,
                 Terminating = leaves,
             },

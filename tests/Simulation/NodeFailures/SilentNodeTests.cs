@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Csi;
@@ -115,6 +116,29 @@ public sealed class SilentNodeTests : ControllerScenario
             AddTaint(home, Attachments.OutOfService);
         Wait(removesNode ? 50 : 5);
         Assert.Equal((3, 3), (Cluster.Pods.Count, Cluster.Ready.Count));
+    }
+
+    [Theory]
+    [InlineData("Deployment", false)]
+    [InlineData("StatefulSet", true)]
+    public void A_Service_that_publishes_unready_pods_keeps_only_peers_on_a_silent_node(string kind, bool keeps)
+    {
+        Api.Apply(
+            $"{new AppManifest(kind, "app")}",
+            "{apiVersion: v1, kind: Service, metadata: {name: app}, spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app: app}}}"
+        );
+        Cluster.Kill("n2");
+        Wait(10);
+        Assert.Equal(["n1", keeps ? "n2" : "n1"], Published());
+        Cluster.Revive("n2");
+        Wait(10);
+        Assert.Equal(["n1", "n2"], Published());
+
+        IEnumerable<string> Published() =>
+            Stored<EndpointSlice>("app-0")
+                .Endpoints.Where(each => each.Conditions.Ready == true)
+                .Select(each => $"{each.NodeName}")
+                .Order();
     }
 
     [Fact]
