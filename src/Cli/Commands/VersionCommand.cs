@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Manifests.Text;
 
@@ -11,6 +12,8 @@ namespace Orchestrator.Cli.Commands;
 /// <summary><c>orch version</c>: of this program and of the cluster.</summary>
 static class VersionCommand
 {
+    static JsonSerializerOptions KeepsPlus => new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     public static Command Create(SharedOptions shared)
     {
         var client = new Option<bool>("--client") { Description = "show only the client version" };
@@ -24,7 +27,7 @@ static class VersionCommand
             if (form is null) Console.WriteLine($"Client: {own}");
             var server = parsed.GetValue(client) ? null : await AskAsync();
             if (form is null && server is not null) Console.WriteLine(Line(server));
-            else if (form is not null) Console.Write(form == "yaml" ? YamlWriter.Write(Json(own, server)) : Printer.Indent(Json(own, server)) + "\n");
+            else if (form is not null) Console.Write(form == "yaml" ? YamlWriter.Write(Json(own, server)) : Json(own, server).ToJsonString(KeepsPlus) + "\n");
             return 0;
 
             async Task<VersionReply> AskAsync()
