@@ -122,6 +122,9 @@ public static class EndpointSliceReconciler
             .Select(pod => (Pod: pod, Ports: PortsOf(service, pod)))
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
             .ToList();
+        // Such a Service, as each of Compose, would list a silent replica as ready beside its substitute.
+        if (service.Spec.PublishNotReadyAddresses && chosen.Exists(each => !Nodes.NodeHealth.IsSilentReplica(each.Pod)))
+            chosen.RemoveAll(each => Nodes.NodeHealth.IsSilentReplica(each.Pod));
         var hasNoneReady = !chosen.Exists(each => each.Pod.IsReady() && !each.Pod.IsBeingDeleted());
         var parts = chosen
             .OrderBy(each => each.Pod.Metadata.CreationTimestamp).ThenBy(each => each.Pod.Name, StringComparer.Ordinal)
