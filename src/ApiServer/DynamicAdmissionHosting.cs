@@ -18,6 +18,7 @@ static class DynamicAdmissionHosting
             .AddSingleton<AdmissionWebhooks>()
             .AddSingleton<DynamicAdmissionChain>()
             .AddSingleton<IAdmissionPlugin, PodSecurityAdmission>()
+            .AddSingleton<IAdmissionPlugin, NodeSourcePlugin>()
             .AddSingleton<IAdmissionPlugin, PodRuntimePlugin>()
             .AddSingleton<IAdmissionPlugin, ExternalStoragePlugin>()
             .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()

@@ -160,6 +160,55 @@ public sealed class TeamTests : IAsyncLifetime
         string? Warning(string user) => UnconfinedUsers.Warning(_server.Store.Current, new(user, []), "default");
     }
 
+    [Theory]
+    [InlineData("localhost:5000/a", "'emptyDir':{}", "registry:localhost:5000")]
+    [InlineData("127.1/a", "'emptyDir':{}", "registry:127.1")]
+    [InlineData("2130706433:81/a", "'emptyDir':{}", "registry:2130706433:81")]
+    [InlineData("[::1]:81/a", "'emptyDir':{}", "registry:[::1]:81")]
+    [InlineData("localhost/a", "'nfs':{'server':'files','path':'/a'}", "nfs:files:/a")]
+    [InlineData(
+        "a",
+        "'iscsi':{'targetPortal':'disks','iqn':'iqn.2020-01.com.example:a','lun':0,'readOnly':true}",
+        "iscsi:disks/iqn.2020-01.com.example:a/0"
+    )]
+    public async Task A_confined_editor_needs_a_right_to_add_a_source_that_trusts_the_node(
+        string image,
+        string volume,
+        string source
+    )
+    {
+        const string Deployments = "/apis/apps/v1/namespaces/default/deployments";
+        var spec = $"'spec':{{'containers':[{{'name':'a','image':'{image}'}}],'volumes':[{{'name':'a',{volume}}}]}}";
+        await Editor.PostAsync(Deployments, Deployment("earlier"));
+        await _server.Api.PatchAsync(
+            Home,
+            Json("{'metadata':{'labels':{'pod-security.kubernetes.io/enforce':'baseline'}}}")
+        );
+
+        AssertRefused(403, source, await Editor.SendAsync("POST", Deployments, Deployment("new")));
+        AssertRefused(403, source, await Editor.SendAsync("POST", $"{Home}/pods", Pod("new")));
+        await Editor.PatchAsync($"{Deployments}/earlier", Json("{'spec':{'replicas':2}}"));
+        await _server.Api.PostAsync(Deployments, Deployment("by-admin"));
+
+        await _server.Api.PostAsync(
+            "/apis/rbac.authorization.k8s.io/v1/clusterroles",
+            Json(
+                $"{{'metadata':{{'name':'source'}},'rules':[{{'verbs':['use'],'apiGroups':['node.orchestrator'],'resources':['sources'],'resourceNames':['{source}']}},"
+                    + "{'verbs':['create'],'apiGroups':[''],'resources':['pods']}]}"
+            )
+        );
+        await _server.Api.BindAsync("granted", "source", "default");
+        await _server.Api.As("granted").PostAsync($"{Home}/pods", Pod("granted"));
+        await Editor.PostAsync($"{Home}/pods", Pod("in-use"));
+
+        string Pod(string name) => Json($"{{'metadata':{{'name':'{name}'}},{spec}}}");
+
+        string Deployment(string name) =>
+            Json(
+                $$"""{'metadata':{'name':'{{name}}'},'spec':{'selector':{'matchLabels':{'a':'a'} },'template':{'metadata':{'labels':{'a':'a'} },{{spec}} } } }"""
+            );
+    }
+
     static void AssertRefused(int code, string message, ApiResponse response)
     {
         Assert.InRange(response.Text.Length, 1, 64 << 10);
