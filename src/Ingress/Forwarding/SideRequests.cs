@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -32,6 +33,15 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
                 ConnectTimeout = TimeSpan.FromSeconds(5),
                 PooledConnectionLifetime = TimeSpan.FromMinutes(1), // so that names are resolved again
                 RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+                // Fetching the issuer that a certificate names would bypass ConnectCallback.
+                SslOptions =
+                {
+                    CertificateChainPolicy = new()
+                    {
+                        DisableCertificateDownloads = true,
+                        RevocationMode = X509RevocationMode.NoCheck,
+                    },
+                },
                 ConnectCallback = async (context, cancel) =>
                     new NetworkStream(
                         await sockets.ConnectAsync(context.DnsEndPoint, allowed, cancel),

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ARSoft.Tools.Net;
 using ARSoft.Tools.Net.Dns;
@@ -26,6 +27,15 @@ static class UrlDownload
         using HttpClient client = new(
             new SocketsHttpHandler
             {
+                // Fetching the issuer that a certificate names would bypass ConnectCallback.
+                SslOptions =
+                {
+                    CertificateChainPolicy = new()
+                    {
+                        DisableCertificateDownloads = true,
+                        RevocationMode = X509RevocationMode.NoCheck,
+                    },
+                },
                 ConnectCallback = (context, cancel) => ConnectAsync(network, context.DnsEndPoint, job, cancel),
                 UseProxy = download.Proxy is not null,
                 Proxy = download.Proxy is { } proxy ? ProxyAt(proxy) : null,

@@ -27,5 +27,5 @@ static class ProbeTarget
         return number is > 0 and <= LargestPort ? number : null;
     }
 
-    public static string HostOf(string? host, IPAddress podAddress) => host ?? podAddress.ToString();
+    public static string HostOf(string? host, IPAddress podAddress) => string.IsNullOrEmpty(host) ? podAddress.ToString() : host;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Orchestrator.Oci.Client;
 
@@ -88,6 +89,7 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
         SocketsHttpHandler handler = new()
         {
             ConnectTimeout = ConnectTimeout,
+            ConnectCallback = new RegistryDialer(options, api).ConnectAsync,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             MaxAutomaticRedirections = Redirects,
             UseCookies = false, // a session cookie would log in the next pod
@@ -96,6 +98,12 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
         };
         if (options.CertificateDirectory is { } certificates)
             handler.SslOptions = RegistryCertificates.For(Path.Combine(certificates, host), api.IdnHost);
+        // Fetching the issuer that a certificate names would bypass ConnectCallback.
+        handler.SslOptions.CertificateChainPolicy = new()
+        {
+            DisableCertificateDownloads = true,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
         HttpClient http = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
         http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("orch", "0.1"));
         return http;

@@ -32,12 +32,13 @@ public sealed record RegistryOptions
         || (registry.Scheme == Uri.UriSchemeHttp && server == registry.Authority)
         || (IsPlain(server) && IsPlain(registry.Authority));
 
+    internal bool HasCertificates(string host) =>
+        CertificateDirectory is not null && Directory.Exists(Path.Combine(CertificateDirectory, host));
+
     internal Uri BaseOf(string registry)
     {
         var host = registry == "docker.io" ? DockerIoHost : registry;
         // A loopback registry that has certificates of its own speaks TLS.
-        var hasCertificates = CertificateDirectory is not null
-            && Directory.Exists(Path.Combine(CertificateDirectory, host));
-        return new Uri($"{(Insecure.Contains(host) || (IsPlain(host) && !hasCertificates) ? "http" : "https")}://{host}/v2/");
+        return new Uri($"{(Insecure.Contains(host) || (IsPlain(host) && !HasCertificates(host)) ? "http" : "https")}://{host}/v2/");
     }
 }

@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Orchestrator.Oci.Client;
+
+/// <summary>
+/// Opens the connections for one registry. Any user can name a registry, and it names redirects and token servers, so
+/// each address is checked after it is resolved (server-side request forgery).
+/// </summary>
+public sealed class RegistryDialer(RegistryOptions options, Uri registry)
+{
+    static readonly IPNetwork[] Loopback = Ranges("0.0.0.0/8,127.0.0.0/8,::/96");
+    static readonly IPNetwork[] Metadata = Ranges(
+        "169.254.0.0/16,fe80::/10,100.100.100.200/32,168.63.129.16/32,fd00:ec2::/32,fd20:ce::254/128"
+    );
+
+    /// <summary>What the address is, if it is refused; null if it is allowed.</summary>
+    /// <param name="server">The host that was resolved, with its port unless that is the scheme's default.</param>
+    public string? Refusal(string server, IPAddress resolved)
+    {
+        var address = resolved.IsIPv4MappedToIPv6 ? resolved.MapToIPv4() : new(resolved.GetAddressBytes());
+        if (IsConfigured(server))
+            return null;
+        if (Array.Exists(Metadata, range => range.Contains(address)))
+            return "a link-local or metadata address";
+        if (server == registry.Authority || IsConfigured(registry.Authority))
+            return null;
+        // Podman's name for local images needs no right, and the ingress may serve a user's route there.
+        if (registry.Authority == "localhost")
+            return "not the registry localhost";
+        return !options.IsPlain(registry.Authority) && Array.Exists(Loopback, range => range.Contains(address))
+            ? "a loopback address"
+            : null;
+    }
+
+    internal async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        var url = context.InitialRequestMessage.RequestUri!; // it is being sent
+        var server = new UriBuilder(url.Scheme, host, port).Uri.Authority;
+        var isProxy =
+            context.InitialRequestMessage.Method == HttpMethod.Connect
+            || (HttpClient.DefaultProxy.GetProxy(url) is { } proxy && proxy.Port == port && proxy.IdnHost == host);
+        var resolved = IPAddress.TryParse(host, out var literal)
+            ? [literal]
+            : await Dns.GetHostAddressesAsync(host, cancel);
+        var allowed = Array.FindAll(resolved, address => isProxy || Refusal(server, address) is null);
+        if (allowed is [] && resolved is [var first, ..])
+            throw new IOException(
+                $"{server} is {Refusal(server, first)}; allow it with --insecure-registry or a certificate directory"
+            );
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(allowed, port, cancel);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    bool IsConfigured(string server) =>
+        options.Insecure.Contains(server)
+        || options.Insecure.Contains($"{server}:80")
+        || options.Mirrors.Any(mirror => mirror.Url.Authority == server)
+        || options.HasCertificates(server);
+
+    static IPNetwork[] Ranges(string list) => Array.ConvertAll(list.Split(','), IPNetwork.Parse);
+}
