@@ -112,7 +112,10 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     /// <exception cref="IOException">The kernel refuses them; it is tried again (<see cref="RunAsync"/>).</exception>
     public Task SetAsync(IEnumerable<NetworkPolicy> policies, long? revision, CancellationToken cancel) => ChangeAsync(() =>
     {
+        var reported = _policies.Where(PolicyLimit.IsExceeded).Select(policy => policy.Key);
         _policies = [.. policies];
+        foreach (var policy in _policies.Where(PolicyLimit.IsExceeded).ExceptBy(reported, policy => policy.Key))
+            LogOversized(log, policy.Namespace, policy.Name, PolicyLimit.MaxRules);
         _told = revision ?? _told;
         return true;
     }, cancel);
@@ -145,6 +148,9 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     }
 
     public void Dispose() => _turn.Dispose();
+
+    [LoggerMessage(2790, LogLevel.Error, "network policy {Namespace}/{Policy} allows nothing: it has more than {Limit} pairs of an address block and a port")]
+    private static partial void LogOversized(ILogger log, string @namespace, string policy, int limit);
 
     [LoggerMessage(196, LogLevel.Warning, "pod {Namespace}/{Pod} starts with the cached network policies: the latest have not arrived")]
     private static partial void LogLate(ILogger log, string @namespace, string pod);

@@ -32,6 +32,7 @@ static class PolicyRules
     {
         var ip = family.Word;
         var ordered = policies.OrderBy(policy => policy.Namespace, StringComparer.Ordinal).ThenBy(policy => policy.Name, StringComparer.Ordinal).ToList();
+        var oversized = ordered.Where(PolicyLimit.IsExceeded).Select(policy => policy.Key).ToHashSet();
         StringBuilder sets = new(), chains = new();
         List<string> inward = [], outward = [];
         Dictionary<string, string> known = new(StringComparer.Ordinal);
@@ -40,8 +41,8 @@ static class PolicyRules
             var own = ordered.Where(policy => policy.Namespace == pod.Pod.Namespace && policy.Spec.PodSelector.Matches(pod.Pod.Metadata.Labels)).ToList();
             var to = own.Where(policy => policy.Spec.LimitsIngress).ToList();
             var from = own.Where(policy => policy.Spec.LimitsEgress).ToList();
-            if (to.Count > 0) Chain("to", inward, address, to.SelectMany(policy => policy.Spec.Ingress.SelectMany((rule, i) => Inward(family, policy, rule, i, pod, SetOf))));
-            if (from.Count > 0) Chain("from", outward, address, from.SelectMany(policy => policy.Spec.Egress.SelectMany((rule, i) => Outward(family, policy, rule, i, SetOf))));
+            if (to.Count > 0) Chain("to", inward, address, to.Where(Fits).SelectMany(policy => policy.Spec.Ingress.SelectMany((rule, i) => Inward(family, policy, rule, i, pod, SetOf))));
+            if (from.Count > 0) Chain("from", outward, address, from.Where(Fits).SelectMany(policy => policy.Spec.Egress.SelectMany((rule, i) => Outward(family, policy, rule, i, SetOf))));
         }
 
         return string.Create(CultureInfo.InvariantCulture, $$"""
@@ -57,6 +58,9 @@ static class PolicyRules
             }
 
             """);
+
+        // One that does not still isolates its pods: it fails closed.
+        bool Fits(NetworkPolicy policy) => !oversized.Contains(policy.Key);
 
         // A pod always reaches itself.
         void Chain(string direction, List<string> map, string address, IEnumerable<string> allowed)
