@@ -7,6 +7,8 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.CustomResources;
+using Orchestrator.ApiServer.Rbac;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
@@ -26,6 +28,10 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
     const string Template =
         "'template':{'metadata':{'labels':{'a1':'a1'}},'spec':{'containers':[{'name':'a','image':'a'}]}}";
     const string Listeners = "'gatewayClassName':'orch','listeners':[{'name':'a1','port':80,'protocol':'HTTP'}]";
+    const string Rbac = "rbac.authorization.k8s.io/v1";
+    const string Rules = "'rules':[{'verbs':['a#'],'apiGroups':['a#'],'resources':['a#'],'resourceNames':['a#']}]";
+    const string Binding =
+        "'roleRef':{'apiGroup':'rbac.authorization.k8s.io','kind':'ClusterRole','name':'a'},'subjects':[{'kind':'User','name':'a#'}]";
 
     /// <summary>Valid values, where the required fields alone make none, by the end of their path.</summary>
     static readonly (string Suffixes, string Sample)[] Samples =
@@ -127,6 +133,53 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
             )
         );
 
+    [Theory]
+    [InlineData(Rbac, "Role", Rules)]
+    [InlineData(
+        Rbac,
+        "ClusterRole",
+        Rules + ",'aggregationRule':{'clusterRoleSelectors':[{'matchLabels':{'a1':'a#'}}]}"
+    )]
+    [InlineData(Rbac, "RoleBinding", Binding)]
+    [InlineData(Rbac, "ClusterRoleBinding", Binding)]
+    [InlineData(
+        "gateway.networking.k8s.io/v1",
+        "GRPCRoute",
+        """
+            'spec':{'parentRefs':[{'name':'a1'}],'hostnames':['a#'],'rules':[{'backendRefs':[{'name':'a#','port':80}],
+              'matches':[{'method':{'service':'a#','method':'a'},'headers':[{'name':'a#','value':'a'}]}],
+              'filters':[{'type':'RequestHeaderModifier','requestHeaderModifier':{'set':[{'name':'a#','value':'a'}],'remove':['b#']}}]}]}
+            """
+    )]
+    [InlineData(
+        "apiextensions.k8s.io/v1",
+        "CustomResourceDefinition",
+        """
+            'spec':{'group':'minimal.example.com','scope':'Cluster',
+              'names':{'plural':'minimals','kind':'Minimal','shortNames':['a#'],'categories':['a#']},
+              'versions':[{'name':'v#','served':true,'storage':true,
+                'additionalPrinterColumns':[{'name':'a#','type':'string','jsonPath':'.a#'}],
+                'schema':{'openAPIV3Schema':{'type':'object','required':['a#'],'x-kubernetes-validations':[{'rule':'# > 0'}],
+                  'properties':{'a1':{'type':'string','description':'a','enum':['a#']}}}}}]}
+            """
+    )]
+    public void So_they_do_for_kinds_without_a_model_type(string apiVersion, string name, string fields)
+    {
+        var served = BuiltInResources.Registry.FindByKind(apiVersion, name)!;
+        var sample = JsonNode.Parse($"{{{fields}}}".Replace('\'', '"'))!;
+        var root = PartOf(sample, name);
+        foreach (var field in (string[])["apiVersion", "kind", "metadata"])
+            sample[field] = MinimalObjects.Of(served)[field]!.DeepClone();
+        Assert.Null(Process(served, sample.ToJsonString().Replace('#', '1')));
+        Growth growth = new(root with { Sample = sample.ToJsonString() }, document => Process(served, document));
+
+        growth.Run(pairs: Cases.Or(10, 500));
+
+        output.WriteLine($"{growth.Accepted} accepted; refused:\n{string.Join('\n', growth.Refusals)}");
+        Assert.True(growth.Failures.Count == 0, string.Join('\n', growth.Failures));
+        Assert.NotEqual(0, growth.Accepted);
+    }
+
     void Check(string name, JsonObject annotations)
     {
         var kind = Kinds.Find(name)!;
@@ -175,13 +228,14 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
     /// <summary>As kubectl sends it.</summary>
     static string? Patch(ClusterState state, ResourceDefinition kind, PatchType type, string document)
     {
+        var name = kind.Kind == "CustomResourceDefinition" ? "minimals.minimal.example.com" : "minimal";
         Draft draft = new(state, BuiltInResources.Registry, Origin.Kubernetes, DateTimeOffset.UnixEpoch)
         {
             Caller = new("admin", [Caller.Administrators]),
         };
         try
         {
-            new DocumentWriter(draft, new(kind, kind.Namespaced ? "default" : "", "minimal", "test")).Patch(
+            new DocumentWriter(draft, new(kind, kind.Namespaced ? "default" : "", name, "test")).Patch(
                 type,
                 JsonBody.Parse(Encoding.UTF8.GetBytes(document), out _)
             );
@@ -195,8 +249,13 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
 
     static (ClusterState State, string? Refusal) Apply(ClusterState state, params string[] objects)
     {
-        var decision = Admitting.Apply(state, objects.Select(each => each.Replace('\'', '"')), () =>
-            $"{Guid.NewGuid()}"
+        var decision = Admitting.Apply(
+            state,
+            objects.Select(each => each.Replace('\'', '"')),
+            () => $"{Guid.NewGuid()}",
+            new RbacAdmission(),
+            new CrdAdmission(),
+            new BuiltInControllerAdmission()
         );
         return decision.Problems is [var first, ..]
             ? (state, $"{first.Path}: {first.Message}")
@@ -219,6 +278,26 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
                 null
             );
     }
+
+    /// <summary>The schema that a sample implies. An object with the key a1 is a map.</summary>
+    static Part PartOf(JsonNode sample, string path) =>
+        sample switch
+        {
+            JsonArray list => new(path, PartKind.List, "[]", [PartOf(list[0]!, path + "[]")]),
+            JsonObject map when map["a1"] is { } item => new(path, PartKind.Map, "{}", [PartOf(item, path + "[]")]),
+            JsonObject fields => new(
+                path,
+                PartKind.Fields,
+                sample.ToJsonString(),
+                [.. fields.Select(field => PartOf(field.Value!, $"{path}.{field.Key}"))]
+            ),
+            _ => new(
+                path,
+                sample.ToJsonString() is ['"', ..] ? PartKind.Text : PartKind.Other,
+                sample.ToJsonString(),
+                []
+            ),
+        };
 
     static Part PartOf(Type declared, string path)
     {

@@ -11,13 +11,18 @@ namespace Orchestrator.Testing;
 static class Admitting
 {
     /// <summary>What <c>orch apply</c> of these JSON objects would write.</summary>
-    public static Decision Apply(ClusterState state, IEnumerable<string> objects, Func<string> newUid)
+    public static Decision Apply(
+        ClusterState state,
+        IEnumerable<string> objects,
+        Func<string> newUid,
+        params IAdmissionPlugin[] plugins
+    )
     {
         var draft = new Draft(state, BuiltInResources.Registry, Origin.Orch, DateTimeOffset.UnixEpoch)
         {
             Caller = new Caller("admin", [Caller.Administrators]),
         };
         ManifestWrites.Apply(draft, [.. objects.Select(each => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(each))]);
-        return AdmissionChain.Admit(draft, new AdmissionContext(newUid));
+        return AdmissionChain.Admit(draft, new AdmissionContext(newUid) { Plugins = plugins });
     }
 }

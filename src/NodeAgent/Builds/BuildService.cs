@@ -22,15 +22,12 @@ sealed partial class BuildService(
     ILogger log
 ) : IDisposable
 {
-    /// <summary>More would only share the same cores and disk. The others wait.</summary>
-    const int MaxBuilds = 4;
-
     static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(10);
 
-    readonly FairLimiter _users = new(MaxBuilds);
+    readonly BuildQueue _queue = new();
 
     /// <summary>Held by each running build, so that a stop can wait for them.</summary>
-    readonly SemaphoreSlim _turns = new(MaxBuilds);
+    readonly SemaphoreSlim _turns = new(BuildQueue.MaxBuilds);
     readonly KeyedLock<string> _locks = new();
     readonly BuildDisk _disk = new(options);
     readonly List<Workspace> _abandoned = Workspace.Found(options);
@@ -61,17 +58,11 @@ sealed partial class BuildService(
         await using BuildChannel channel = new(server, cancel);
         await channel.SendAsync(new BuildReply { Node = options.NodeName });
         var start = await channel.ReceiveStartAsync();
-        var waiting = _users.AcquireAsync(start.User, channel.Ended);
-        var noting = waiting.IsCompleted
-            ? Task.CompletedTask
-            : channel.SendAsync(
-                new BuildReply
-                {
-                    Note = $"waiting: the node runs {MaxBuilds} builds at a time, and {MaxBuilds - 1} of one user",
-                }
-            );
-        using var permit = await waiting;
-        await noting;
+        await _queue.RunAsync(start, channel.SendAsync, () => RunTrackedAsync(channel, start), channel.Ended);
+    }
+
+    async Task RunTrackedAsync(BuildChannel channel, BuildStart start)
+    {
         await _turns.WaitAsync(channel.Ended);
         try
         {
@@ -101,7 +92,7 @@ sealed partial class BuildService(
             await Task.Delay(MaintenanceInterval, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        for (var turn = 0; turn < MaxBuilds; turn++)
+        for (var turn = 0; turn < BuildQueue.MaxBuilds; turn++)
             await _turns.WaitAsync(CancellationToken.None);
     }
 
