@@ -46,10 +46,18 @@ public static class NodeHealth
     public static bool IsSilent(Node node) =>
         node.Status.Conditions.Find(NodeConditions.Ready) is { Status: ConditionStatus.Unknown };
 
+    /// <summary>Whether the node is shutting down and still has its lease, so that its pods may still run.</summary>
+    internal static bool IsStoppingPods(Node node) =>
+        node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == HostConditions.ShuttingDown;
+
     /// <summary>Whether only the silence of its node makes the pod not ready.</summary>
     internal static bool WasReady(Pod pod) =>
         !pod.IsBeingDeleted()
         && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost };
+
+    /// <summary>Whether the pod is interchangeable, and was ready until its node went silent.</summary>
+    internal static bool IsSilentReplica(Pod pod) =>
+        ReplicaOwner.IsReplica(pod) && pod.Status.Conditions.Find(PodConditions.Ready)?.Reason == Lost;
 
     /// <param name="lease">Null when nobody could be asked: then nothing is concluded.</param>
     /// <param name="policy">Null for the default one.</param>
@@ -61,7 +69,8 @@ public static class NodeHealth
         NodeFailurePolicy? policy = null
     )
     {
-        if (lease is null || (!lease.Expired && (node.IsReady() || lease.Epoch != node.Status.SessionEpoch)))
+        var staysReady = node.IsReady() && !HostReports.IsShuttingDown(node);
+        if (lease is null || (!lease.Expired && (staysReady || lease.Epoch != node.Status.SessionEpoch)))
             return Plan.Nothing;
         var present = node.Status.Conditions.Find(NodeConditions.Ready);
         var condition = ReadyCondition(state, node, lease, now);
@@ -118,8 +127,10 @@ public static class NodeHealth
 
     static Condition ReadyCondition(ClusterState state, Node node, LeaseObservation lease, DateTimeOffset now)
     {
+        var stopsPods = !lease.Expired && HostReports.IsShuttingDown(node);
         var (reason, message) =
-            !lease.Expired ? ("AgentReady", "the node's agent renews its lease")
+            stopsPods ? (HostConditions.ShuttingDown, "the machine is shutting down")
+            : !lease.Expired ? ("AgentReady", "the node's agent renews its lease")
             : lease.IsAwaited && node.Serves()
                 ? (
                     NodeConditions.AgentSilent,
@@ -131,7 +142,10 @@ public static class NodeHealth
         return new()
         {
             Type = NodeConditions.Ready,
-            Status = lease.Expired ? ConditionStatus.Unknown : ConditionStatus.True,
+            Status =
+                lease.Expired ? ConditionStatus.Unknown
+                : stopsPods ? ConditionStatus.False
+                : ConditionStatus.True,
             Reason = reason,
             Message = message,
             LastTransitionTime = now,
