@@ -55,10 +55,6 @@ public static class NodeHealth
         !pod.IsBeingDeleted()
         && pod.Status.Conditions.Find(PodConditions.Ready) is { Status: ConditionStatus.False, Reason: Lost };
 
-    /// <summary>Whether the pod is interchangeable, and was ready until its node went silent.</summary>
-    internal static bool IsSilentReplica(Pod pod) =>
-        ReplicaOwner.IsReplica(pod) && pod.Status.Conditions.Find(PodConditions.Ready)?.Reason == Lost;
-
     /// <param name="lease">Null when nobody could be asked: then nothing is concluded.</param>
     /// <param name="policy">Null for the default one.</param>
     public static Plan Judge(

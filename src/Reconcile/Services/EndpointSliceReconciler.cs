@@ -122,9 +122,6 @@ public static class EndpointSliceReconciler
             .Select(pod => (Pod: pod, Ports: PortsOf(service, pod)))
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
             .ToList();
-        // Such a Service, as each of Compose, would list a silent replica as ready beside its substitute.
-        if (service.Spec.PublishNotReadyAddresses && chosen.Exists(each => !Nodes.NodeHealth.IsSilentReplica(each.Pod)))
-            chosen.RemoveAll(each => Nodes.NodeHealth.IsSilentReplica(each.Pod));
         var hasNoneReady = !chosen.Exists(each => each.Pod.IsReady() && !each.Pod.IsBeingDeleted());
         var hasReachable = service.Spec.PublishNotReadyAddresses && chosen.Exists(each => !each.Pod.IsBeingDeleted() && !IsUnreachable(each.Pod));
         var parts = chosen
