@@ -89,6 +89,14 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         var mount = File.Exists(record) ? File.ReadAllText(record) : null;
         if (!wasUsed && mount is null)
             return;
+        // A sized volume's mount point moves with the data directory.
+        if (
+            !claimed.IsLocal
+            && mount?.LastIndexOf($"/{claimed.Name}.sized/", StringComparison.Ordinal) is >= 0 and var at
+            && Path.GetDirectoryName(claimed.Path) is { } present
+            && present.EndsWith(mount[at..], StringComparison.Ordinal)
+        )
+            mount = present;
         var exists = Directory.Exists(claimed.Path);
         VolumeCheck check = new(claimed.Name, claimed.Path, claimed.IsLocal)
         {
