@@ -31,6 +31,33 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_flood_of_gRPC_calls_waits_in_its_own_queue_and_none_is_rejected()
+    {
+        const int Calls = 1000;
+        using var flow = new FlowControl();
+        var (http, stuck, entered) = (
+            new Microsoft.AspNetCore.Http.DefaultHttpContext(),
+            new TaskCompletionSource(),
+            0
+        );
+        var flood = Task.WhenAll(
+            Enumerable.Range(0, Calls).Select(_ => flow.QueueAsync(http, new("flooder", []), ServeAsync))
+        );
+
+        await flow.QueueAsync(http, new("other", []), () => Task.CompletedTask);
+        Assert.Equal(FlowControl.ClientInFlight, entered);
+        stuck.SetResult();
+        await flood;
+        Assert.Equal(Calls, entered);
+
+        Task ServeAsync()
+        {
+            Interlocked.Increment(ref entered);
+            return stuck.Task;
+        }
+    }
+
+    [Fact]
     public async Task An_impersonated_user_has_only_their_own_rights()
     {
         await using var server = await TestApiServer.StartAsync();

@@ -26,10 +26,8 @@ public sealed class FlowControl : IDisposable
     /// <exception cref="ApiException">429.</exception>
     public async Task RunAsync(HttpContext http, Caller caller, Func<Task> serve)
     {
-        // Programs of one user on one machine differ only in their User-Agent.
-        var client =
-            $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller.IsAnonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
-        var limiter = Join(client);
+        var client = $"rest {ClientOf(http, caller)}";
+        var limiter = Join(client, ClientQueued);
         try
         {
             using var own = await AcquireAsync(limiter, http.RequestAborted);
@@ -42,7 +40,27 @@ public sealed class FlowControl : IDisposable
         }
     }
 
+    /// <summary>For unary gRPC calls, which wait until their own deadline: released clients do not retry a 429.</summary>
+    public async Task QueueAsync(HttpContext http, Caller caller, Func<Task> serve)
+    {
+        var client = $"grpc {ClientOf(http, caller)}";
+        var limiter = Join(client, int.MaxValue);
+        try
+        {
+            using var own = await limiter.AcquireAsync(1, http.RequestAborted);
+            await serve();
+        }
+        finally
+        {
+            Leave(client);
+        }
+    }
+
     public void Dispose() => _server.Dispose();
+
+    // Programs of one user on one machine differ only in their User-Agent.
+    static string ClientOf(HttpContext http, Caller caller) =>
+        $"{caller.Name} {http.Connection.RemoteIpAddress} {(caller.IsAnonymous ? "" : http.Request.Headers.UserAgent.ToString())}";
 
     static ConcurrencyLimiter Limiter(int inFlight, int queued) =>
         new(new() { PermitLimit = inFlight, QueueLimit = queued });
@@ -65,13 +83,13 @@ public sealed class FlowControl : IDisposable
         static ApiException TooMany() => ApiException.TooManyRequests("Too many requests, please try again later.", 1);
     }
 
-    ConcurrencyLimiter Join(string client)
+    ConcurrencyLimiter Join(string client, int queued)
     {
         lock (_clients)
         {
             var (limiter, users) = _clients.TryGetValue(client, out var known)
                 ? known
-                : (Limiter(ClientInFlight, ClientQueued), 0);
+                : (Limiter(ClientInFlight, queued), 0);
             _clients[client] = (limiter, users + 1);
             return limiter;
         }

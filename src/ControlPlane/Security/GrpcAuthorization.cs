@@ -7,13 +7,14 @@ using Microsoft.AspNetCore.Http.Features;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Rest;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
 
 /// <summary>Authenticates, authorizes and audits gRPC calls, before their requests are read.</summary>
-sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, ClusterStore store)
+sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, ClusterStore store, FlowControl flow)
 {
     const string StatusHeader = "grpc-status";
 
@@ -47,9 +48,15 @@ sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, 
         {
             if (!http.Request.IsHttps)
                 throw Authorization.Unauthorized("TLS is required");
-            var revoked = rule is { Callers: [] } ? default : (await AdmitAsync(http, rule, audit)).Revoked;
-            await using var revocation = method.Type == MethodType.Unary ? default : revoked.Register(http.Abort);
-            await serve(http);
+            var caller = rule is { Callers: [] } ? Caller.Anonymous : await AdmitAsync(http, rule, audit);
+            var isUnary = method.Type == MethodType.Unary;
+            await using var revocation = isUnary ? default : caller.Revoked.Register(http.Abort);
+            await (isUnary ? flow.QueueAsync(http, caller, ServeUnlessRevokedAsync) : serve(http));
+
+            Task ServeUnlessRevokedAsync() =>
+                caller.Revoked.IsCancellationRequested
+                    ? throw Authorization.Unauthorized("the credential has been revoked")
+                    : serve(http);
         }
         catch (Exception failure)
             when (!http.Response.HasStarted

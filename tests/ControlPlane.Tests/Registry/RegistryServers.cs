@@ -164,6 +164,7 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
             .AddSingleton<IClusterTrust>(_trust)
             .AddSingleton<INodeGateway>(this)
             .AddSingleton<IClusterMetrics>(this)
+            .AddSingleton<ApiServer.Rest.FlowControl>()
             .AddSingleton<GrpcAuthorization>()
             .AddRegistry()
             .Remove(services.Last(service => service.ServiceType == typeof(IHostedService)));

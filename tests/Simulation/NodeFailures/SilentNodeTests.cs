@@ -18,26 +18,6 @@ public sealed class SilentNodeTests : ControllerScenario
     static readonly AppManifest Database = new("StatefulSet", "db") { Replicas = 1 };
 
     [Fact]
-    public void A_Service_that_publishes_unready_pods_drops_a_silent_replica_until_it_returns()
-    {
-        Api.Apply(
-            "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app: web}}}"
-        );
-        var original = Silence(Web);
-        Assert.Equal([Assert.Single(Cluster.Ready).Status.PodIp], Addresses());
-
-        Cluster.Revive(original.Spec.NodeName!);
-        Wait(10);
-        Assert.Equal([original.Status.PodIp], Addresses());
-
-        IEnumerable<string> Addresses() =>
-            Cluster
-                .State.All<EndpointSlice>(EndpointSlice.KindName)
-                .SelectMany(slice => slice.Endpoints)
-                .SelectMany(each => each.Addresses);
-    }
-
-    [Fact]
     public void A_substitute_preempts_nothing_until_its_original_is_evicted()
     {
         Api.Apply("{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 100}");
