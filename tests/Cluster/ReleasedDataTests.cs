@@ -50,6 +50,7 @@ public sealed class ReleasedDataTests
         await cluster.OrchAsync(
             "patch",
             "backuplocation/default",
+            "--type=merge",
             "-p",
             $$$"""{"spec":{"directory":"{{{files}}}/backups"}}"""
         );

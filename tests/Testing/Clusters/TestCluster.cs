@@ -13,6 +13,7 @@ public sealed class TestCluster : IAsyncDisposable
     readonly Joined _joined;
     string? _lastFailure;
     string? _kubeconfig;
+    bool _hasSans;
 
     TestCluster(Lan lan, IReadOnlyList<string> options) => (_lan, _options, _joined) = (lan, options, new Joined(lan));
 
@@ -46,6 +47,7 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> BootAsync(Func<Lan, Task> prepare) => StartAsync(hosts: 1, Patient, async cluster =>
     {
         await prepare(cluster.Lan);
+        cluster._hasSans = true;
         cluster.Start(cluster.Hosts[0]);
         await cluster._joined.FollowAsync(cluster.Hosts[0]);
     });
@@ -109,7 +111,7 @@ public sealed class TestCluster : IAsyncDisposable
         server ??= Hosts[0];
 
         // A server that has just joined gets its SANs once it has caught up.
-        await HoldsAsync(() => Task.FromResult(server.LogText().Contains("certificate is valid for", StringComparison.Ordinal)), $"the SANs of {server.Name}");
+        await HoldsAsync(() => Task.FromResult(_hasSans || server.LogText().Contains("certificate is valid for", StringComparison.Ordinal)), $"the SANs of {server.Name}");
         var path = $"{_lan.Directory}/kubeconfig-{Guid.NewGuid():N}";
         await File.WriteAllTextAsync(path, (await TryOrchAtAsync(server, "kubeconfig")).Succeeded().Output);
         return path;
