@@ -46,6 +46,20 @@ public sealed class DiagnosisTests
         );
     }
 
+    [Theory]
+    [InlineData(100, 0)]
+    [InlineData(200, 1)]
+    public void A_stored_NetworkPolicy_is_a_problem_beyond_the_limit(int count, int problems)
+    {
+        var blocks = string.Join(',', Enumerable.Range(1, count).Select(i => $"{{ipBlock: {{cidr: 192.0.2.{i}/32}}}}"));
+        var ports = string.Join(',', Enumerable.Range(1, count).Select(i => $"{{port: {i}}}"));
+        var policy = Read(
+            $$"""{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: p, namespace: a}, spec: {ingress: [{from: [{{blocks}}], ports: [{{ports}}]}]} }"""
+        );
+
+        Assert.Equal(problems, new Diagnoser(new ClusterView(policy), Objects.Now).Problems().Count);
+    }
+
     static List<Resource> Read(string yaml) =>
         [
             .. yaml.Split("---\n")

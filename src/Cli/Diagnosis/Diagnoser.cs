@@ -2,6 +2,7 @@ using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -78,6 +79,10 @@ sealed class Diagnoser(ClusterView view, DateTimeOffset now)
             HttpRoute route => NetworkFindings.Of(this, route),
             PersistentVolumeClaim claim => ClaimFindings.Of(this, claim),
             Node node => NodeFindings.Of(this, node),
+            NetworkPolicy policy when PolicyLimit.IsExceeded(policy) => new(
+                policy.Key,
+                $"allows nothing, because it {PolicyLimit.Problem}"
+            ),
             EndpointSlice or StorageClass => null,
             _ => StatusFindings.Of(resource),
         };

@@ -8,6 +8,7 @@ using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -29,6 +30,7 @@ sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
         HorizontalPodAutoscaler.KindName,
         Service.KindName,
         EndpointSlice.KindName,
+        NetworkPolicy.KindName,
         Ingress.KindName,
         Gateway.KindName,
         HttpRoute.KindName,

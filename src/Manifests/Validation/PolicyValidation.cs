@@ -5,14 +5,9 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>What must hold in network policies.</summary>
 static class PolicyValidation
 {
-    /// <summary>A node has a filter rule for each address block and port of a rule, in one table for all namespaces.</summary>
-    const int MaxFilterRules = 20_000;
-
     public static void NetworkPolicy(Findings findings, NetworkPolicySpec spec)
     {
-        var rules = spec.Ingress.Select(rule => (Peers: rule.From, rule.Ports)).Concat(spec.Egress.Select(rule => (Peers: rule.To, rule.Ports)))
-            .Sum(rule => Math.Max(1, rule.Peers.Sum(peer => 1L + peer.IpBlock?.Except.Count ?? 0)) * Math.Max(1, rule.Ports.Count));
-        findings.Require(rules <= MaxFilterRules, "spec", $"has more than {MaxFilterRules:N0} pairs of an address block and a port; use wider blocks, or endPort");
+        findings.Require(!PolicyLimit.IsExceededBy(spec), "spec", PolicyLimit.Problem);
         for (var i = 0; i < spec.Ingress.Count; i++)
         {
             Peers(findings, $"spec.ingress[{i}].from", spec.Ingress[i].From);
