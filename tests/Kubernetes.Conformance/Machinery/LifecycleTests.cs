@@ -283,7 +283,8 @@ public sealed class LifecycleTests : ConformanceTest
         await watch.UntilAsync("DELETED", "metadata.uid: $0", first.Created.Uid());
         await first.GoneAsync();
 
-        var replacement = await CreateOneAsync(1, "single");
+        // After a deletion, Kubernetes' controller deletes the Endpoints of that name again if no Service has it.
+        var replacement = await CreateOneAsync((byte)(kind.Name == "Endpoints" ? 4 : 1), "single");
         await replacement.UpdateAsync("metadata.labels.updated: again");
         await DeleteCollectionAsync(kind, Mine);
         await UntilCountAsync(kind, 0, Mine);
