@@ -66,6 +66,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     public Task<T> AskVolumeDataAsync<T>(Func<VolumeData.VolumeDataClient, Task<T>> ask) =>
         FirstAsync(server => ask(new VolumeData.VolumeDataClient(At(server))));
 
+    public Task<T> AskInventoryAsync<T>(Func<VolumeInventory.VolumeInventoryClient, AsyncUnaryCall<T>> ask) =>
+        FirstAsync(server => ask(new VolumeInventory.VolumeInventoryClient(At(server))).ResponseAsync);
+
     /// <summary>A new certificate for who asks, from the server that answered last.</summary>
     /// <returns>Null where there is none to replace.</returns>
     /// <exception cref="RpcException">It is not given.</exception>

@@ -39,8 +39,11 @@ public static class ServerFeatures
     /// <summary>Moves, backs up and restores volumes, and provisions those with an enforced size.</summary>
     public const string VolumeOperations = "volume-operations";
 
+    /// <summary>Records what nodes hold, orders volumes by generation, and lets a claim adopt another volume.</summary>
+    public const string VolumeInventory = "volume-inventory";
+
     public static IReadOnlyList<string> Own { get; } =
-    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes, VolumeOperations];
+    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes, VolumeOperations, VolumeInventory];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];

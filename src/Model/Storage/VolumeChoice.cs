@@ -14,10 +14,21 @@ public static class VolumeChoice
         var fitting = state.All<PersistentVolume>(PersistentVolume.KindName).Where(volume => volume.Spec.ClaimRef?.Uid is null && !volume.IsBeingDeleted() && IsSupported(volume) && Fits(volume, claim))
             .OrderBy(volume => volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage)).ThenBy(volume => volume.Name, StringComparer.Ordinal).ToList();
         if (fitting.FindAll(volume => volume.Spec.ClaimRef?.Key == claim.Key) is [_, ..] reserved) return reserved;
+        if (Survivor(state, claim) is { } survivor) return [survivor];
         return fitting.FindAll(volume => volume.Spec.ClaimRef is null && (volume.Spec.StorageClassName ?? "") == (claim.Spec.StorageClassName ?? "")
             && claim.Spec.Selector?.Matches(volume.Metadata.Labels) != false
             && !state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName).Any(other => other.Spec.VolumeName == volume.Name));
     }
+
+    /// <summary>The newest volume that a claim of this name had when the cluster's state was lost.</summary>
+    static PersistentVolume? Survivor(ClusterState state, PersistentVolumeClaim claim) => state.All<PersistentVolume>(PersistentVolume.KindName)
+        .Where(volume => volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim && volume.Spec.ClaimRef?.Key == claim.Key
+            && Refusal(state, claim, volume.Name) is null && WantsEarlierData(state, claim))
+        .MaxBy(volume => volume.DataGeneration());
+
+    /// <summary>Whether an unbound claim would rather wait for data of its name than get an empty directory.</summary>
+    public static bool WantsEarlierData(ClusterState state, PersistentVolumeClaim claim) => claim.Spec.VolumeName is null && CanBeProvisioned(state, claim)
+        && claim.Metadata.Controller()?.Kind != Pod.KindName && claim.Annotation(VolumeAnnotations.StartEmpty) != "true";
 
     /// <summary>Whether a directory is made for a claim that is offered none.</summary>
     public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
@@ -53,6 +64,7 @@ public static class VolumeChoice
         {
             { Uid: null } other when other.Key != claim.Key => $"volume {name} is reserved for {other.Namespace}/{other.Name}",
             { } other when PhaseOf(state, volume) == VolumePhase.Bound => $"volume {name} is bound to {other.Namespace}/{other.Name}",
+            { } other when other.Key != claim.Key && claim.IsBound() && volume.IsBuiltIn() => $"volume {name} has data of claim {other.Namespace}/{other.Name} now",
             _ when volume.IsBeingDeleted() || IsReclaimed(volume) => $"volume {name} is being deleted",
             { } other when other.Namespace != claim.Namespace => $"volume {name} has data of namespace {other.Namespace}; remove its claimRef to release it",
             _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim's request, or lacks one of its accessModes",

@@ -8,6 +8,8 @@ public static class VolumeHold
     /// <summary>On a PersistentVolume, which the claim's users can't edit: the operation, as <c>kind/name</c>.</summary>
     public const string Annotation = VolumeOperations.Group + "/held-by";
 
+    const int MaxNodesNamed = 5;
+
     public static string NameOf(IVolumeOperation operation) =>
         $"{operation.Key.Kind.ToLowerInvariant()}/{operation.Key.Name}";
 
@@ -29,10 +31,28 @@ public static class VolumeHold
             .Where(each => each.Spec.ClaimName == claim.Name && each.Status.Phase != VolumeOperationPhase.Succeeded)
             .MinBy(each => each.Status.IsFinished()) switch
         {
-            null => null,
+            null => MissingData(state, claim),
             { Status.Phase: VolumeOperationPhase.Failed } failed =>
                 $"was not restored: restore it again, or delete {NameOf(failed)} to start with an empty volume",
             var running => $"is being restored by {NameOf(running)}",
         };
     }
+
+    static string? MissingData(ClusterState state, PersistentVolumeClaim claim)
+    {
+        var reason =
+            claim.Annotation(VolumeAnnotations.DataLost) is { } lost ? $"has lost its data: {lost}"
+            : RestoreEpoch.AwaitedNodes(state).Take(MaxNodesNamed).ToList() is [_, ..] nodes
+                ? $"may have data on {string.Join(", ", nodes)}, not seen since the cluster was restored; "
+                    + "rejoin each, or give it up with `orch node rm`"
+            : null;
+        return reason is null
+            || !VolumeChoice.WantsEarlierData(state, claim)
+            || VolumeChoice.Offered(state, claim).Count > 0
+            ? null
+            : $"{reason}. {HowToStartEmpty(claim)}";
+    }
+
+    public static string HowToStartEmpty(PersistentVolumeClaim claim) =>
+        $"To start without data: orch annotate -n {claim.Namespace} pvc/{claim.Name} {VolumeAnnotations.StartEmpty}=true";
 }
