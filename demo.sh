@@ -54,7 +54,7 @@ tear_down() {
   pid=()
   for i in "${hosts[@]}"; do
     [ -e "/run/netns/$lan-h$i" ] || continue
-    on "$lan-h$i" "$bin/orchd" reset --data-dir "$data/h$i" --run-dir "$run/h$i" --cgroup-root "/$lan/h$i" || echo "demo: host $i was not cleaned up wholly" >&2
+    on "$lan-h$i" "$bin/orchd" reset --yes --data-dir "$data/h$i" --run-dir "$run/h$i" --cgroup-root "/$lan/h$i" || echo "demo: host $i was not cleaned up wholly" >&2
     ip netns delete "$lan-h$i"
   done
   [ ! -e "/run/netns/$lan" ] || ip netns delete "$lan"

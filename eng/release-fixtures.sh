@@ -55,7 +55,7 @@ wait_for() { # WHAT COMMAND...
 clean_up() {
   local each
   for each in "${!pid[@]}"; do stop "$each" KILL; done
-  isolated "$bin/orchd" reset "${places[@]}" >/dev/null || echo "orchd reset failed" >&2
+  isolated "$bin/orchd" reset "${places[@]}" </dev/null >/dev/null || echo "orchd reset failed" >&2
   ip netns delete "$name"
   for each in /sys/fs/cgroup/*/"$name" "/sys/fs/cgroup/$name"; do [ ! -d "$each" ] || rmdir "$each"; done
   rm -rf "$work" "/run/${name:?}"

@@ -29,6 +29,7 @@ static class AccessControlHosting
                     RequestAuthentication.MaxHeaderBytes
             )
             .AddSingleton<IAdmissionPlugin, VolumeOperationPlugin>()
+            .AddSingleton<IAdmissionPlugin, DataLossPlugin>()
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()
             .AddSingleton<ILeaderTask, RoleAggregation>()

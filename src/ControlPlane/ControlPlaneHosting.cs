@@ -59,6 +59,7 @@ public static class ControlPlaneHosting
             .AddSingleton<IClusterTrust, ClusterTrust>()
             .AddSingleton<GrpcAuthorization>()
             .AddRegistry()
+            .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, VolumeTask>()
@@ -94,6 +95,7 @@ public static class ControlPlaneHosting
         [
             endpoints.MapGrpcService<ClusterService>(),
             endpoints.MapGrpcService<PlannerService>(),
+            endpoints.MapGrpcService<VolumeInventoryService>(),
             endpoints.MapGrpcService<AccessService>(),
             endpoints.MapGrpcService<BuildsService>(),
             endpoints.MapGrpcService<VolumeDataService>(),

@@ -76,6 +76,11 @@ public sealed record NodeAgentOptions
     /// <summary>Pods are evicted when less than this is left of something: <see cref="EvictionThresholds"/>.</summary>
     public string EvictionHard { get; init; } = EvictionThresholds.Usual;
 
+    public static readonly TimeSpan UsualVolumeTrash = TimeSpan.FromHours(24);
+
+    /// <summary>How long deleted volumes are kept; zero deletes them at once.</summary>
+    public TimeSpan VolumeTrash { get; init; } = UsualVolumeTrash;
+
     /// <summary>The cgroup below which all containers stand, absolute in every hierarchy.</summary>
     public string CgroupRoot { get; init; } = "/orch";
 

@@ -71,7 +71,9 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         {
             External = storage.Volumes.Records,
         };
-        VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log);
+        VolumeLedger ledger = new(volumes.Directories, options.VolumeTrash, time, log);
+        ledger.Rescan();
+        VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log) { Ledger = ledger };
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
         PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
             runtime,
@@ -106,14 +108,15 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
-        PressureWatch pressure = new(options, pods, places, volumes, garbage, diskWatch, time, log);
+        PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
-            storage.Upkeep.Report, peerProbe, time, log).RunAsync(cancel);
+            storage.Upkeep.Report, () => ledger.Latest, peerProbe, time, log).RunAsync(cancel);
         var running = Task.WhenAll(session, fencing, peerProbe.RunAsync(cancel), volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
+            ledger.RunAsync(cancel),
             storage.Plugins.RunAsync(pods.ContentChanged, cancel),
             storage.Upkeep.RunAsync(pods, actions.IsStanding, cancel),
             network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));

@@ -196,6 +196,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 break;
             case Node node:
                 yield return Cidrs;
+                if (change.Before is Node away && RestoreEpoch.IsBeforeRestore(state, away.Status.SessionEpoch)) // new volumes may have waited for it
+                    foreach (var claim in Each(state, PersistentVolumeClaim.KindName, Controller.Claims)) yield return claim;
                 foreach (var job in JobPods.WaitingFor(state, change)) yield return Of(Controller.Jobs, job);
                 foreach (var service in EndpointHints.Concerned(state, change))
                     yield return Of(Controller.Endpoints, service);

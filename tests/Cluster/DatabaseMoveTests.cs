@@ -99,8 +99,9 @@ public sealed class DatabaseMoveTests
             await cluster.HoldsAsync(
                 () =>
                     Task.FromResult(
-                        cluster.Hosts.Sum(host => Directory.GetDirectories($"{host.DataDirectory}/agent/claims").Length)
-                            == 1
+                        cluster.Hosts.Sum(host =>
+                            Directory.GetDirectories($"{host.DataDirectory}/agent/claims", "*pvc-*").Length
+                        ) == 1
                     ),
                 "the other copies to be deleted"
             );

@@ -19,6 +19,18 @@ sealed partial class SmallCluster
             _requests = _requests,
         };
 
+    /// <summary>Replaces the state, as a cluster restore does. The new leader looks at everything.</summary>
+    public void Restore(ClusterState backup)
+    {
+        State = backup with { Revision = backup.Revision + Model.Storage.RestoreEpoch.Revisions };
+        _scheduledAt = 0;
+        foreach (var work in Reconcile.Work.All(State))
+            _due[work] = Now;
+    }
+
+    /// <summary>One step with the usual node monitor.</summary>
+    public void Step(Action agents, int seconds = 1) => Step(Nodes, agents, seconds);
+
     public Node NodeNamed(string name) => State.Find<Node>(Node.KindName, "", name)!;
 
     /// <summary>They have every feature, so no reconciler needs waking.</summary>

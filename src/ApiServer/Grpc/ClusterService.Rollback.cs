@@ -1,8 +1,8 @@
 using Grpc.Core;
-using Orchestrator.ApiServer.Admission;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -13,7 +13,7 @@ public sealed partial class ClusterService
     {
         if (request.To is null) throw RpcErrors.Invalid("the revision or time to roll back to is required");
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
-        var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: false, anyKind: true));
+        var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: true, anyKind: true));
         RollbackReply reply = new();
         List<string> pinned = [];
         var write = Write(context, request.RequestId, draft =>
@@ -24,18 +24,21 @@ public sealed partial class ClusterService
             Resource Pin(Resource past, Resource? live, Action<string> warn) =>
                 images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
             var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
-                (past, live) => Pin(past, live, pinned.Add));
-            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) } };
+                (past, live) => Pin(past, live, pinned.Add), draft.Now);
+            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) }, DataEffects = { decision.Claims.Effects } };
             if (!draft.Caller.IsAdministrator && Grpc.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
-                    (past, live) => Pin(past, live, static _ => { })).Steps.Count > decision.Steps.Count)
+                    (past, live) => Pin(past, live, static _ => { }), draft.Now).Steps.Count > decision.Steps.Count)
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
-            draft.Steps.AddRange(decision.Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true }));
+            draft.Steps.AddRange(decision.WriteSteps());
         });
         var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
-        Warn(context, outcome, pinned);
+        reply.DataEffects.AddRange(outcome.Decision.Steps.SelectMany(step => step.Warnings).Where(IsLoss).Distinct());
+        Warn(context, outcome, pinned.Concat(reply.DataEffects.Where(IsLoss))); // a released client prints only these
         reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
         return reply;
     });
+
+    static bool IsLoss(string effect) => effect.StartsWith(VolumeAnnotations.DataWarning, StringComparison.Ordinal);
 
     /// <summary>Says why a named object is not rolled back, instead of finding nothing to do.</summary>
     static void RefuseDerived(Scope scope, ClusterState now, ClusterState then)

@@ -1,3 +1,4 @@
+using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Rbac;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model;
@@ -19,7 +20,7 @@ namespace Orchestrator.ApiServer.Grpc;
 /// </summary>
 static class Rollback
 {
-    /// <summary>The type of the Secrets that are Helm's own history. Going back in it would corrupt the release.</summary>
+    /// <summary>The type of the Secrets that are Helm's own history. Going back in that of an installed release would corrupt it.</summary>
     const string HelmRelease = "helm.sh/release.v1";
 
     /// <summary>The label of Endpoints that are derived from a Service.</summary>
@@ -36,7 +37,12 @@ static class Rollback
     /// <param name="Because">For <see cref="Action.Left"/>: why nothing is done.</param>
     public sealed record Step(Action Action, Resource? Before, Resource? After, string Because = "");
 
-    public sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations);
+    public sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims)
+    {
+        public IEnumerable<WriteStep> WriteSteps() =>
+            Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true })
+                .Concat(Claims.Reservations.Count == 0 ? [] : [new WriteStep(Operations.Count, null) { Before = Claims.Reservations }]);
+    }
 
     /// <summary>Whether an object says what users want, and not what the cluster made of that or found out.</summary>
     public static bool IsUserWritten(Resource resource) =>
@@ -49,23 +55,31 @@ static class Rollback
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
     public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
-        Func<Resource, Resource?, Resource>? pin = null)
+        Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default)
     {
         pin ??= static (past, _) => past;
         var steps = new List<Step>();
         var operations = new List<Operation>();
+        var claims = new ClaimRollback(then, now, time, newUid);
 
         // Before and after are seen from today: what is gone since was there before.
-        foreach (var difference in Difference.Between(now, then, resource => IsUserWritten(resource) && wanted(resource)))
+        foreach (var difference in Difference.Between(now, then, resource =>
+                     (wanted(resource) && (IsUserWritten(resource) || IsOfUninstalledRelease(resource, then, now))) || claims.ComesWithItsOwner(resource, wanted)))
         {
             switch (difference)
             {
                 case { After: Secret past } when past.IsPurged():
                     steps.Add(new Step(Action.Left, difference.Before, past, "its values of that time were purged"));
                     break;
+                case { Before: PersistentVolumeClaim leaving, After: { } past } when leaving.IsBeingDeleted():
+                    steps.Add(new Step(Action.Left, leaving, past, "its deletion can't be stopped; roll back again when it is gone, to get its data back"));
+                    break;
+                case { Before: PersistentVolumeClaim live, After: PersistentVolumeClaim past }:
+                    var resolved = claims.Resolve(past, live).WithVolumeOf(live);
+                    if (claims.Switched.Contains(live.Key) || !SaysTheSame(live, resolved)) Change(live, resolved);
+                    break;
                 case { Before: null, After: { } lost }:
-                    var created = Anew(pin(lost, null), newUid());
-                    if (created is PersistentVolumeClaim claim && claim.IsBound()) created = Asking(now, claim);
+                    var created = Anew(lost is PersistentVolumeClaim claim ? claims.Resolve(claim, null) : pin(lost, null), newUid());
                     steps.Add(new Step(Action.Created, null, created));
                     operations.Add(new Create(created));
                     break;
@@ -81,8 +95,10 @@ static class Rollback
             }
         }
 
+        KeepClaims(then, now, operations);
+
         // A namespace comes before what is in it.
-        return new Decision(steps, [.. operations.OrderBy(operation => operation is Create { Resource: Namespace } ? 0 : 1)]);
+        return new Decision(steps, [.. operations.OrderBy(operation => operation is Create { Resource: Namespace } ? 0 : 1)], claims);
 
         void Change(Resource live, Resource old)
         {
@@ -121,9 +137,31 @@ static class Rollback
         };
     }
 
-    /// <summary>A claim that comes back asks for the volume that it had, if that was retained; else it begins empty.</summary>
-    static PersistentVolumeClaim Asking(ClusterState now, PersistentVolumeClaim claim) =>
-        now.Find<PersistentVolume>(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? "") is { Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain } ? claim.Unbound() : claim.On(null, null);
+    /// <summary>Claims of that time must not be collected with an owner that the rollback deletes or makes anew.</summary>
+    static void KeepClaims(ClusterState then, ClusterState now, List<Operation> operations)
+    {
+        var deleted = operations.OfType<Delete>().Select(each => each.Uid ?? "").ToHashSet();
+        var owned = deleted.SelectMany(uid => now.OwnedBy<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, uid)).DistinctBy(claim => claim.Key);
+        foreach (var claim in owned.Where(claim => then.Find(claim.Key) is not null && claim.Metadata.Controller()?.Kind != Pod.KindName))
+        {
+            var update = operations.OfType<Update>().FirstOrDefault(each => each.Resource.Key == claim.Key);
+            if (update is not null) operations.Remove(update);
+            var written = update?.Resource ?? claim;
+            operations.Add(new Update(written with { Metadata = written.Metadata with { OwnerReferences = [.. claim.Metadata.OwnerReferences.Where(owner => !deleted.Contains(owner.Uid))] } }));
+        }
+    }
+
+    /// <summary>Whether it is a record of a Helm release that was uninstalled since, and perhaps installed again. Helm needs those of that time to manage what comes back.</summary>
+    static bool IsOfUninstalledRelease(Resource resource, ClusterState then, ClusterState now)
+    {
+        if (resource is not Secret { Type: HelmRelease } || !resource.Metadata.Labels.TryGetValue("name", out var release)) return false;
+        var (past, present) = (RecordsIn(then), RecordsIn(now));
+        return past.Count > 0 && (!present.IntersectBy(past.Select(each => each.Metadata.Uid), each => each.Metadata.Uid).Any()
+            || present.Exists(each => each.Metadata.Labels.GetValueOrDefault("status") == "uninstalled"));
+
+        List<Secret> RecordsIn(ClusterState state) =>
+            [.. state.In<Secret>(Secret.KindName, resource.Namespace).Where(each => each.Type == HelmRelease && each.Metadata.Labels.GetValueOrDefault("name") == release)];
+    }
 
     public static bool SaysTheSame(Resource live, Resource old) =>
         live is Pod { Spec: var present } && old is Pod { Spec: var past }

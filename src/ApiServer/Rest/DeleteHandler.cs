@@ -67,6 +67,7 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
             .From(state)
             .Take(request.Number("limit") is > 0 and < int.MaxValue and var limit ? (int)limit : int.MaxValue)
             .ToList();
+        List<string> warnings = [];
         foreach (var batch in found.Chunk(BatchSize))
         {
             var write = request.Write(
@@ -80,9 +81,11 @@ sealed class DeleteHandler(RequestPipeline pipeline, ClusterStore store, TimePro
                     ),
                 options.DryRun
             );
-            await pipeline.WriteAsync(write, request.Token);
+            var outcome = await pipeline.WriteAsync(write, request.Token);
+            warnings.AddRange(outcome.Decision.Steps.SelectMany(step => step.Warnings));
         }
 
+        request.Http.Response.Warn(warnings.Distinct());
         await view.WriteListAsync(
             new JsonObject { ["resourceVersion"] = ResourceVersion.EndOf(state.Revision).ToString() },
             found

@@ -17,7 +17,8 @@ static class ApplyCommand
         var recursive = new Option<bool>("--recursive", "-R") { Description = "read directories recursively" };
         var dryRun = DryRun.Option("show what would be done, without doing it");
         var plan = new Option<string>("--plan") { Description = "apply a plan from `orch plan -f`, unless the cluster has changed since" };
-        var command = new Command("apply", "Create or update objects from manifests.") { files, recursive, dryRun, plan };
+        var yes = DataPrompt.Option();
+        var command = new Command("apply", "Create or update objects from manifests.") { files, recursive, dryRun, plan, yes };
         command.SetAction(async (parsed, token) =>
         {
             if (parsed.GetValue(plan) is { } id) return await ApplyPlanAsync(shared, parsed, id, token);
@@ -30,7 +31,15 @@ static class ApplyCommand
             using var cluster = shared.Connect(parsed);
             try
             {
+                Output.Warnings losses = new();
+                if (!request.DryRun && Confirmation.IsNeeded(parsed.GetValue(yes)) && set.Objects.Any(each => DataPrompt.CanDestroyData(each.Resource.Kind)))
+                {
+                    var trial = await cluster.AskAsync(client => client.ApplyAsync(new(request) { DryRun = true, RequestId = "" }, cancellationToken: token).ResponseAsync);
+                    DataPrompt.Confirm(LossesOf(trial), yes: false, losses);
+                }
+
                 var reply = await cluster.AskAsync(client => client.ApplyAsync(request, cancellationToken: token).ResponseAsync);
+                LossesOf(reply).ForEach(losses.Print);
                 await WarnAsync(reply, set);
                 Report(reply, request.DryRun, @namespace);
                 return 0;
@@ -44,10 +53,12 @@ static class ApplyCommand
         return command;
     }
 
+    static List<string> LossesOf(ApplyReply reply) => DataPrompt.Losses(reply.Objects.SelectMany(each => each.Warnings));
+
     /// <summary>What only the cluster can say of the objects: the files were warned of before they were sent.</summary>
     static async Task WarnAsync(ApplyReply reply, ManifestSet sent)
     {
-        var said = sent.Warnings.Select(warning => $"{warning.Path}: {warning.Message}").ToHashSet(StringComparer.Ordinal);
+        var said = sent.Warnings.Select(warning => $"{warning.Path}: {warning.Message}").Concat(LossesOf(reply)).ToHashSet(StringComparer.Ordinal);
         foreach (var (applied, written) in reply.Objects.Zip(sent.Objects))
         {
             foreach (var warning in applied.Warnings.Where(each => !said.Contains(each)))
@@ -60,7 +71,9 @@ static class ApplyCommand
         var request = new ApplyPlanRequest { Id = id, RequestId = Guid.NewGuid().ToString("N") };
         request.Objects.AddRange(PlanFiles.Read(id).Select(line => ByteString.CopyFromUtf8(line)));
         using var cluster = shared.Connect(parsed);
-        Report(await cluster.AskPlannerAsync(client => client.ApplyPlanAsync(request, cancellationToken: token).ResponseAsync), dryRun: false, shared.Namespace(parsed));
+        var reply = await cluster.AskPlannerAsync(client => client.ApplyPlanAsync(request, cancellationToken: token).ResponseAsync);
+        LossesOf(reply).ForEach(new Output.Warnings().Print);
+        Report(reply, dryRun: false, shared.Namespace(parsed));
         return 0;
     }
 

@@ -23,6 +23,7 @@ static class BulkDeletion
         ClusterConnection cluster,
         IEnumerable<ResourceKey> keys,
         List<ResourceMessage> leaving,
+        Warnings warnings,
         CancellationToken token
     )
     {
@@ -37,7 +38,7 @@ static class BulkDeletion
             try
             {
                 var reply = await cluster.AskAsync(client =>
-                    client.TransactAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
+                    client.TransactAsync(request, cancellationToken: token).WithWarningsAsync(warnings.Print)
                 );
                 leaving.AddRange(reply.Resources.Where(each => !each.Json.IsEmpty));
             }

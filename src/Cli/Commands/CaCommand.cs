@@ -75,7 +75,7 @@ static class CaCommand
             {
                 named = true;
                 foreach (var member in status.Members.Where(member => !Done(status, member)))
-                    Console.WriteLine($"waiting for {member.Role} {member.Name} to come online; if it is permanently gone, run {(member.Role == "server" ? "`orch cluster remove" : "`orch node rm")} {member.Name}`");
+                    Console.WriteLine($"waiting for {member.Role} {member.Name} to come online; if it is permanently gone, run {(member.Role == "server" ? "`orch cluster remove" : "`orch node rm")} {member.Name}`, which gives up its volumes");
             }
 
             await Task.Delay(Pause, token);

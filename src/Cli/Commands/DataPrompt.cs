@@ -21,13 +21,49 @@ static class DataPrompt
         warnings ??= new();
         foreach (var effect in effects)
             warnings.Print(effect);
-        if (effects.Count > 0 && Confirmation.IsNeeded(yes) && !Confirmation.Ask())
+        if (effects.Count > 0)
+            Ask(yes);
+    }
+
+    /// <exception cref="CliException">The user declined.</exception>
+    public static void Ask(bool yes)
+    {
+        if (Confirmation.IsNeeded(yes) && !Confirmation.Ask())
             throw new CliException("cancelled");
     }
 
     /// <summary>Those of a dry run's warnings that are about data.</summary>
     public static List<string> Losses(IEnumerable<string> warnings) =>
         [.. warnings.Where(each => each.StartsWith(VolumeAnnotations.DataWarning, StringComparison.Ordinal))];
+
+    /// <summary>On a terminal, tries a patch of a kind that can destroy data as a dry run, and asks if it would.</summary>
+    public static async Task ConfirmPatchAsync(
+        ClusterConnection cluster,
+        PatchRequest patch,
+        bool yes,
+        Warnings warnings,
+        CancellationToken token
+    )
+    {
+        if (patch.DryRun || !CanDestroyData(patch.Kind) || !Confirmation.IsNeeded(yes))
+            return;
+        PatchRequest trial = new(patch) { DryRun = true, RequestId = "" };
+        try
+        {
+            var reply = await cluster.AskAsync(client =>
+                client.PatchAsync(trial, cancellationToken: token).ResponseAsync
+            );
+            Confirm(Losses(reply.Warnings), yes, warnings);
+        }
+        catch (RpcException denied) when (denied.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        {
+            // A user may have the right to scale and not to patch. The write itself warns, or fails the same way.
+        }
+    }
+
+    /// <summary>Whether an update of this kind can: a scale-down, or a reclaim policy.</summary>
+    public static bool CanDestroyData(string kind) =>
+        kind is Model.Workloads.StatefulSet.KindName or PersistentVolume.KindName;
 
     /// <returns>Null if the server is of an earlier release, and can't tell.</returns>
     public static async Task<IReadOnlyCollection<string>?> OfDeleteAsync(
@@ -40,11 +76,21 @@ static class DataPrompt
         PlanDeleteRequest request = new()
         {
             Orphan = orphan,
-            Objects = { keys.Select(key => new ObjectName { Kind = key.Kind, Namespace = key.Namespace, Name = key.Name }) },
+            Objects =
+            {
+                keys.Select(key => new ObjectName
+                {
+                    Kind = key.Kind,
+                    Namespace = key.Namespace,
+                    Name = key.Name,
+                }),
+            },
         };
         try
         {
-            return (await cluster.AskInventoryAsync(client => client.PlanDeleteAsync(request, cancellationToken: token))).Effects;
+            return (
+                await cluster.AskInventoryAsync(client => client.PlanDeleteAsync(request, cancellationToken: token))
+            ).Effects;
         }
         catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
         {

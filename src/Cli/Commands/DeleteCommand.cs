@@ -24,8 +24,9 @@ static class DeleteCommand
         var force = new Option<bool>("--force") { Description = "remove a pod immediately, without waiting for its node to stop it" };
         var wait = new Option<bool>("--wait") { Description = "wait until the objects are gone", DefaultValueFactory = _ => true };
         var missing = new Option<bool>("--ignore-not-found") { Description = "treat a missing object as success" };
+        var (dryRun, yes) = (DryRun.Option("only show what would be deleted, and with which data"), DataPrompt.Option());
         ObjectNames.Complete(targets, shared);
-        var command = new Command("delete", "Delete objects.") { targets, files, recursive, all, selector, fields, cascade, grace, force, wait, missing };
+        var command = new Command("delete", "Delete objects.") { targets, files, recursive, all, selector, fields, cascade, grace, force, wait, missing, dryRun, yes };
         command.SetAction(async (parsed, token) =>
         {
             var @namespace = shared.Namespace(parsed);
@@ -35,7 +36,13 @@ static class DeleteCommand
             List<ResourceMessage> leaving = [];
             var hasOptions = parsed.GetValue(cascade) is not null || parsed.GetValue(force) || parsed.GetValue(grace) >= 0;
             var keys = doomed.Select(each => new Model.Meta.ResourceKey(each.Kind.StorageName, each.Namespace, each.Name));
-            var deleted = hasOptions ? 0 : await BulkDeletion.DeleteAsync(cluster, keys, leaving, token);
+            var (isDry, warnings) = (parsed.GetValue(dryRun), new Warnings());
+            // A response has room for only a few warnings, which a namespace or many claims exceed.
+            var isPreviewed = isDry || Confirmation.IsNeeded(parsed.GetValue(yes)) || keys.Any(key => key.Kind is Model.Meta.Namespace.KindName or Model.Storage.PersistentVolumeClaim.KindName or Model.Workloads.StatefulSet.KindName);
+            var losses = isPreviewed ? await DataPrompt.OfDeleteAsync(cluster, keys, parsed.GetValue(cascade) == "orphan", token) : [];
+            if (losses is null && isDry) warnings.Print("the server is of an earlier release, and can't tell which data would be deleted");
+            DataPrompt.Confirm(losses ?? [], isDry || parsed.GetValue(yes), warnings);
+            var deleted = hasOptions || isDry ? 0 : await BulkDeletion.DeleteAsync(cluster, keys, leaving, warnings, token);
             var exit = await Failures.EachAsync(doomed.Skip(deleted), async each =>
             {
                 var (kind, space, name) = each;
@@ -43,11 +50,12 @@ static class DeleteCommand
                 if (parsed.GetValue(cascade) is { } policy) request.PropagationPolicy = char.ToUpperInvariant(policy[0]) + policy[1..];
                 if (parsed.GetValue(force)) request.GracePeriodSeconds = 0;
                 else if (parsed.GetValue(grace) is { } seconds and >= 0) request.GracePeriodSeconds = Math.Max(1, seconds); // none at all is to forget the pod, which takes --force
-                if (kind.StorageName == Model.Nodes.Node.KindName) await NodeVolumes.WarnAsync(cluster, name, token);
+                if (kind.StorageName == Model.Nodes.Node.KindName && await NodeVolumes.WarnAsync(cluster, name, token)) DataPrompt.Ask(isDry || parsed.GetValue(yes));
                 try
                 {
-                    var reply = await cluster.AskAsync(client => DeleteAsync(client, request, token));
-                    Console.WriteLine($"{KnownKinds.NameOf(kind.StorageName, name)} deleted");
+                    if (isDry) await cluster.ReadAsync(kind.KeyOf(space, name), token);
+                    var reply = isDry ? new() : await cluster.AskAsync(client => DeleteAsync(client, request, warnings, token));
+                    Console.WriteLine($"{KnownKinds.NameOf(kind.StorageName, name)} deleted{(isDry ? " (dry run)" : "")}");
                     if (reply.Resource is { } left) leaving.Add(left);
                 }
                 catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound && (parsed.GetValue(missing) || (parsed.GetValue(files) is [_, ..] && Manifests.Checking.KindNames.WasLeftOut(kind.Kind))))
@@ -83,7 +91,7 @@ static class DeleteCommand
     }
 
     /// <summary>A server of an earlier release would ignore the policy and delete what should stay. It is known by having no Patch call.</summary>
-    static async Task<DeleteReply> DeleteAsync(Cluster.ClusterClient client, DeleteRequest request, CancellationToken token)
+    static async Task<DeleteReply> DeleteAsync(Cluster.ClusterClient client, DeleteRequest request, Warnings warnings, CancellationToken token)
     {
         try
         {
@@ -95,7 +103,7 @@ static class DeleteCommand
             throw new CliException("the server is of an earlier release and deletes only with --cascade=background; nothing was deleted");
         }
 
-        return await client.DeleteAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print);
+        return await client.DeleteAsync(request, cancellationToken: token).WithWarningsAsync(warnings.Print);
     }
 
     /// <summary>Waits until an object that stops in its own time is gone, whatever has come in its place.</summary>

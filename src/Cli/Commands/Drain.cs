@@ -30,6 +30,9 @@ sealed class Drain(ClusterConnection cluster)
     /// <summary>0 waits for ever.</summary>
     public TimeSpan Patience { get; init; }
 
+    /// <summary>Whether a terminal is asked before temporary volumes are deleted.</summary>
+    public bool Asks { get; init; }
+
     public bool DryRun { get; init; }
 
     /// <summary>Whether a node took pods before.</summary>
@@ -38,7 +41,15 @@ sealed class Drain(ClusterConnection cluster)
     /// <exception cref="CliException">Some pods can't go as things are, or they have not gone in time.</exception>
     public async Task RunAsync(IReadOnlyList<string> nodes, CancellationToken token)
     {
-        foreach (var node in nodes) Refuse(node, await PodsAsync(node, token)); // before anything is changed
+        List<string> losses = [];
+        foreach (var node in nodes)
+        {
+            var pods = await PodsAsync(node, token);
+            Refuse(node, pods); // before anything is changed
+            losses.AddRange(pods.Where(pod => !IsDaemon(pod)).Select(ScratchData.LossOf).OfType<string>());
+        }
+
+        DataPrompt.Confirm(losses, yes: !Asks || DryRun);
         List<DrainedVolumes> volumes = [];
         foreach (var node in MoveVolumes ? nodes : [])
             volumes.Add(await DrainedVolumes.PlanAsync(cluster, node, Selector, Force, token));

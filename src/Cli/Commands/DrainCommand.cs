@@ -16,7 +16,8 @@ static class DrainCommand
         var timeout = new Option<string>("--timeout") { Description = "timeout; 0 waits indefinitely" };
         var dryRun = DryRun.Option("show what would be done; `orch plan drain` shows where the pods would go");
         var volumes = DrainedVolumes.Option();
-        var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, volumes, force, selector, timeout, dryRun };
+        var yes = DataPrompt.Option();
+        var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, volumes, force, selector, timeout, dryRun, yes };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
@@ -28,6 +29,7 @@ static class DrainCommand
                 Force = parsed.GetValue(force),
                 Selector = parsed.GetValue(selector) ?? "",
                 Patience = parsed.GetValue(timeout) is { } text ? Spans.Read(text) : TimeSpan.Zero,
+                Asks = !parsed.GetValue(yes),
                 DryRun = parsed.GetValue(dryRun),
             };
             await drain.RunAsync(parsed.GetValue(nodes)!, token); // one or more

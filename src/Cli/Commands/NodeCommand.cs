@@ -15,21 +15,23 @@ static class NodeCommand
     {
         var nodes = new Argument<string[]>("node") { Description = "node names", Arity = ArgumentArity.OneOrMore };
         var force = new Option<bool>("--force", "-f") { Description = "also remove running nodes: their pods are replaced, and their agents are disconnected immediately" };
-        var command = new Command("rm", "Remove nodes and revoke their certificates.") { nodes, force };
+        var yes = DataPrompt.Option();
+        var command = new Command("rm", "Remove nodes and revoke their certificates.") { nodes, force, yes };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
-            foreach (var name in parsed.GetValue(nodes)!) await RemoveAsync(cluster, name, parsed.GetValue(force), token); // one or more
+            foreach (var name in parsed.GetValue(nodes)!) await RemoveAsync(cluster, name, parsed.GetValue(force), parsed.GetValue(yes), token); // one or more
             return 0;
         });
         return command;
     }
 
-    static async Task RemoveAsync(ClusterConnection cluster, string name, bool force, CancellationToken token)
+    static async Task RemoveAsync(ClusterConnection cluster, string name, bool force, bool yes, CancellationToken token)
     {
         var node = await FindAsync(cluster, name, token);
-        await NodeVolumes.WarnAsync(cluster, name, token);
+        var hasVolumes = await NodeVolumes.WarnAsync(cluster, name, token);
         if (!force && node?.IsReady() == true) throw new CliException($"node {name} is running: run `orch drain {name}` and stop orchd there, or use --force");
+        if (hasVolumes) DataPrompt.Ask(yes);
         var delete = new DeleteRequest { Kind = Node.KindName, Name = name, Uid = node?.Metadata.Uid ?? "", RequestId = Guid.NewGuid().ToString("N") };
         await cluster.AskAsync(client => client.DeleteAsync(delete, cancellationToken: token).ResponseAsync);
         Console.WriteLine($"node/{name} removed");

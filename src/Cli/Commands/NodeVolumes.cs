@@ -30,8 +30,8 @@ static class NodeVolumes
         }
     }
 
-    /// <summary>Writes to standard error, and nothing for a node without volumes.</summary>
-    public static async Task WarnAsync(ClusterConnection cluster, string node, CancellationToken token)
+    /// <summary>Writes to standard error. False for a node without volumes.</summary>
+    public static async Task<bool> WarnAsync(ClusterConnection cluster, string node, CancellationToken token)
     {
         var all = await new Query("", "").FindAsync(
             cluster,
@@ -40,7 +40,7 @@ static class NodeVolumes
         );
         var volumes = all.Cast<PersistentVolume>().Where(volume => volume.NodeName() == node).ToList();
         if (volumes.Count == 0)
-            return;
+            return false;
         await Console.Error.WriteLineAsync($"warning: these volumes exist only on node {node} and are lost with it:");
         foreach (var volume in volumes)
         {
@@ -56,5 +56,6 @@ static class NodeVolumes
         await Console.Error.WriteLineAsync(
             $"Their files are not deleted. Their pods wait until a node named {node} joins with them, or their claims are deleted."
         );
+        return true;
     }
 }

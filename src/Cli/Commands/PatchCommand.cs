@@ -34,8 +34,18 @@ static class PatchCommand
         {
             Description = "print the result: yaml, json, name, jsonpath=... or custom-columns=...",
         };
+        var yes = DataPrompt.Option();
         ObjectNames.Complete(targets, shared);
-        var command = new Command("patch", "Change fields of objects.") { targets, inline, file, type, dryRun, output };
+        var command = new Command("patch", "Change fields of objects.")
+        {
+            targets,
+            inline,
+            file,
+            type,
+            dryRun,
+            output,
+            yes,
+        };
         command.SetAction(
             async (parsed, token) =>
             {
@@ -67,6 +77,7 @@ static class PatchCommand
                         DryRun = parsed.GetValue(dryRun),
                         RequestId = Guid.NewGuid().ToString("N"),
                     };
+                    await DataPrompt.ConfirmPatchAsync(cluster, request, parsed.GetValue(yes), warnings, token);
                     var reply = await SendAsync(cluster, request, token);
                     foreach (var warning in reply.Warnings)
                         warnings.Print(warning);

@@ -86,6 +86,7 @@ static class PlanCommand
     {
         foreach (var change in reply.Changes)
             Console.WriteLine(change.Path.Length == 0 ? $"+ {change.Object} {change.After}" : $"~ {change.Object} {change.Path}: {Said(change.Before)} -> {Said(change.After)}");
+        foreach (var effect in reply.DataEffects) Console.Error.WriteLine($"warning: {effect}");
     }
 
     static void Show(PlanReply reply)

@@ -13,8 +13,9 @@ static class RollbackCommand
         var targets = new Argument<string[]>("kind/name") { Description = "deployment/web (default: everything in the namespace of -n)", Arity = ArgumentArity.ZeroOrMore };
         var to = Moments.Option("--to", "the point in time to roll back to", required: true);
         var dry = DryRun.Option("only show what would be done");
+        var yes = DataPrompt.Option();
         ObjectNames.Complete(targets, shared);
-        var command = new Command("rollback", "Roll objects back to a point in time, atomically.") { targets, to, dry };
+        var command = new Command("rollback", "Roll objects back to a point in time, atomically.") { targets, to, dry, yes };
         command.SetAction(async (parsed, token) =>
         {
             var words = parsed.GetValue(targets) ?? [];
@@ -33,8 +34,18 @@ static class RollbackCommand
                 RequestId = Guid.NewGuid().ToString("N"),
             };
             using var cluster = shared.Connect(parsed);
-            var reply = await cluster.AskAsync(client => client.RollbackAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print));
+            Warnings warnings = new();
+            if (!request.DryRun && Confirmation.IsNeeded(parsed.GetValue(yes)))
+            {
+                var trial = await cluster.AskAsync(client => client.RollbackAsync(new(request) { DryRun = true, RequestId = "" }, cancellationToken: token).ResponseAsync);
+                DataPrompt.Confirm(DataPrompt.Losses(trial.DataEffects), yes: false, warnings);
+            }
+
+            var reply = await cluster.AskAsync(client => client.RollbackAsync(request, cancellationToken: token).WithWarningsAsync(warnings.Print));
             foreach (var step in reply.Objects) Show(step, request.DryRun);
+            var losses = DataPrompt.Losses(reply.DataEffects);
+            losses.ForEach(warnings.Print);
+            foreach (var effect in reply.DataEffects.Except(losses)) await Console.Error.WriteLineAsync(effect);
             if (reply.Objects.Count == 0) Console.WriteLine($"nothing differs from revision {reply.ToRevision}");
             else if (!request.DryRun) Console.WriteLine($"rolled back to revision {reply.ToRevision}, as revision {reply.Revision}");
             return 0;

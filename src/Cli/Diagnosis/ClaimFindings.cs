@@ -1,6 +1,7 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.Cli.Diagnosis;
 
@@ -22,9 +23,18 @@ static class ClaimFindings
         if (claim.Status.Phase == ClaimPhase.Lost)
             return new(claim.Key, $"its volume {claim.Spec.VolumeName} is lost") { Advice = Restore };
         if (claim.NodeName() is { } name)
-            return OnNode(diagnoser, claim, name);
+            return OnNode(diagnoser, claim, name) ?? Diverged(view, claim);
         if (claim.IsBound())
             return null;
+        if (
+            claim.Annotation(VolumeAnnotations.DataLost) is { } lost
+            && claim.Annotation(VolumeAnnotations.StartEmpty) != "true"
+        )
+            return new(claim.Key, $"was rolled back without its data: {lost}")
+            {
+                Advice =
+                    $"`orch volume restore` a backup, or `orch volume adopt` a copy. {VolumeHold.HowToStartEmpty(claim)}",
+            };
         if (Obstacle(view, claim) is { } obstacle)
             return new(claim.Key, $"not bound: {obstacle}");
         return new(claim.Key, "not bound yet: it gets a volume when a pod that uses it is scheduled")
@@ -34,6 +44,24 @@ static class ClaimFindings
     }
 
     const string Restore = "bring the node back, or restore a backup with `orch volume restore`";
+
+    static Finding? Diverged(ClusterView view, PersistentVolumeClaim claim) =>
+        view.In<PersistentVolume>(PersistentVolume.KindName, "")
+            .FirstOrDefault(volume =>
+                volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.Diverged
+                && volume.Spec.ClaimRef?.Key == claim.Key
+            )
+            is { } other
+            ? new(
+                claim.Key,
+                $"volume {other.Name} on node {other.NodeName()} may have writes that its present volume lacks"
+            )
+            {
+                Advice =
+                    $"to switch to it: orch volume adopt {other.Name} -n {claim.Namespace} --overwrite; "
+                    + $"to go on as it is: orch annotate pv/{other.Name} {VolumeAnnotations.Recovery}-",
+            }
+            : null;
 
     static Finding? OnNode(Diagnoser diagnoser, PersistentVolumeClaim claim, string name)
     {

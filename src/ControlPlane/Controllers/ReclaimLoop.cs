@@ -8,6 +8,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes;
+using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
 using Orchestrator.Store;
 
@@ -84,6 +85,7 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
         Namespace = volume.Spec.ClaimRef?.Namespace ?? "",
         Claim = volume.Spec.ClaimRef?.Name ?? "",
         OnlyUnused = VolumeSwitch.IsIncoming(volume),
+        Identity = VolumeIdentity.Of(volume).ToJson(),
     };
 
     [LoggerMessage(EventIds.VolumeStays, LogLevel.Warning, "Failed to delete volume {Volume} from node {Node}; will retry: {Why}")]

@@ -52,6 +52,7 @@ sealed partial class AgentSession(
             throw RpcErrors.Invalid("the first message of a session must be a hello");
         if (!sessions.CanRenew) throw NoLeases();
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
+        _inventory = InventoryIn(incoming.Current.Hello.Volumes);
         var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer);
@@ -123,8 +124,8 @@ sealed partial class AgentSession(
         if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
         var updates = starts && NodeDrain.Undo(state.With(node), said.Name) is [_, ..] undone ? undone : known is null || ReferenceEquals(node, known) ? [] : [new Update(node)];
         var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{said.Name}") { Operations = known is null ? [new Expect(node.Key, 0), new OpenSession(node)] : [.. updates, new OpenSession(unlabelled)] };
-        var result = await store.WriteAsync(command, token);
-        if (result is Conflict) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
+        var result = await store.WriteAsync(command with { Operations = [.. command.Operations, .. InventoryWrites(state, said.Name)] }, token);
+        if (result is Conflict or AlreadyExists or NotFound) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
         if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is lagging; connect to another one"); // an old list would end some and revive others
         await sessions.OpenAsync(said.Name, applied.Revision, token);
@@ -174,6 +175,7 @@ sealed partial class AgentSession(
         {
             if (message.Beat is { } beat) await TakeAsync(session, beat, at, token);
             if (message.Beat?.Storage is { } storage) await TakeAsync(session, storage, token);
+            if (message.Beat is not null) await TakeInventoryAsync(session, message.Beat.Volumes, token);
             if (message.Report is not { } report) continue;
             await Task.WhenAll(report.Pods.Chunk(PodsTogether).Select(together => TakeAsync(session, together, token)));
             await _outgoing.Writer.WriteAsync(new ServerMessage { Reported = new Reported { Sequence = report.Sequence } }, token);

@@ -9,6 +9,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
+using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Scheduling;
@@ -61,6 +62,11 @@ sealed class PlannerService(RequestPipeline pipeline, ClusterStore store, TimePr
         foreach (var resource in edited) reply.Changes.AddRange(Difference.OfFields(state.Find(resource.Key), resource));
         var visible = new Visibility(state, pipeline.Registry, context.User());
         reply.Pods.AddRange(PodOutcomes.Of(state, foresight).Where(pod => visible.Lists(Pod.KindName, pod.Namespace)));
+        reply.DataEffects.AddRange(change.SelectMany(operation => DataLoss.Of(state, operation)));
+        if (request.SuppositionCase == PlanRequest.SuppositionOneofCase.Drain)
+            reply.DataEffects.AddRange(change.Select(Resource).OfType<Pod>().Select(ScratchData.LossOf).OfType<string>());
+        if (request.SuppositionCase == PlanRequest.SuppositionOneofCase.Lose && visible.Lists(Model.Storage.PersistentVolume.KindName, ""))
+            reply.DataEffects.AddRange(DataLoss.OfNodes(state, Selector(request.Lose)));
         return reply;
     });
 

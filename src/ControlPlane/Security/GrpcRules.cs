@@ -23,6 +23,7 @@ static class GrpcRules
             ("Cluster", "Apply" or "Delete" or "Patch" or "Transact" or "Rollback" or "Scale") => new(Users),
             ("Cluster", "Logs" or "Exec" or "Forward") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
+            ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
             ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune") => new(Users),

@@ -29,7 +29,7 @@ sealed class IdentityConflicts(TimeProvider clock)
         Add(
             name,
             $"the machine at {address} has the data directory of server {name}, and is rejected; "
-                + "if it is a clone, run `orchd reset` there and join it under another name"
+                + "if it is a clone, run `orchd reset` there and join it under another name; that deletes its data and volumes"
         );
 
     void Add(string key, string message) => _seen[key] = (message, clock.GetTimestamp());

@@ -3,6 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Store;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
@@ -158,6 +159,12 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             return;
         }
 
+        // The lost cluster has probably finished it, and a second run would replace all that was written since.
+        if (
+            Operation is VolumeRestore { Status.Attempts: > 0 } old
+            && RestoreEpoch.IsBeforeRestore(cluster.Current(), old.Metadata.Revision())
+        )
+            throw new VolumeOperationException("it is not repeated after a cluster restore");
         if (status.Phase != Phase.Pending)
             throw new IOException(interruption ?? "the leader changed");
         if (status.Attempts >= MaxAttempts && !_resumes)

@@ -132,7 +132,7 @@ sealed class SwitchSteps(OperationRun run)
         pods.FirstOrDefault(pod => state.Find<Node>(Node.KindName, "", pod.Spec.NodeName ?? "")?.IsReady() != true)
             is { } lost
             ? $"pod {lost.Name} may still run on node {lost.Spec.NodeName}, which is not ready; "
-                + $"if that machine is off, run `orch node rm {lost.Spec.NodeName}`"
+                + $"if that machine is off, run `orch node rm {lost.Spec.NodeName}`, which gives up the volumes there"
             : null;
 
     async Task WaitAsync(ClusterState state, string? why, CancellationToken token)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orchestrator.Contracts;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.NodeAgent.Pods;
@@ -17,6 +18,8 @@ static class ResetCommand
             + "Example: orchd reset --keep-volumes");
         var keep = new Option<bool>("--keep-data") { Description = "keep the data directory: remove only containers and network state" };
         var keepVolumes = new Option<bool>("--keep-volumes") { Description = "keep persistent volumes: pods find them again when this machine rejoins under the same name" };
+        var yes = new Option<bool>("--yes", "-y") { Description = Confirmation.OptionHelp };
+        command.Options.Add(yes);
         command.Options.Add(keep);
         command.Options.Add(keepVolumes);
         shared.AddTo(command, joins: false);
@@ -25,10 +28,13 @@ static class ResetCommand
             var settings = shared.Read(parsed, fallback: System.Net.IPAddress.Loopback);
             Machine.CheckRoot();
             using var held = Directory.Exists(settings.DataDirectory) ? DataDirectoryLock.Take(settings.DataDirectory) : null; // what a daemon works on is not taken away from under it
-            await EdgeProcesses.StopAsync(settings.DataDirectory);
             var agent = OrchdHost.AgentOptions(settings);
             var (keeps, keepsVolumes) = (parsed.GetValue(keep), parsed.GetValue(keepVolumes));
-            if (!keeps && !keepsVolumes) TellVolumes(agent.ClaimDirectory);
+            var hasVolumes = !keeps && !keepsVolumes && TellVolumes(agent.ClaimDirectory);
+            var hasState = !keeps && Directory.Exists(StoreSettings.DirectoryOf(settings));
+            if (hasState) await Console.Error.WriteLineAsync("Warning: this server's copy of the cluster's state, images and keys is deleted for good");
+            if ((hasVolumes || hasState) && Confirmation.IsNeeded(parsed.GetValue(yes)) && !Confirmation.Ask()) throw new StartException("cancelled");
+            await EdgeProcesses.StopAsync(settings.DataDirectory);
             await CleanUp.RunAsync(agent, keeps || keepsVolumes, token);
             if (keeps) return 0;
             DirectoryWipe wipe = new([.. DirectoryWipe.PartsOf(agent), StoreSettings.DirectoryOf(settings),
@@ -40,10 +46,11 @@ static class ResetCommand
         return command;
     }
 
-    // Before they go: to end the containers takes a moment, in which somebody may still think better of it.
-    static void TellVolumes(string directory)
+    static bool TellVolumes(string directory)
     {
-        if (DirectoryWipe.CountVolumes(directory) is > 0 and var volumes)
-            Console.WriteLine($"persistent volumes that are deleted too: {volumes}; --keep-volumes keeps them in {directory}");
+        if (DirectoryWipe.DescribeVolumes(directory) is not [_, ..] volumes) return false;
+        Console.WriteLine($"persistent volumes that are deleted too: {volumes.Count}; --keep-volumes keeps them in {directory}");
+        foreach (var volume in volumes) Console.Error.WriteLine($"  {volume}");
+        return true;
     }
 }

@@ -60,6 +60,7 @@ sealed partial class SharedOptions
 
     readonly Option<int> _imageGc = new("--image-gc-high-threshold") { Description = "the disk usage in percent above which unused images are garbage collected, down to 5 points less; 100 disables it", DefaultValueFactory = _ => 85 };
 
+    readonly Option<double> _volumeTrash = new("--volume-trash-hours") { Description = "how long this node keeps deleted volumes; 0 deletes them at once", DefaultValueFactory = _ => NodeAgent.NodeAgentOptions.UsualVolumeTrash.TotalHours };
     readonly Option<string> _evictionHard = new("--eviction-hard") { Description = "hard eviction thresholds; empty disables eviction", DefaultValueFactory = _ => EvictionThresholds.Usual };
 
     readonly Option<string?> _cniConfigurations = new("--cni-conf-dir") { Description = "use CNI plugins instead of the built-in pod network, with the first *.conflist or *.conf in this directory, such as /etc/cni/net.d" };
@@ -106,7 +107,7 @@ sealed partial class SharedOptions
             foreach (var option in new Option[] { _join, _token, _tokenFile }) command.Options.Add(option);
         }
 
-        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
+        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _volumeTrash, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
         command.Options.Add(_kubelet);
         _builds.AddTo(command);
@@ -135,6 +136,7 @@ sealed partial class SharedOptions
             ImageGcHighPercent = parsed.GetValue(_imageGc) is var percent and >= 1 and <= 100 ? percent : throw new StartException($"--image-gc-high-threshold {parsed.GetValue(_imageGc)} must be from 1 to 100"),
             BuildCacheBytes = _builds.CacheBytes(parsed),
             BuildMemoryBytes = _builds.MemoryBytes(parsed),
+            VolumeTrash = parsed.GetValue(_volumeTrash) is >= 0 and <= 24 * 365 and var hours ? TimeSpan.FromHours(hours) : throw new StartException("--volume-trash-hours: must be from 0 to 8760"),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
             KubeletDirectory = parsed.GetValue(_kubelet) is { } kubelet ? Path.GetFullPath(kubelet) : null,
             CniConfigurations = parsed.GetValue(_cniConfigurations) is { } configurations ? Path.GetFullPath(configurations) : null,

@@ -37,7 +37,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             }
 
             if (settings.Server && settings.Join.Count > 0 && servers.Count == 1 && !new Membership(files, servers, Founded: false).HasJoined && !settings.Join.Select(Joining.AddressOf).Any(servers.Contains))
-                throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data, or omit --join");
+                throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data and this machine's volumes, or omit --join");
             // The servers may have moved. An agent tries --join by itself, and an ingress knows only this list.
             if (servers.Count == 0 || settings.Purpose == Purpose.Ingress) servers.Heard(servers.Union(settings.Join.Select(Joining.AddressOf)).Select(server => server.AbsoluteUri));
             if (servers.Count == 0) throw new StartException("this machine has joined a cluster but has lost its list of servers: start it with --join HOST:PORT");
@@ -99,7 +99,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         if (others.Count == 0)
         {
             return Founded || ClusterAuthority.IsBeingMade(Files) ? options : throw new StartException(
-                $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`");
+                $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`, which deletes this machine's volumes unless you add --keep-volumes");
         }
 
         List<string> silent = [];
@@ -158,7 +158,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
 
     static void CheckSame(ServerSettings settings, Identity known)
     {
-        if (known.Name != settings.Name) throw new StartException($"this machine joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or run `orchd reset` first");
+        if (known.Name != settings.Name) throw new StartException($"this machine joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or run `orchd reset` first, which deletes its data and volumes");
         var wanted = settings.Purpose;
         if (known.Purpose != wanted) throw new StartException($"this machine joined its cluster as {Identity.WordOf(known.Purpose)}; start `orchd {Identity.WordOf(known.Purpose)}`, or run `orchd reset --keep-volumes` and join with a token of role {Identity.WordOf(wanted)}");
     }

@@ -199,6 +199,7 @@ static partial class OrchdHost
         ImageGcHighPercent = settings.ImageGcHighPercent,
         BuildCacheBytes = settings.BuildCacheBytes,
         BuildMemoryBytes = settings.BuildMemoryBytes,
+        VolumeTrash = settings.VolumeTrash,
         EvictionHard = settings.EvictionHard,
         KubeletDirectory = settings.KubeletDirectory,
         CniConfigurations = settings.CniConfigurations,

@@ -87,6 +87,8 @@ sealed record ServerSettings
     /// <summary>When pods are evicted, as the kubelet's option of the same name.</summary>
     public string EvictionHard { get; init; } = EvictionThresholds.Usual;
 
+    public TimeSpan VolumeTrash { get; init; } = NodeAgent.NodeAgentOptions.UsualVolumeTrash;
+
     /// <summary>Where the network configuration for CNI plugins is; null for the node's own pod network.</summary>
     public string? CniConfigurations { get; init; }
 

@@ -31,7 +31,7 @@ static class StartFailures
     static string? OneLine(Exception failure) => failure switch
     {
         StartException or DataDirectoryInUseException or CorruptDataException or NotSupportedException => failure.Message,
-        NotAMemberException moved => $"{moved.Message} If this machine is a clone of a server, run `orchd reset` and join it under another name. If this machine's address has changed permanently: for the only server of a cluster, run `orchd server recover --advertise {moved.Self} --yes`; "
+        NotAMemberException moved => $"{moved.Message} If this machine is a clone of a server, run `orchd reset` and join it under another name; that deletes its data and volumes. If this machine's address has changed permanently: for the only server of a cluster, run `orchd server recover --advertise {moved.Self} --yes`; "
             + "for one of several, run `orch cluster remove`, then `orchd reset --keep-volumes`, and join with a new token",
         IOException when failure.Message.Contains("address already in use", StringComparison.OrdinalIgnoreCase) => $"{failure.Message.TrimEnd('.')}; stop the program that uses it (see ss -ltnp) or choose other ports",
         UnauthorizedAccessException or IOException => failure.Message,

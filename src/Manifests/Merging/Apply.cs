@@ -93,8 +93,16 @@ public static class Apply
 
     /// <summary>The fields that differ though they can't be changed once the object exists.</summary>
     public static IEnumerable<(string Path, string Message)> Fixed(Resource after, Resource live) =>
-        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "").Concat(Sealed(after, live))
+        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "")
+            .Select(each => (each.Path, each.Message + CostOfDeleting(live))).Concat(Sealed(after, live))
             .Concat(UpdateRules.Check(after, live));
+
+    static string CostOfDeleting(Resource live) => live switch
+    {
+        Model.Workloads.StatefulSet { Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted: Model.Workloads.ClaimRetention.Delete } => "; that deletes its claims too, unless you use --cascade=orphan",
+        PersistentVolume volume when VolumeChoice.IsReclaimed(volume) => "; that deletes its data",
+        _ => "",
+    };
 
     /// <summary>A claim keeps the volume that it is bound to.</summary>
     public static IEnumerable<(string Path, string Message)> OfClaim(Resource after, Resource live)

@@ -11,9 +11,9 @@ namespace Orchestrator.NodeAgent.Pressure;
 
 /// <summary>
 /// Keeps the machine from running out of memory, disk and processes: when less is left than it should be, one pod after the other is evicted, unused
-/// images first where it is the disk. A pod that takes more of the disk than it said is evicted in any case.
+/// images and the trash of volumes first where it is the disk. A pod that takes more of the disk than it said is evicted in any case.
 /// </summary>
-sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, PodPlaces places, VolumeStore volumes, ImageGarbage garbage, DiskWatch disk, TimeProvider time, ILogger log)
+sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, PodPlaces places, VolumeStore volumes, VolumeLedger ledger, ImageGarbage garbage, DiskWatch disk, TimeProvider time, ILogger log)
 {
     static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
@@ -80,6 +80,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
         {
             if (!await garbage.LookAsync(cancel) && now - (_pullAwaited ??= now) < Pulling)
                 return;
+            await ledger.RelieveAsync();
             supplies = Supplies.Read(options.DataDirectory);
             if (!worst.IsMet(supplies[worst.Signal]))
                 return;

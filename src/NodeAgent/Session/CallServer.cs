@@ -78,6 +78,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
+        Call.RequestOneofCase.IdentifyVolumes => discard.ServeAsync(call.IdentifyVolumes, cancel),
         Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
         Call.RequestOneofCase.Volume => volumes.ServeAsync(
             call.Volume,

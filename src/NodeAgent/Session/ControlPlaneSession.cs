@@ -20,9 +20,9 @@ namespace Orchestrator.NodeAgent.Session;
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
     Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences,
-    Func<StorageReport?> storage, PeerProbe peerProbe, TimeProvider time, ILogger log)
+    Func<StorageReport?> storage, Func<string> volumes, PeerProbe peerProbe, TimeProvider time, ILogger log)
 {
-    const int BeatsPerMetrics = 5;
+    const int BeatsPerMetrics = 5, BeatsPerInventory = 10;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
     static readonly TimeSpan RestPerPod = TimeSpan.FromMilliseconds(25), LongestRest = TimeSpan.FromMilliseconds(200);
     internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
@@ -79,6 +79,7 @@ sealed partial class ControlPlaneSession(
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true };
         hello.KnowsExternalVolumes = true;
+        hello.Volumes = volumes();
         hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
@@ -112,6 +113,7 @@ sealed partial class ControlPlaneSession(
         using PeriodicTimer beats = new(SessionPatience.BeatEvery, time);
         var beat = Task.CompletedTask; // the fences have stood since the last session
         long sent = 0;
+        var inventory = "";
         var next = NextAsync(sent, RestPerPod, cancel);
         for (long sequence = 1; ;)
         {
@@ -141,6 +143,7 @@ sealed partial class ControlPlaneSession(
                 told.Pressures.AddRange(pressure.Told);
                 told.DiskSummary = pressure.DiskSummary;
                 told.Storage = storage();
+                if (inventory != volumes() || sequence % BeatsPerInventory == 0) told.Volumes = inventory = volumes();
                 told.Unreachable.AddRange(peerProbe.Unreachable);
                 told.ShuttingDown = pods.IsShuttingDown;
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);

@@ -78,6 +78,8 @@ sealed class VolumeCalls(
     // An empty copy or snapshot of a volume whose disk is not mounted would push good ones out.
     async Task RequireDataAsync(NodeVolume volume)
     {
+        if (volume.Path.Length == 0 && guard.Ledger.IdentityOf(volume.Name)?.Successor is { } newer)
+            throw new IOException($"volume {volume.Name} is outdated: its claim has newer data in {newer}");
         if (volume.Path.Length == 0)
             await directories.MountAsync(volume.Name);
         var path = PathOf(volume);

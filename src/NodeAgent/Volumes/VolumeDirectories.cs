@@ -28,6 +28,18 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
     readonly IReadOnlyList<Threshold> _thresholds = EvictionThresholds.Parse(evictionHard);
     readonly HashSet<string> _busy = [];
 
+    public string Root => _claims;
+
+    public VolumeTrash Trash { get; } = new(claims);
+
+    /// <summary>Whether their disk, which need not be the agent's, is below an eviction threshold.</summary>
+    public bool IsShort() =>
+        Supplies.Read(_claims) is var supplies
+        && _thresholds.Any(each => each.Signal is Signal.Disk or Signal.Inodes && each.IsMet(supplies[each.Signal]));
+
+    public static string VolumeIn(string directory) =>
+        directory.EndsWith(SizedSuffix, StringComparison.Ordinal) ? directory[..^SizedSuffix.Length] : directory;
+
     /// <summary>The directory that pods mount. A sized volume's is missing until its filesystem is mounted.</summary>
     public string PathOf(string volume) => ImageOf(volume)?.Data ?? Plain(volume);
 
@@ -42,7 +54,7 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
             .GetDirectories(_claims, PersistentVolume.ProvisionedPrefix + "*")
             .Select(path => Path.GetFileName(path))
             .Where(name => !name.EndsWith(PartialSuffix, StringComparison.Ordinal))
-            .Select(name => name.EndsWith(SizedSuffix, StringComparison.Ordinal) ? name[..^SizedSuffix.Length] : name)
+            .Select(VolumeIn)
             .Where(PodPlaces.IsSafe)
             .Distinct();
 
@@ -87,21 +99,24 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
                 $"not enough disk space{purpose}: "
                     + (bytes > 0 ? $"{ByteSize.Text(bytes)} is needed, and " : "")
                     + $"{ByteSize.Text(Math.Max(0, disk.Available - reserved))} is free above the eviction threshold"
+                    + (Trash.All().Any() ? "; the node's trash takes some, see `orch volume list -A`" : "")
             );
     }
 
-    /// <summary>Deletes a volume with its files; one that is missing is deleted already.</summary>
-    public void Delete(string volume)
+    /// <summary>Does nothing for a volume that is missing.</summary>
+    public void MoveToTrash(string volume, DateTimeOffset now)
     {
         var plain = Plain(volume);
         Acquire(volume);
         try
         {
-            Tree.Delete(plain);
+            ImageOf(volume)?.Unmount();
+            foreach (var directory in ((string[])[plain, plain + SizedSuffix]).Where(Directory.Exists))
+                Trash.Put(directory, now);
         }
         finally
         {
-            Release(volume, PartialSuffix, SizedSuffix);
+            Release(volume);
         }
     }
 
@@ -152,17 +167,19 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
         }
     }
 
-    static void Remove(string directory)
+    public static void Remove(string directory)
     {
         new SizedImage(directory).Unmount();
         Tree.Delete(directory, DeleteTimeout);
     }
 
+    string Plain(string volume) => Path.Combine(_claims, Checked(volume));
+
     // A user's PersistentVolume must not name another one's image or partial copy.
-    string Plain(string volume) =>
+    public static string Checked(string volume) =>
         PodPlaces.IsSafe(volume)
         && !volume.EndsWith(SizedSuffix, StringComparison.Ordinal)
         && !volume.EndsWith(PartialSuffix, StringComparison.Ordinal)
-            ? Path.Combine(_claims, volume)
+            ? volume
             : throw new ArgumentException($"\"{volume}\" is not a valid volume name");
 }

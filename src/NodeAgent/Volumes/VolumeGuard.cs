@@ -6,6 +6,7 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Volumes;
+using Orchestrator.Reconcile.Volumes.Inventory;
 
 namespace Orchestrator.NodeAgent.Volumes;
 
@@ -18,6 +19,9 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
 {
     readonly Lock _lock = new();
 
+    public VolumeLedger Ledger { get; init; } =
+        new(volumes.Directories, NodeAgentOptions.UsualVolumeTrash, TimeProvider.System, log);
+
     /// <summary>As <see cref="Check(Pod, bool)"/>, and mounts or creates the filesystems of sized volumes.</summary>
     public async Task PrepareAsync(Pod pod, bool wasSetUp)
     {
@@ -26,12 +30,32 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         {
             if (!wasSetUp && VolumeHold.HolderOf(claimed.Volume) is { } holder)
                 throw new MissingContentException($"volume {claimed.Name} is held by {holder}");
+            await RequireNewestAsync(claimed);
             await volumes.Directories.MountAsync(claimed.Name);
         }
 
         Check(pod, wasSetUp);
         foreach (var claimed in provisioned)
             await volumes.CreateSizedAsync(claimed);
+    }
+
+    async Task RequireNewestAsync(ClaimedVolume claimed)
+    {
+        if (claimed is not { Volume: { Spec.ClaimRef: { } owner } volume, Claim: var claim } || !volume.IsBuiltIn())
+            return;
+        if (owner.Key != claim.Key)
+            throw new MissingContentException($"volume {volume.Name} has data of another claim now");
+        // Only the node's own knowledge counts: a leader of an earlier release leaves stale annotations.
+        var told = VolumeIdentity.Of(volume) with { Bound = true, Successor = null, Replaced = false };
+        if (Ledger.Claim(volume.Name, told) is not { } newer)
+            return;
+        await volumes.Directories.MountAsync(volume.Name);
+        if (!File.Exists(Path.Combine(claimed.Path, VolumeCheck.AcceptFile)))
+            throw new MissingContentException(
+                $"claim {claim.Name} has newer data in {newer}; the pod starts when that node has rejoined. "
+                    + "If that data is lost, restore a backup, or choose an older copy with `orch volume list` and `orch volume adopt`"
+            );
+        Ledger.Accept(volume.Name);
     }
 
     /// <summary>Call before anything creates or mounts the directories of a pod's claims.</summary>
@@ -60,6 +84,8 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
             if (!IsUsed(volume))
                 WriteRecord(Path.Combine(directory, volume), "");
         }
+
+        Ledger.Rescan();
     }
 
     public bool IsUsed(string volume) => File.Exists(Path.Combine(directory, volume));
@@ -133,6 +159,9 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
                 foreach (var claimed in volumes.ClaimsOf(pod, contents).Where(which))
                     Write(claimed);
             }
+
+            if (pod.Claims().Any())
+                Ledger.Rescan();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

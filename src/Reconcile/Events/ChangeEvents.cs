@@ -41,7 +41,8 @@ public static class ChangeEvents
                 or IVolumeOperation
                 or VolumeBackupSchedule
                 or Ingress
-        || change.Key.Kind == EndpointsReconciler.KindName;
+        || change.Key.Kind == EndpointsReconciler.KindName
+        || Volumes.Inventory.NodeInventory.IsRecord(change.Key);
 
     /// <param name="state">The state at the change or later.</param>
     public static IEnumerable<Occurrence> Of(Change change, ClusterState state) =>

@@ -54,7 +54,7 @@ public static class HostReports
 
     public static string CloneMessage(Node node, string address) =>
         $"the machine at {address} has a copy of the identity of {node.Name} at {node.Status.InternalIp()}, and is "
-        + "rejected; run `orchd reset` on the copy, and join it under another name";
+        + "rejected; run `orchd reset` on the copy, and join it under another name; that deletes its volumes";
 
     public static Node WithLostAddress(Node node, DateTimeOffset now) =>
         With(node, HostConditions.AddressLost, LostAddressMessage(node), now);

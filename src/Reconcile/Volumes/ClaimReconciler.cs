@@ -4,6 +4,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
+using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Reconcile.Volumes;
@@ -29,13 +30,15 @@ public static class ClaimReconciler
 
         // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
         if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
-        var volume = VolumeOf(state, claim, node);
-        return new Plan([new Create(volume), new Update(claim.On(volume.Name, node))], $"gets {volume.Name} on {node}");
+        var volume = VolumeOf(state, claim, node).AsNewest(state, claim.Key, claim.Metadata.CreationTimestamp);
+        if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
+        return new Plan([new Create(volume), new Update(claim.On(volume.Name, node)), .. VolumeOwnership.PassOver(state, claim, volume)], $"gets {volume.Name} on {node}");
     }
 
     /// <summary>The volumes whose claims have come or gone. One that was deleted meanwhile goes now, unless <see cref="Reclaim"/> takes it with its files.</summary>
     public static Plan Phases(ClusterState state)
     {
+        if (VolumeOwnership.Adopt(state) is { } adoption) return adoption;
         if (state.All<PersistentVolume>(PersistentVolume.KindName).FirstOrDefault(IsOver) is { } over)
             return new Plan([new Expect(over.Key, over.Metadata.Revision()), new Delete(over.Key)], $"{over.Name} is deleted, as no claim uses it any more");
 
@@ -67,9 +70,10 @@ public static class ClaimReconciler
         var node = NodeOf(state, claim, volume);
         List<Operation> operations =
         [
-            new Update(volume with { Spec = volume.Spec with { ClaimRef = ReferenceTo(claim) } }),
+            new Update(VolumeOwnership.OnBind(state, claim, volume).For(ReferenceTo(claim))),
             new Update(claim.On(volume.Name, node)),
             .. VolumeUse.OnBind(volume),
+            .. VolumeOwnership.PassOver(state, claim, volume),
         ];
         // Without a node only its status says that it is bound. The update before has checked the revision.
         if (node is null)

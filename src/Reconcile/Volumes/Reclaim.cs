@@ -34,13 +34,19 @@ public static class Reclaim
     public static bool Uses(Pod pod, ResourceKey claim, DateTimeOffset? next) =>
         pod.Namespace == claim.Namespace && pod.Claims().Contains(claim) && (next is null || pod.Metadata.CreationTimestamp <= next);
 
+    /// <summary>The same for one volume, since a claim may have had several. A pod that stays has its claim's present one, unless it is the older of the two.</summary>
+    /// <param name="present">The claim that has the name now.</param>
+    public static bool MayMount(Pod pod, ResourceKey claim, PersistentVolumeClaim? present, string volume) => pod.Claims().Contains(claim)
+        && (present?.Spec.VolumeName is not { } its ? Uses(pod, claim, present?.Metadata.CreationTimestamp)
+            : its == volume || pod.IsBeingDeleted() || pod.Metadata.CreationTimestamp < present.Metadata.CreationTimestamp);
+
     static bool IsUsed(ClusterState state, PersistentVolume volume)
     {
         // Its status may be behind; and a claim may be on it that was brought back from the history.
         if (volume.Spec.ClaimRef is not { Uid: not null } reference) return true;
         if (state.In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, reference.Namespace).Any(each => each.Spec.VolumeName == volume.Name && each.NodeName() is not null)) return true;
         var claim = reference.Key;
-        var next = state.Find<PersistentVolumeClaim>(claim.Kind, claim.Namespace, claim.Name)?.Metadata.CreationTimestamp;
-        return state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.AwaitsFinalizers() && Uses(pod, claim, next));
+        var next = state.Find<PersistentVolumeClaim>(claim.Kind, claim.Namespace, claim.Name);
+        return state.In<Pod>(Pod.KindName, claim.Namespace).Any(pod => pod.Spec.NodeName is not null && !pod.AwaitsFinalizers() && MayMount(pod, claim, next, volume.Name));
     }
 }

@@ -37,6 +37,7 @@ public sealed record VolumeCheck(string Name, string Path, bool IsLocal)
         return found is null
             ? null
             : $"volume {Name} has been in use, but {found}. {remedy}; the pod then starts by itself. "
+                + (IsLocal ? "" : "`orch volume list` shows other copies. ")
                 + $"To go on without the data, run on the node: mkdir -p {(IsLocal ? "" : "-m 777 ")}{Path} && touch {Path}/{AcceptFile}";
     }
 }

@@ -1,13 +1,15 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Events;
+using Orchestrator.Reconcile.Volumes.Inventory;
 
 namespace Orchestrator.Reconcile.Volumes;
 
-/// <summary>The Events of moves, backups, restores and resizes. They are the claim's, where there is one.</summary>
+/// <summary>The Events of moves, backups, restores, resizes and the trash. They are the claim's, where there is one.</summary>
 static class VolumeEvents
 {
     const string Component = "volume-controller";
@@ -29,8 +31,30 @@ static class VolumeEvents
                     is { } overdue => [Occurrence.Warning(now, Component, "BackupOverdue", overdue.Message ?? "")],
             { Before: PersistentVolume was, After: PersistentVolume { Spec.ClaimRef: { } owner } now }
                 when state.Find(owner.Key) is { } claim => Resized(was, now, claim),
+            { Before: PersistentVolumeClaim { Spec.VolumeName: { } old }, After: PersistentVolumeClaim now }
+                when now.NodeName() is { } node && now.Spec.VolumeName != old =>
+            [
+                Occurrence.Normal(
+                    now,
+                    Component,
+                    "VolumeSwitched",
+                    $"has volume {now.Spec.VolumeName} on node {node} in place of {old}"
+                ),
+            ],
+            _ when NodeInventory.In(change.After) is { } inventory
+                    && state.Find<Node>(Node.KindName, "", NodeInventory.NodeOf(change.Key)) is { } node => inventory
+                .Evicted.Except(NodeInventory.In(change.Before)?.Evicted ?? [])
+                .Select(each => Evicted(node, each)),
             _ => [],
         };
+
+    static Occurrence Evicted(Node node, HeldVolume volume) =>
+        Occurrence.Warning(
+            node,
+            Component,
+            "TrashPurged",
+            $"disk pressure: deleted volume {volume.Name}{(volume.Identity is { } of ? $" of claim {of.Namespace}/{of.Claim}" : "")} from the trash"
+        );
 
     static IEnumerable<Occurrence> Finished(IVolumeOperation operation, Resource subject)
     {

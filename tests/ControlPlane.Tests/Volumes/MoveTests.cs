@@ -284,7 +284,7 @@ public sealed class MoveTests
         Assert.Equal([node, node], world.Volumes.Select(volume => volume.NodeName()));
         Assert.Equal(
             VolumeWorld.ClaimNames.Select(world.PathOf).Order(),
-            world.Agents.Values.SelectMany(agent => Directory.GetFileSystemEntries(agent.Claims)).Order()
+            world.Agents.Values.SelectMany(agent => Directory.GetFileSystemEntries(agent.Claims, "*pvc-*")).Order()
         );
     }
 }

@@ -2,12 +2,15 @@ using System.CommandLine;
 
 namespace Orchestrator.Cli.Commands.Volumes;
 
-/// <summary><c>orch volume</c>: moves, backs up and restores the data of claims.</summary>
+/// <summary><c>orch volume</c>: lists, moves, backs up and restores the data of claims.</summary>
 static class VolumeCommand
 {
     public static Command Create(SharedOptions shared) =>
-        new("volume", "Move, back up and restore the data of claims.")
+        new("volume", "List, move, back up and restore the data of claims.")
         {
+            InventoryCommands.List(shared),
+            InventoryCommands.Adopt(shared),
+            InventoryCommands.Purge(shared),
             MoveCommand.Create(shared),
             VolumeBackupCommand.Create(shared),
             BackupsCommand.Create(shared),

@@ -2,6 +2,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Reconcile.Volumes.Inventory;
 
 namespace Orchestrator.Reconcile.Volumes.Moves;
 
@@ -44,6 +45,11 @@ public static class VolumeSwitch
     public static bool IsIncoming(PersistentVolume volume) =>
         volume.Spec.ClaimRef?.Name.StartsWith(IncomingPrefix, StringComparison.Ordinal) == true;
 
+    /// <summary>Whether a claimRef of this name marks an unfinished copy, or the source of a confirmed move.</summary>
+    public static bool IsCopy(string claim) =>
+        claim.StartsWith(IncomingPrefix, StringComparison.Ordinal)
+        || claim.StartsWith(MovedPrefix, StringComparison.Ordinal);
+
     /// <summary>The volumes that running operations write.</summary>
     public static IReadOnlySet<string> BeingWritten(ClusterState state) =>
         VolumeOperations.Active(state).SelectMany(each => each.Status.Volumes).Select(each => each.To).ToHashSet();
@@ -85,6 +91,13 @@ public static class VolumeSwitch
             var old = Find(state, replacement.From);
             if ((claim.IsBound() ? claim.Spec.VolumeName : null) != replacement.From || old?.IsBoundTo(claim) == false)
                 return $"claim {replacement.Claim} was bound to another volume";
+            if (
+                IsStandIn(operation)
+                && old?.IsBuiltIn() == true
+                && KnownVolume.Of(state, old) is { Held.Identity.Successor: null } found
+                && RestoreEpoch.HasReported(state, found.Node)
+            )
+                return $"{found.Place} has survived, and is newer than its backup";
             var incoming = Find(state, replacement.To);
             if (incoming?.Spec.ClaimRef?.Uid != operation.Metadata.Uid || incoming?.IsBeingDeleted() != false)
                 return $"the new volume {replacement.To} was deleted";
@@ -110,16 +123,48 @@ public static class VolumeSwitch
             var policy = old?.Spec.PersistentVolumeReclaimPolicy
                 ?? VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy
                 ?? ReclaimPolicy.Retain;
-            yield return Assign(incoming, ClaimReconciler.ReferenceTo(claim), policy);
+            yield return Assign(
+                Succeeding(state, operation, claim, incoming, old),
+                ClaimReconciler.ReferenceTo(claim),
+                policy
+            );
             yield return new Update(claim.On(incoming.Name, incoming.NodeName()));
             yield return ClaimReconciler.BoundStatus(claim, incoming);
             if (old is not null)
                 yield return Assign(
-                    old.WithAnnotation(VolumeHold.Annotation, null),
+                    old.WithAnnotation(VolumeHold.Annotation, null)
+                        .WithAnnotation(VolumeAnnotations.ReplacedBy, VolumeOwnership.PlaceOf(incoming))
+                        .WithAnnotation(
+                            VolumeAnnotations.Recovery,
+                            IsStandIn(operation) ? VolumeAnnotations.Outdated : null
+                        ),
                     ReferenceTo(operation, claim.Name),
                     ReclaimPolicy.Retain
                 );
         }
+    }
+
+    static bool IsStandIn(IVolumeOperation operation) =>
+        operation is VolumeRestore restore && restore.Annotation(VolumeAnnotations.StandIn) is not null;
+
+    static PersistentVolume Succeeding(
+        ClusterState state,
+        IVolumeOperation operation,
+        PersistentVolumeClaim claim,
+        PersistentVolume incoming,
+        PersistentVolume? old
+    )
+    {
+        var next = incoming
+            .AsNewest(state, claim.Key, incoming.Metadata.CreationTimestamp)
+            .WithAnnotation(
+                VolumeAnnotations.Lineage,
+                old is null ? claim.Metadata.Uid : VolumeIdentity.Of(old).Lineage
+            );
+        // A stand-in ranks below every volume that the lost cluster went on with.
+        return IsStandIn(operation) && old is not null
+            ? next.WithGeneration(old.DataGeneration() + 1).WithAnnotation(VolumeAnnotations.StandIn, old.Name)
+            : next;
     }
 
     /// <summary>Lets the old copies of a confirmed move be deleted, unless a claim has taken one meanwhile.</summary>
@@ -160,5 +205,6 @@ public static class VolumeSwitch
         annotation
             is VolumeHold.Annotation
                 or SizedVolumes.ResizeError
+                or VolumeAnnotations.Generation
                 or "kubectl.kubernetes.io/last-applied-configuration";
 }

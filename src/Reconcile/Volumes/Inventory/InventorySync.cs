@@ -1,0 +1,81 @@
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+
+namespace Orchestrator.Reconcile.Volumes.Inventory;
+
+/// <summary>What a node is to store beside a volume.</summary>
+/// <param name="IsWanted">If it is in the trash, it is taken out.</param>
+public sealed record IdentityUpdate(KnownVolume Volume, VolumeIdentity Identity, bool IsWanted);
+
+/// <summary>What the leader asks of nodes, so that their disks say what the state says.</summary>
+/// <param name="Expired">Are purged from the trash.</param>
+/// <param name="Cleanup">Deletes objects that stand for no data.</param>
+public sealed record InventorySync(
+    IReadOnlyList<IdentityUpdate> Updates,
+    IReadOnlyList<KnownVolume> Expired,
+    IReadOnlyList<Operation> Cleanup,
+    DateTimeOffset? NextExpiry
+)
+{
+    public static InventorySync Decide(ClusterState state, DateTimeOffset now)
+    {
+        if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeInventory))
+            return new([], [], [], null);
+        var volumes = KnownVolume
+            .All(state)
+            .Where(each => RestoreEpoch.HasReported(state, each.Node) && NodeOf(state, each.Node)?.IsReady() == true)
+            .ToList();
+        var phantoms = volumes
+            .Where(each => each.Identity?.Bound == false && each.StateIn(state) == VolumeState.Missing)
+            .Select(each => each.Volume)
+            .OfType<PersistentVolume>()
+            .Where(volume => volume.Annotation(VolumeAnnotations.Recovery) is not null && !volume.IsBeingDeleted());
+        var records = state
+            .Records(RestoreEpoch.InventoryPrefix)
+            .Where(each =>
+                NodeInventory.In(each) is { Volumes: [] } && NodeOf(state, NodeInventory.NodeOf(each.Key)) is null
+            );
+        return new(
+            [.. volumes.Select(each => UpdateOf(state, each)).OfType<IdentityUpdate>()],
+            volumes.FindAll(each => each.Expiry(state) <= now),
+            [
+                .. phantoms
+                    .Concat<Resource>(records)
+                    .SelectMany(each =>
+                        (Operation[])[new Expect(each.Key, each.Metadata.Revision()), new Delete(each.Key)]
+                    ),
+            ],
+            volumes.Select(each => each.Expiry(state)).Where(expiry => expiry > now).Min()
+        );
+    }
+
+    static Node? NodeOf(ClusterState state, string name) => state.Find<Node>(Node.KindName, "", name);
+
+    static IdentityUpdate? UpdateOf(ClusterState state, KnownVolume known)
+    {
+        var standing = known.StateIn(state);
+        if (
+            known is not { Held: { } held, Identity: { } identity }
+            || standing is VolumeState.Copying or VolumeState.Foreign
+        )
+            return null;
+        if (known.Volume is null)
+            identity = identity with { Bound = false };
+        if (
+            identity.Successor is null
+            && KnownVolume.BoundTo(state, identity.ClaimKey()) is { Status.Usage: VolumeUsage.Used } current
+            && current.DataGeneration() > identity.Generation
+        )
+            identity = identity with
+            {
+                Successor = VolumeOwnership.PlaceOf(current),
+                Replaced = VolumeIdentity.Of(current).Lineage == identity.Lineage,
+            };
+        var isWanted = standing is VolumeState.Bound or VolumeState.Released;
+        return identity != held.Identity || (isWanted && held.TrashedAt is not null)
+            ? new(known, identity, isWanted)
+            : null;
+    }
+}

@@ -1,0 +1,169 @@
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Storage;
+
+namespace Orchestrator.ControlPlane.Tests.Data;
+
+/// <summary>One history of writes, wherever it is stored.</summary>
+sealed class Dataset
+{
+    public string Rows { get; set; } = "";
+
+    /// <summary>A warning has said that it is deleted.</summary>
+    public bool WasWarnedOf { get; set; }
+
+    public bool IsDestroyed { get; set; }
+}
+
+/// <summary>What each claim should hold. It knows claims and rows, and nothing of volumes, nodes or generations.</summary>
+sealed class DataModel(DataCluster cluster)
+{
+    /// <summary>By the claim's uid. Several only where data that no pod has written, or that was purged, leaves a choice.</summary>
+    readonly Dictionary<string, List<Dataset>> _expected = [];
+
+    /// <summary>By name: what claims had when the cluster's state was lost, for the next claim of that name.</summary>
+    readonly Dictionary<string, List<Dataset>> _survivors = [];
+
+    /// <summary>By name: all that its claims were given, the newest last.</summary>
+    readonly Dictionary<string, List<Dataset>> _given = new()
+    {
+        [DataCluster.Database] = [],
+        [DataCluster.Uploads] = [],
+    };
+    int _rows;
+
+    public IEnumerable<string> Names => _given.Keys;
+
+    IEnumerable<PersistentVolumeClaim> Claims => Names.Select(cluster.Claim).OfType<PersistentVolumeClaim>();
+
+    public List<Dataset> Of(PersistentVolumeClaim claim)
+    {
+        if (!_expected.TryGetValue(claim.Metadata.Uid!, out var expected))
+            _expected[claim.Metadata.Uid!] = expected = _survivors.Remove(claim.Name, out var survivor)
+                ? survivor
+                : [new()];
+        return expected;
+    }
+
+    public Dictionary<string, List<Dataset>> Snapshot() => Claims.ToDictionary(claim => claim.Name, Of);
+
+    /// <summary>A pod reads its file, and appends a row.</summary>
+    public void Write(string name, string file)
+    {
+        var (claim, seen) = (cluster.Claim(name)!, File.ReadAllText(file));
+        var data = Of(claim).Find(each => each.Rows == seen && !each.IsDestroyed);
+        Assert.True(
+            data is not null,
+            $"{name} has [{seen}], not [{string.Join("] or [", Of(claim).Select(each => each.Rows))}]"
+        );
+        File.WriteAllText(file, data.Rows += $"{++_rows} ");
+        _expected[claim.Metadata.Uid!] = [data];
+        Give(name, data);
+    }
+
+    public void Warned(IEnumerable<string> warnings, Dictionary<string, List<Dataset>> before)
+    {
+        foreach (
+            var (name, datasets) in before.Where(each =>
+                warnings.Any(text => text.StartsWith($"data loss: claim shop/{each.Key}:", StringComparison.Ordinal))
+            )
+        )
+            datasets.ForEach(data => data.WasWarnedOf = true);
+    }
+
+    public void RolledBack(
+        Dictionary<string, List<Dataset>> then,
+        Dictionary<string, List<Dataset>> before,
+        List<string> effects
+    )
+    {
+        foreach (var claim in Claims.Where(claim => then.ContainsKey(claim.Name) && !claim.IsBeingDeleted()))
+        {
+            var past = then[claim.Name];
+            var isSaidLost = effects.Exists(each =>
+                each.Contains($"/{claim.Name} can't get its data back", StringComparison.Ordinal)
+            );
+            var isIntact = past.TrueForAll(data => data is { IsDestroyed: false, Rows.Length: > 0 });
+            Assert.False(isIntact && isSaidLost, $"the rollback misses the data of {claim.Name}");
+            // Purged data leaves a bound claim as it is. Any other waits, unless it had no volume then.
+            _expected[claim.Metadata.Uid!] =
+                isIntact ? past
+                : isSaidLost && !claim.IsBound() ? [new() { IsDestroyed = true }]
+                :
+                [
+                    .. past,
+                    .. before.GetValueOrDefault(claim.Name) ?? _survivors.GetValueOrDefault(claim.Name) ?? [],
+                    new(),
+                ];
+            _survivors.Remove(claim.Name);
+            if (isIntact)
+                past.ForEach(data => Give(claim.Name, data));
+        }
+    }
+
+    /// <param name="lost">What the claims had in the state that was lost.</param>
+    public void Restored(Dictionary<string, List<Dataset>> lost)
+    {
+        foreach (var name in Names)
+        {
+            var given = _given[name];
+            var inUse = (lost.GetValueOrDefault(name) ?? _survivors.GetValueOrDefault(name))?.FindAll(data =>
+                data.Rows.Length > 0 && !data.IsDestroyed
+            );
+            _survivors.Remove(name, out var earlier);
+            if (cluster.Claim(name) is { } claim)
+                _expected[claim.Metadata.Uid!] =
+                    inUse is [var only] && only == given[^1] ? inUse
+                    : claim.IsBound() && given is [.., { IsDestroyed: false } last] && inUse is null ? [last]
+                    : [.. given, new(), new() { IsDestroyed = true }];
+            else if (inUse is [_, ..])
+                _survivors[name] =
+                    inUse.Count == (lost.GetValueOrDefault(name) ?? earlier)?.Count ? inUse : [.. inUse, new()];
+        }
+    }
+
+    /// <param name="mayPurge">The trash has expired, or a disk was short.</param>
+    public void Check(bool mayPurge)
+    {
+        var stored = cluster.Nodes.SelectMany(node => node.Files).Select(File.ReadAllText).ToHashSet();
+        var claimed = Snapshot().Values.Where(each => each.Count == 1).Select(each => each[0]).ToList();
+        foreach (
+            var data in _given
+                .Values.SelectMany(each => each)
+                .Where(data => !data.IsDestroyed && !stored.Contains(data.Rows))
+        )
+        {
+            Assert.True(mayPurge && data.WasWarnedOf && !claimed.Contains(data), $"[{data.Rows}] is on no disk");
+            data.IsDestroyed = true;
+        }
+
+        foreach (var pod in cluster.Pods.Where(pod => cluster.FileOf(pod.Claims().Single().Name) is null))
+            Assert.False(string.IsNullOrEmpty(cluster.WhyWaiting(pod)), $"{pod.Name} waits without a reason");
+    }
+
+    /// <summary>With all nodes back: only a pod without a claim, or whose data was purged, still waits.</summary>
+    public void CheckRunning()
+    {
+        foreach (var pod in cluster.Pods)
+        {
+            if (cluster.Claim(pod.Claims().Single().Name) is { } claim && !Of(claim).Exists(data => data.IsDestroyed))
+                Assert.True(cluster.FileOf(claim.Name) is not null, $"{pod.Name} waits: {cluster.WhyWaiting(pod)}");
+        }
+
+        Assert.Equal(
+            cluster.Nodes.SelectMany(node => node.Files).Count(),
+            cluster
+                .List("shop")
+                .Count(each =>
+                    cluster
+                        .Nodes.Single(node => node.Name == each.Node)
+                        .Files.Any(file => file.Contains(each.Name, StringComparison.Ordinal))
+                )
+        );
+    }
+
+    void Give(string name, Dataset data)
+    {
+        _given[name].Remove(data);
+        _given[name].Add(data);
+    }
+}

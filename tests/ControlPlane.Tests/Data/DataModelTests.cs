@@ -1,0 +1,29 @@
+using Orchestrator.Testing;
+
+namespace Orchestrator.ControlPlane.Tests.Data;
+
+public sealed class DataModelTests
+{
+    const int Length = 12,
+        MaxShown = 5;
+
+    [Fact]
+    public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
+    {
+        List<string> failures = [];
+        HashSet<string> done = [];
+        for (var i = 0; i < Cases.Or(2_000, 30_000) && failures.Count < MaxShown; i++)
+        {
+            var seed = unchecked(Cases.Seed + i);
+            using DataSequence sequence = new(seed);
+            if (Record.Exception(() => sequence.Run(Length)) is { } failure)
+                failures.Add(
+                    $"ORCH_SEED={seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{sequence}"
+                );
+            done.UnionWith(sequence.Done);
+        }
+
+        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+        Assert.Superset(new HashSet<string> { "move", "drain", "rollback", "restore volume", "restore cluster" }, done);
+    }
+}

@@ -1,0 +1,161 @@
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes.Inventory;
+using Orchestrator.Reconcile.Volumes.Moves;
+using static Orchestrator.ControlPlane.Tests.Data.DataCluster;
+
+namespace Orchestrator.ControlPlane.Tests.Data;
+
+/// <summary>A restored state meets nodes that know more.</summary>
+public sealed class RestoreTests : DataScenario
+{
+    [Fact]
+    public void Pods_wait_for_the_node_of_a_volume_that_was_moved_or_created_after_the_backup()
+    {
+        Cluster.Replace(Database, N2);
+        Write("moved");
+        Cluster.InstallRelease();
+        Write("later", Uploads);
+        Cluster.Replace(Uploads, N3);
+        Cluster.Settle();
+        var moved = Volume;
+
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N1);
+        Cluster.InstallRelease();
+        Assert.Contains($"newer data in volume {moved} on node n2", Read());
+        Assert.Contains("may have data on n2, n3", Read(Uploads));
+
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Assert.Equal(("moved", "later", null), (Read(), Read(Uploads), StateOf(First)));
+    }
+
+    [Fact]
+    public void A_deletion_that_the_backup_had_begun_spares_what_was_written_after_its_rollback()
+    {
+        List<ClusterState> backups = [];
+        Cluster.OnWrite = backups.Add;
+        DeleteShop();
+        Cluster.OnWrite = null;
+        Cluster.RollBack(Then);
+        Write("newer");
+
+        Assert.All(backups, backup =>
+        {
+            Cluster.Restore(backup);
+            Cluster.Nodes.ForEach(Cluster.Rejoin);
+            Cluster.Settle();
+            Cluster.Pass(TimeSpan.FromDays(2));
+            Cluster.ApplyDatabase();
+            Assert.Equal("newer", Read());
+        });
+    }
+
+    [Fact]
+    public void An_old_copy_that_missed_its_replacement_gives_way_and_is_flagged()
+    {
+        Cluster.Kill(N1);
+        Cluster.Replace(Database, N2, "restored");
+        Write("newer");
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N1);
+        Write("fork");
+
+        Cluster.Rejoin(N2);
+        Assert.Equal(("newer", "fork"), (Read(), File.ReadAllText(N1.FileOf(First))));
+        Assert.Equal(VolumeAnnotations.Diverged, RecoveryOf(First));
+    }
+
+    [Fact]
+    public void An_operator_can_go_on_with_the_older_copy()
+    {
+        Cluster.Replace(Database, N2, "restored");
+        Cluster.Settle();
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N1);
+        Assert.StartsWith("waits", Read());
+        Cluster.Adopt(First);
+        Assert.Equal("first", Read());
+    }
+
+    [Theory]
+    [InlineData(false, 0, "survivor")]
+    [InlineData(true, 0, "survivor")]
+    [InlineData(false, 2, "backup")]
+    [InlineData(true, 2, "backup")]
+    public void A_survivor_beats_a_stand_in_unless_it_is_late(bool wasMoved, int hours, string expected)
+    {
+        if (wasMoved)
+            Cluster.Replace(Database, N2);
+        Write("survivor");
+        var survivor = Volume;
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N3);
+        Assert.Null(Cluster.Replace(Database, N3, "backup", isStandIn: true));
+        Assert.Equal("backup", Read());
+        var standIn = Volume;
+
+        Cluster.Pass(TimeSpan.FromHours(hours));
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+
+        Assert.Equal(expected, Read());
+        Assert.Equal(VolumeAnnotations.Diverged, RecoveryOf(hours == 0 ? standIn : survivor));
+    }
+
+    [Fact]
+    public void A_stand_in_never_replaces_a_survivor()
+    {
+        Cluster.Restore(Then);
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Assert.Contains("has survived", Cluster.Replace(Database, N3, "backup", isStandIn: true));
+        Assert.Equal("first", Read());
+    }
+
+    [Fact]
+    public void Without_a_restore_no_report_moves_a_claim()
+    {
+        var own = N1.Guard.Ledger.IdentityOf(First)!;
+        Directory.CreateDirectory(N2.Directories.PathOf("pvc-copy"));
+        N2.Guard.Ledger.Claim("pvc-copy", own with { Generation = own.Generation + 1 });
+        N2.Guard.Ledger.Rescan();
+        Assert.Equal(("first", VolumeAnnotations.Diverged), (Read(), RecoveryOf("pvc-copy")));
+    }
+
+    [Fact]
+    public void A_disk_that_comes_back_in_another_node_can_be_adopted()
+    {
+        Cluster.Kill(N1);
+        Cluster.Commit(new Delete(new("Node", "", "n1")), new Delete(Cluster.Pods.Single().Key, GraceSeconds: 0));
+        Directory.Delete(N2.Directories.Root);
+        Directory.Move(N1.Directories.Root, N2.Directories.Root);
+        N2.Guard.Ledger.Rescan();
+        Assert.StartsWith("waits", Read());
+
+        Cluster.Request(draft =>
+            ControlPlane.Volumes.VolumeRequests.Adopt(
+                draft,
+                new()
+                {
+                    Volume = First,
+                    Node = "n2",
+                    Namespace = "shop",
+                    Overwrite = true,
+                },
+                "uid"
+            )
+        );
+        Assert.Equal("first", Read());
+    }
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("""{"trashSeconds":0,"evicted":[]}""")]
+    [InlineData("""{"volumes":[null],"trashSeconds":0,"evicted":[]}""")]
+    [InlineData("""{"volumes":[{"name":"pvc-a/b"}],"trashSeconds":0,"evicted":[]}""")]
+    [InlineData("""{"volumes":[{"name":"pvc-a","identity":{}}],"trashSeconds":0,"evicted":[]}""")]
+    public void An_invalid_report_is_rejected(string json) =>
+        Assert.ThrowsAny<System.Text.Json.JsonException>(() => NodeInventory.Parse(json));
+
+    string? RecoveryOf(string volume) =>
+        VolumeSwitch.Find(Cluster.State, volume)?.Annotation(VolumeAnnotations.Recovery);
+}
