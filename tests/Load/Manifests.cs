@@ -41,7 +41,8 @@ static class Manifests
 
     /// <summary>
     /// A service at the given address, whose pods answer with its name. Asked to stop, they serve for a second longer, and until nobody is connected or waits to be (proc_net_tcp(5): 1F90 is their port,
-    /// 0A the listener, whose queue is 0, 06 a connection that is over).
+    /// 0A the listener, whose queue is 0, 06 a connection that is over). A starved httpd overflows its backlog of 9: with SYN cookies it would then have clients that are in
+    /// no table, and its probes must not leave the service without pods.
     /// </summary>
     public static string Named(string name, string address, int replicas) => $$$"""
         apiVersion: apps/v1
@@ -53,13 +54,14 @@ static class Manifests
           template:
             metadata: {labels: {app: {{{name}}}}}
             spec:
-              terminationGracePeriodSeconds: 30
+              terminationGracePeriodSeconds: 60
+              securityContext: {sysctls: [{name: net.ipv4.tcp_syncookies, value: "0"}]}
               containers:
                 - name: web
                   image: hello:1
                   command: [sh, -c, "mkdir /tmp/www; echo {{{name}}} > /tmp/www/index.html; trap 'sleep 1; while grep :1F90 /proc/net/tcp* | grep -vq -e \" 0A 00000000:00000000 \" -e \" 06 \"; do sleep 1; done; exit' TERM; httpd -f -p 8080 -h /tmp/www & wait"]
                   resources: {requests: {cpu: 20m, memory: 1Mi}}
-                  readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
+                  readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1, failureThreshold: 60}
         ---
         apiVersion: v1
         kind: Service

@@ -13,6 +13,9 @@ sealed class PodChurn(TimeSpan length) : Scenario
 {
     const int Few = 3, Many = 43;
 
+    /// <summary>Just below the client's own timeout, which would close the socket.</summary>
+    static readonly TimeSpan HangTimeout = TimeSpan.FromSeconds(90);
+
     static readonly (string Name, string Address)[] Services = [("red", "10.96.200.1"), ("blue", "10.96.200.2")];
 
     readonly List<HttpClient> _clients = [];
@@ -42,7 +45,15 @@ sealed class PodChurn(TimeSpan length) : Scenario
     public override async Task<Outcome> StepAsync(LoadedCluster cluster, long number, CancellationToken token)
     {
         var (name, address) = Services[number % Services.Length];
-        var page = await _clients[(int)(number / Services.Length % _clients.Count)].GetStringAsync($"http://{address}/", token);
+        var host = (int)(number / Services.Length % _clients.Count);
+        var request = _clients[host].GetStringAsync($"http://{address}/", token);
+        if (await Task.WhenAny(request, Task.Delay(HangTimeout, token)) != request)
+        {
+            var state = await cluster.Cluster.Hosts[host].Namespace.TryAsync("sh", "-c", $"ss -Htnio dst {address}; grep -F {address} /proc/net/nf_conntrack | grep -v TIME_WAIT");
+            return Outcome.Failed($"no response; the client's sockets and conntrack entries:\n{state.Output}");
+        }
+
+        var page = await request;
         return page.Trim() == name ? Outcome.Good : Outcome.Failed($"asked {name}, answered by {page.Trim()}");
     }
 

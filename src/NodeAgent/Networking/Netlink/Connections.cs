@@ -53,20 +53,29 @@ static class Connections
         var errno = socket.Exchange(list, "tracked connections", (_, body) =>
         {
             var attributes = Read(body.AsSpan(4));
-            if (attributes.GetValueOrDefault(Status) is { Length: 4 } status && (BinaryPrimitives.ReadUInt32BigEndian(status) & mask) == wanted
-                && attributes.GetValueOrDefault(TupleOriginal) is { } original && attributes.GetValueOrDefault(TupleReply) is { } reply && which(original, reply))
+            if (Matches(attributes) && attributes.GetValueOrDefault(TupleOriginal) is { } original && attributes.GetValueOrDefault(TupleReply) is { } reply && which(original, reply))
                 found.Add((original, attributes.GetValueOrDefault(Zone)));
         });
         if (errno != 0) throw new SyscallException("ctnetlink get", errno, "tracked connections");
         foreach (var (tuple, zone) in found)
         {
-            var message = new NetlinkMessage(DeleteType, RequestFlags.Request | RequestFlags.Acknowledge).Fixed(family).Bytes(TupleOriginal | NestedFlag, tuple);
-            if (zone is not null) message.Bytes(Zone, zone);
-            errno = socket.TrySend(message, "tracked connection");
+            // A retransmitted SYN may have got its reply since the dump. Without its entry, that connection would hang.
+            var isDue = (mask & Answered) == 0;
+            errno = isDue ? 0 : socket.Exchange(About(ListType, tuple, zone), "tracked connection", (_, body) => isDue = Matches(Read(body.AsSpan(4))));
+            if (isDue) errno = socket.TrySend(About(DeleteType, tuple, zone), "tracked connection");
             if (errno is not (0 or Errno.Enoent)) throw new SyscallException("ctnetlink delete", errno, "tracked connection");
         }
 
         return found.Count;
+
+        bool Matches(Dictionary<ushort, byte[]> attributes) =>
+            attributes.GetValueOrDefault(Status) is { Length: 4 } status && (BinaryPrimitives.ReadUInt32BigEndian(status) & mask) == wanted;
+
+        NetlinkMessage About(ushort type, byte[] tuple, byte[]? zone)
+        {
+            var message = new NetlinkMessage(type, RequestFlags.Request | RequestFlags.Acknowledge).Fixed([addresses, 0, 0, 0]).Bytes(TupleOriginal | NestedFlag, tuple);
+            return zone is null ? message : message.Bytes(Zone, zone);
+        }
     }
 
     // Whoever answers is the pod, whatever address was asked.
