@@ -54,7 +54,7 @@ sealed partial class AgentSession(
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
         var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
-        calls.Attach(session.Node, _outgoing.Writer);
+        calls.Attach(session.Node, _outgoing.Writer, incoming.Current.Hello.IgnoresRepeatedCalls);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
         using var feed = new PodFeed(
             store,

@@ -24,8 +24,11 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     /// <summary>In this time another server has refused a call, or it never will: older ones answer only with their first frame.</summary>
     static readonly TimeSpan MostUntilRefusal = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long an agent may take to open the stream of a call.</summary>
+    /// <summary>How long an agent may take to open the stream of a call, if its lease has expired by then.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>The same for a node that keeps its lease: it or this server is only slow.</summary>
+    static readonly TimeSpan LiveNodeTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Frames in flight in each direction: enough to keep a stream busy, few enough to hold a slow reader's data back.</summary>
     const int Window = 16;
@@ -34,7 +37,13 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     readonly ConcurrentDictionary<string, Pending> _pending = new(StringComparer.Ordinal);
 
     /// <summary>The session of a node is held here from now on.</summary>
-    public void Attach(string node, ChannelWriter<ServerMessage> session) => _sessionsHere[node] = session;
+    /// <param name="ignoresRepeatedCalls">Its agent may get the unopened calls again, which were perhaps lost with the last session.</param>
+    public void Attach(string node, ChannelWriter<ServerMessage> session, bool ignoresRepeatedCalls)
+    {
+        _sessionsHere[node] = session;
+        foreach (var pending in _pending.Values.Where(each => ignoresRepeatedCalls && each.Node == node))
+            session.TryWrite(new ServerMessage { Call = pending.Call }); // in a full queue it times out
+    }
 
     /// <summary>This session is over; a newer one of the same node stays.</summary>
     public void Detach(string node, ChannelWriter<ServerMessage> session) =>
@@ -84,7 +93,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
 
     async Task<NodeCall> StartHereAsync(string node, ChannelWriter<ServerMessage> session, Call call, CancellationToken token)
     {
-        var pending = new Pending(node);
+        var pending = new Pending(node, call);
         _pending[call.Id] = pending;
         if (!session.TryWrite(new ServerMessage { Call = call }))
         {
@@ -92,13 +101,18 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
             throw Unreachable(node);
         }
 
+        var timeout = Patience;
         try
         {
-            await pending.Opened.Task.WaitAsync(Patience, token);
+            await pending.Opened.Task.WaitAsync(timeout, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            token.ThrowIfCancellationRequested();
+            if (!pending.Opened.Task.IsCompleted && _sessionsHere.ContainsKey(node) && await sessions.ObserveAsync(node, token) is not { Expired: true })
+                timeout = LiveNodeTimeout;
+            await pending.Opened.Task.WaitAsync(timeout - Patience, token);
         }
         catch (TimeoutException)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the agent of node {node} did not respond within {Patience.TotalSeconds:0} s"));
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the agent of node {node} did not respond within {timeout.TotalSeconds:0} s"));
         }
         finally
         {
@@ -110,7 +124,7 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
 
     async Task<NodeCall> StartThereAsync(string node, Uri holder, Call call, CancellationToken token)
     {
-        var pending = new Pending(node);
+        var pending = new Pending(node, call);
         var stream = peers.At(holder).CallNode(cancellationToken: CancellationToken.None);
         await stream.RequestStream.WriteAsync(new NodeCallRequest { Start = new NodeCallStart { Node = node, Call = call } }, token);
         await Task.WhenAny(stream.ResponseHeadersAsync, Task.Delay(MostUntilRefusal, clock, token));
@@ -181,9 +195,11 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     static bool HasNotArrived(RpcException refused) =>
         refused.Trailers.Get(NoSession) is not null || refused.Status.DebugException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
-    sealed class Pending(string node)
+    sealed class Pending(string node, Call call)
     {
         public string Node => node;
+
+        public Call Call => call;
 
         public TaskCompletionSource Opened { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -5,6 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Logs;
+using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Volumes;
@@ -26,10 +27,14 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
     const int MaxCalls = 512;
     static readonly TimeSpan HangUpTimeout = TimeSpan.FromSeconds(10);
 
+    readonly RecentCalls _recent = new();
     int _underWay;
 
     /// <summary>Begins to answer, over the connection that the call came with; what goes wrong is told to the server that asked.</summary>
-    public void Begin(ServerConnection connection, Call call, CancellationToken cancel) => _ = AnswerAsync(connection, call, cancel);
+    public void Begin(ServerConnection connection, Call call, CancellationToken cancel)
+    {
+        if (_recent.Add(call.Id)) _ = AnswerAsync(connection, call, cancel);
+    }
 
     async Task AnswerAsync(ServerConnection connection, Call call, CancellationToken cancel)
     {
@@ -74,6 +79,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Logs => LogsAsync(asker, call.Logs, gone => logs.ReadAsync(Find(call.Logs.Namespace, call.Logs.Pod), call.Logs, gone), cancel),
         Call.RequestOneofCase.RemovedPodLogs => LogsAsync(asker, call.RemovedPodLogs, gone => removed.ReadAsync(call.RemovedPodLogs, gone), cancel),
         Call.RequestOneofCase.RemovedPodStatuses => StatusesAsync(asker, call.RemovedPodStatuses, cancel),
+        Call.RequestOneofCase.HeldPorts => HeldPortsAsync(asker, call.HeldPorts, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
@@ -92,6 +98,12 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
     {
         foreach (var pod in removed.StatusesOf(request.Uids))
             await asker.SendAsync(new Frame { Data = pod.ToMessage().ToByteString() }, cancel);
+    }
+
+    async Task HeldPortsAsync(Asker asker, HeldPortsRequest request, CancellationToken cancel)
+    {
+        foreach (var port in await Task.Run(() => HostListeners.At(new(options.NetworkNamespace), request.Ports.ToHashSet()), cancel))
+            await asker.SendAsync(new Frame { Data = port.ToByteString() }, cancel);
     }
 
     static async Task LogsAsync(Asker asker, LogsRequest request, Func<CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> read, CancellationToken cancel)

@@ -77,7 +77,7 @@ sealed partial class ControlPlaneSession(
         ending.CancelAfter(_patience.Silence);
         var promise = fences.BeginSession();
         var node = MachineFacts.Describe(options, promise).ToMessage();
-        Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true };
+        Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true, IgnoresRepeatedCalls = true };
         hello.KnowsExternalVolumes = true;
         hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
