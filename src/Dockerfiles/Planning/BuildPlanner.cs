@@ -135,7 +135,14 @@ public sealed class BuildPlanner
             throw new InstructionException(
                 $"{stage.From.Arguments[0]} is empty; declare it with ARG before the first FROM and give it a value"
             );
-        if (EarlierStage(name, stage) is { } parent)
+        if (_settings.Contexts.TryGetValue(name, out var image))
+            name =
+                image.Length > 0
+                    ? image
+                    : throw new InstructionException(
+                        $"the build context {name} is a directory; use FROM scratch and COPY --from={name}"
+                    );
+        else if (EarlierStage(name, stage) is { } parent)
             return (new Source.Stage(parent.Index), PlanStage(parent)?.Inherit());
         var source = ImageOrScratch(name, stage.From.Line);
         if ((source is Source.Image ? _images.GetValueOrDefault(name) : []) is not { } document)
@@ -192,6 +199,8 @@ public sealed class BuildPlanner
 
     Source SourceOf(string name, Stage user, int line)
     {
+        if (_settings.Contexts.TryGetValue(name, out var image))
+            return image.Length > 0 ? ImageOrScratch(image, line) : new Source.Context(name);
         var isIndex = int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var index);
         var stage = isIndex ? _file.Stages.Take(user.Index).ElementAtOrDefault(index) : EarlierStage(name, user);
         if (stage is not null)

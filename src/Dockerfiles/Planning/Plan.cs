@@ -14,6 +14,9 @@ public sealed record BuildSettings(string Architecture)
 
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>What these names stand for, in place of a stage or image: another image, or if empty, a directory.</summary>
+    public IReadOnlyDictionary<string, string> Contexts { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>Whether the builder can produce this platform, such as linux/amd64.</summary>
     public bool Builds(string platform) =>
         platform.ToLowerInvariant().Replace("x86_64", "amd64", StringComparison.Ordinal).Split('/') switch
@@ -44,7 +47,8 @@ public abstract record Source
 
     public sealed record Scratch : Source;
 
-    public sealed record Context : Source;
+    /// <param name="Name">Empty for the main one.</param>
+    public sealed record Context(string Name = "") : Source;
 
     public sealed record Image(string Name) : Source;
 

@@ -18,6 +18,11 @@ sealed class BuildJob(
     CancellationToken cancel
 )
 {
+    /// <summary>The listing of each stays in memory.</summary>
+    const int MaxContexts = 8;
+
+    readonly Dictionary<Source.Context, ContextTree> _contexts = [];
+
     public NodeAgentOptions Options => options;
 
     public BuildStart Start => start;
@@ -32,15 +37,18 @@ sealed class BuildJob(
 
     public CancellationToken Cancel => cancel;
 
-    public ContextTree Context { get; } = new(channel, cache, workspace, cancel);
-
     /// <summary>The images that were fetched and the stages that are built.</summary>
     public Dictionary<Source, Snapshot> Snapshots { get; } = new() { [new Source.Scratch()] = Snapshot.Scratch };
+
+    public ContextTree TreeOf(Source.Context context) =>
+        _contexts.TryGetValue(context, out var known) ? known
+        : _contexts.Count < MaxContexts ? _contexts[context] = new(context.Name, channel, cache, workspace, cancel)
+        : throw new BuildException($"a build may read at most {MaxContexts} directories as contexts");
 
     public static string NameOf(Source source) =>
         source switch
         {
-            Source.Context => "the build context",
+            Source.Context context => $"the build context {context.Name}".TrimEnd(),
             Source.Image image => $"the image {image.Name}",
             _ => "that stage",
         };

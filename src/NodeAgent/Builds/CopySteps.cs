@@ -36,7 +36,9 @@ sealed class CopySteps(BuildJob job)
         using var source = step.From is Source.Context ? null : job.Workspace.Mount(job.Snapshots[step.From]);
         List<Selection> selections =
         [
-            .. step.Inputs.SelectMany(input => Select(step, input, (FileTree?)source?.Tree ?? job.Context)),
+            .. step.Inputs.SelectMany(input =>
+                Select(step, input, (FileTree?)source?.Tree ?? job.TreeOf((Source.Context)step.From))
+            ),
         ];
         if (selections.Count == 0)
             job.Channel.Note("no file matches");

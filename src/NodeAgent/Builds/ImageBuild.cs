@@ -57,6 +57,7 @@ sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore b
             Target = start.Target,
             Args = start.Args,
             Labels = start.Labels,
+            Contexts = start.Contexts,
         };
         if (start.Platform.Length > 0 && !settings.Builds(start.Platform))
             throw new BuildException(
@@ -73,7 +74,7 @@ sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore b
                         job.Channel.Receive(BuildRequest.PartOneofCase.BaseAllowed).BaseAllowed
                             ? fetch(name)
                             : throw new BuildException(
-                                $"user {start.User} may not pull {name} from the cluster's registry"
+                                $"user {start.User} may not pull {name} from the cluster's registry or from one on loopback"
                             )
                     );
                     (configs[name], job.Snapshots[new Source.Image(name)]) = (image.Config, Snapshot.Of(image));
@@ -96,7 +97,9 @@ sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore b
         {
             job.Cancel.ThrowIfCancellationRequested();
             var text = step.Text.Length > ShownLength ? step.Text[..ShownLength] + "..." : step.Text;
-            job.Channel.Send(new BuildReply { Step = $"[{label}{index + 1}/{stage.Steps.Count + 1}] {text}" });
+            job.Channel.Send(
+                new BuildReply { Step = $"[{label}{index + 1}/{stage.Steps.Count + 1}] {text}", KnowsContexts = true }
+            );
             if (index == 0)
                 continue;
             var layer = AtLine(step.Line, () => step switch

@@ -37,7 +37,7 @@ sealed class RunSteps(BuildJob job)
 
     bool HasNetwork(RunStep step) => step.HasNetwork && !job.Start.NoNetwork;
 
-    List<Selection> Select(RunMount mount) => Select(job.Context, mount);
+    List<Selection> Select(RunMount mount) => Select(job.TreeOf((Source.Context)mount.From), mount);
 
     static List<Selection> Select(FileTree tree, RunMount mount) =>
         Selection.Of(

@@ -30,13 +30,18 @@ static class BuildClient
         var start = StartOf(options, progress);
         var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Context));
         BuildHashCache hashes = new(BuildHashCache.DefaultDirectory, root);
-        BuildContext context = new(root, ReadIgnoreFile(options, start.DockerfileName), hashes);
+        var contexts = NamedContexts.Open(options.Contexts, start, directory => ReadIgnoreFile(directory, null));
+        contexts[""] = new(
+            root,
+            ReadIgnoreFile(options.Context, options.DockerfileText is null ? start.DockerfileName : null),
+            hashes
+        );
         start.PreferredNode = hashes.Node;
         try
         {
             using var call = await cluster.OpenBuildAsync(token);
             await SendAsync(call.RequestStream, [new BuildRequest { Start = start }], token);
-            return await FollowAsync(call, context, hashes, progress, token);
+            return await FollowAsync(call, contexts, needsContexts: start.Contexts.Count > 0, hashes, progress, token);
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
         {
@@ -125,14 +130,14 @@ static class BuildClient
         : File.ReadAllText(path);
 
     // A Dockerfile's own ignore file replaces the context's.
-    static PathFilter ReadIgnoreFile(BuildOptions options, string dockerfile)
+    static PathFilter ReadIgnoreFile(string context, string? dockerfile)
     {
         var path =
-            options.DockerfileText is null && File.Exists(dockerfile + ".dockerignore")
+            dockerfile is not null && File.Exists(dockerfile + ".dockerignore")
                 ? dockerfile + ".dockerignore"
-                : Path.Join(options.Context, ".dockerignore");
+                : Path.Join(context, ".dockerignore");
         if (!File.Exists(path))
-            path = Path.Join(options.Context, ".containerignore");
+            path = Path.Join(context, ".containerignore");
         if (!File.Exists(path))
             return PathFilter.None;
         var (filter, problems) = PathFilter.ParseIgnoreFile(File.ReadAllText(path));
@@ -141,7 +146,8 @@ static class BuildClient
 
     static async Task<string> FollowAsync(
         AsyncDuplexStreamingCall<BuildRequest, BuildReply> call,
-        BuildContext context,
+        Dictionary<string, BuildContext> contexts,
+        bool needsContexts,
         BuildHashCache hashes,
         TextWriter progress,
         CancellationToken token
@@ -150,11 +156,14 @@ static class BuildClient
         BuildOutput output = new(progress);
         await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
         {
+            needsContexts &= !reply.KnowsContexts;
+            if (needsContexts && reply.HasStep)
+                throw new CliException("the node is of a release without further build contexts; upgrade it");
             output.Show(reply);
             if (reply.HasNode)
                 hashes.BuiltOn(reply.Node);
             else if (reply.Query is { } query)
-                await SendAsync(call.RequestStream, context.Respond(query, token), token);
+                await SendAsync(call.RequestStream, ContextOf(query).Respond(query, token), token);
             else if (reply.HasFailure)
                 throw new CliException(output.Explain(reply.Failure));
             else if (reply.HasDigest)
@@ -162,6 +171,10 @@ static class BuildClient
         }
 
         throw new CliException("the server ended the build without a result; build again");
+
+        BuildContext ContextOf(ContextQuery query) =>
+            contexts.GetValueOrDefault(query.Context)
+            ?? throw new CliException($"the node asked for the unknown context {query.Context}");
     }
 
     static async Task SendAsync(

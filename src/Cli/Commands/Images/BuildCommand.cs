@@ -42,10 +42,44 @@ static class BuildCommand
         Option<bool> noCache = new("--no-cache") { Description = "run every step again" };
         Option<bool> pull = new("--pull") { Description = "check the registries for newer base images" };
         Option<bool> quiet = new("--quiet", "-q") { Description = "print only the image's digest" };
+        Option<string[]> contexts = new("--build-context")
+        {
+            Description = "NAME=DIRECTORY or NAME=docker-image://IMAGE, for FROM and --from; may be repeated",
+        };
+        Option<string> progress = new("--progress")
+        {
+            Description = "quiet and none show no steps; the others, plain text",
+        };
+        progress.AcceptOnlyFromAmong("auto", "plain", "tty", "quiet", "none");
+        Option<string> idFile = new("--iidfile") { Description = "write the image's digest to this file" };
+        Option<string[]> uncached = new("--no-cache-filter")
+        {
+            Description = "as --no-cache, which includes this stage",
+        };
+        DockerBuildFlags docker = new();
         Command command = new("build", Help) { directory };
         foreach (
             var option in (Option[])
-                [tags, file, target, args, labels, secrets, hosts, network, platform, node, noCache, pull, quiet]
+                [
+                    tags,
+                    file,
+                    target,
+                    args,
+                    labels,
+                    secrets,
+                    hosts,
+                    network,
+                    platform,
+                    node,
+                    noCache,
+                    pull,
+                    quiet,
+                    contexts,
+                    progress,
+                    idFile,
+                    uncached,
+                    .. docker.All,
+                ]
         )
             command.Add(option);
         command.SetAction(
@@ -65,7 +99,8 @@ static class BuildCommand
                     NoNetwork = parsed.GetValue(network) == "none",
                     Platform = parsed.GetValue(platform),
                     Node = parsed.GetValue(node),
-                    NoCache = parsed.GetValue(noCache),
+                    NoCache = parsed.GetValue(noCache) || parsed.GetValue(uncached) is [_, ..],
+                    Contexts = Pairs(parsed.GetValue(contexts), static _ => ""),
                     Pull = parsed.GetValue(pull),
                 };
                 using var cluster = shared.Connect(parsed);
@@ -73,9 +108,13 @@ static class BuildCommand
                 var digest = await BuildClient.BuildAsync(
                     cluster,
                     options,
-                    isQuiet ? TextWriter.Null : Console.Error,
+                    isQuiet || parsed.GetValue(progress) is "quiet" or "none" ? TextWriter.Null : Console.Error,
                     token
                 );
+                foreach (var warning in docker.Warnings(parsed, options.Tags))
+                    await Console.Error.WriteLineAsync($"warning: {warning}");
+                if (parsed.GetValue(idFile) is { } path)
+                    await File.WriteAllTextAsync(path, digest, token);
                 foreach (var line in isQuiet ? [digest] : options.Tags.Select(tag => $"{tag} built ({digest})"))
                     Console.WriteLine(line);
                 return 0;

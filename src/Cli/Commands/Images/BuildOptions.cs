@@ -29,6 +29,9 @@ sealed record BuildOptions
     /// <summary>Each is <c>name=ip</c> or <c>name:ip</c>.</summary>
     public IReadOnlyList<string> ExtraHosts { get; init; } = [];
 
+    /// <summary>Further contexts by name: a directory, or <c>docker-image://NAME</c>.</summary>
+    public IReadOnlyDictionary<string, string> Contexts { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     public bool NoCache { get; init; }
 
     public bool Pull { get; init; }

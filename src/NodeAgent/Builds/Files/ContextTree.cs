@@ -9,8 +9,13 @@ namespace Orchestrator.NodeAgent.Builds.Files;
 /// The build context on the client's machine. Only the directories that a step names are listed, and a file is
 /// transferred only if a step must run and the user's cache lacks its content.
 /// </summary>
-sealed class ContextTree(BuildChannel channel, CacheLease cache, Workspace workspace, CancellationToken cancel)
-    : FileTree
+sealed class ContextTree(
+    string context,
+    BuildChannel channel,
+    CacheLease cache,
+    Workspace workspace,
+    CancellationToken cancel
+) : FileTree
 {
     /// <summary>The listings stay in memory until the build ends.</summary>
     const int MaxEntries = 500_000;
@@ -84,7 +89,12 @@ sealed class ContextTree(BuildChannel channel, CacheLease cache, Workspace works
             channel.Send(
                 new BuildReply
                 {
-                    Query = new() { Kind = QueryKind.Read, Paths = { batch.Select(file => file.Path) } },
+                    Query = new()
+                    {
+                        Context = context,
+                        Kind = QueryKind.Read,
+                        Paths = { batch.Select(file => file.Path) },
+                    },
                 }
             );
             foreach (var file in batch)
@@ -166,7 +176,12 @@ sealed class ContextTree(BuildChannel channel, CacheLease cache, Workspace works
             channel.Send(
                 new BuildReply
                 {
-                    Query = new ContextQuery { Kind = kind, Paths = { batch } },
+                    Query = new ContextQuery
+                    {
+                        Context = context,
+                        Kind = kind,
+                        Paths = { batch },
+                    },
                 }
             );
             for (var isLast = false; !isLast; )
