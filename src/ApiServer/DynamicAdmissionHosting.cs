@@ -19,6 +19,8 @@ static class DynamicAdmissionHosting
             .AddSingleton<DynamicAdmissionChain>()
             .AddSingleton<IAdmissionPlugin, PodSecurityAdmission>()
             .AddSingleton<IAdmissionPlugin, NodeSourcePlugin>()
+            .AddSingleton<IAdmissionPlugin, SharedNetworkPlugin>()
+            .AddSingleton<IAdmissionPlugin, PolicyLimitPlugin>()
             .AddSingleton<IAdmissionPlugin, PodRuntimePlugin>()
             .AddSingleton<IAdmissionPlugin, ExternalStoragePlugin>()
             .AddSingleton<IAdmissionPlugin, ConfigurationPlugin>()

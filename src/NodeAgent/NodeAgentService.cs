@@ -43,12 +43,13 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var data = PrivateDirectory.Make(options.DataDirectory);
         PrivateDirectory.Make(options.RunDirectory);
         if (new DriveInfo(MountTable.Containing(options.RunDirectory)).DriveFormat is not ("tmpfs" or "ramfs")) LogRunDirectoryOnDisk(log, options.RunDirectory);
-        using var images = OpenImages(options);
-        images.Sweep();
         NetworkNamespace home = new(options.NetworkNamespace);
         var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
         PodJournal journal = new(Path.Combine(data, "pods"), reserve, options.KeyFile);
         using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
+        var registries = options.Registries with { DescribeProtected = (address, isWebPort) => ProtectedAddresses.Describe(network.Current, address, isWebPort) };
+        using var images = OpenImages(options with { Registries = registries });
+        images.Sweep();
         PodPlaces places = new(data, options.RunDirectory);
         PodRuntimes runtimes = new(options.RuntimeHandlerDirectory, places);
         OciRuntime runtime = new(
@@ -56,7 +57,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             Path.Combine(options.RunDirectory, "runtime"),
             runtimes.OfContainer
         );
-        using PolicyFilter policies = new(home, time, log);
+        using PolicyFilter policies = new(home, time, log) { PodRange = () => network.Pods };
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
         DnsRecordsWriter records = new(options.RunDirectory, () => network.Pods is { } all ? new DnsNetwork(network.OwnRange, all, network.Ipv6) : null, log);

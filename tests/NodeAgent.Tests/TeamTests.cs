@@ -79,6 +79,49 @@ public sealed class TeamTests
         Assert.False(bait.WasTaken);
     }
 
+    [Theory]
+    [InlineData("a.example", "10.244.2.7", false)]
+    [InlineData("a.example", "10.96.0.9", false)]
+    [InlineData("a.example", "192.0.2.2", true)]
+    [InlineData("a.example:5432", "::ffff:192.0.2.2", false)]
+    [InlineData("a.example:5432", "127.0.1.1", false)]
+    [InlineData("a.example:5000", "198.51.100.3", true)]
+    [InlineData("listed:5000", "10.244.2.7", true)]
+    public void Only_a_configured_registry_is_at_a_pod_or_at_a_nodes_own_port(
+        string server,
+        string address,
+        bool isAllowed
+    )
+    {
+        var own = AddressRange.Parse("10.244.1.0/24");
+        ClusterNetwork network = new(
+            AddressRange.Parse("10.244.0.0/16"),
+            own,
+            [new("n", IPAddress.Parse("192.0.2.2"), own)]
+        );
+        RegistryOptions options = new()
+        {
+            Insecure = new HashSet<string> { "listed:5000" },
+            DescribeProtected = (each, isWebPort) =>
+                NodeAgent.Images.ProtectedAddresses.Describe(network, each, isWebPort),
+        };
+
+        foreach (var registry in (string[])[server, "redirecting.example"])
+            Assert.Equal(
+                isAllowed,
+                new RegistryDialer(options, new($"https://{registry}")).Refusal(server, IPAddress.Parse(address))
+                    is null
+            );
+    }
+
+    [Fact]
+    public void A_repeated_call_is_recognized()
+    {
+        NodeAgent.Session.RecentCalls calls = new();
+
+        Assert.Equal([true, true, false], [calls.Add("a"), calls.Add("b"), calls.Add("a")]);
+    }
+
     [Fact]
     public void An_empty_probe_host_is_the_pod_and_not_the_node() =>
         Assert.Equal("10.244.1.2", ProbeTarget.HostOf("", IPAddress.Parse("10.244.1.2")));
@@ -103,13 +146,14 @@ public sealed class TeamTests
         var rules = With(new() { Egress = [rule] });
 
         Assert.Equal(isApplied, rules != With(new() { PolicyTypes = [PolicyType.Ingress, PolicyType.Egress] }));
-        Assert.Contains("tcp dport 8080 return", rules);
+        Assert.Contains("tcp dport 8080 accept", rules);
+        Assert.InRange(With(new() { Egress = [rule] }, pods: 100).Length - rules.Length, 0, 100 * 300);
 
-        string With(NetworkPolicySpec spec) =>
+        string With(NetworkPolicySpec spec, int pods = 1) =>
             PolicyRules.Whole(
                 NftFamily.Ipv4,
                 [PolicyTests.Policy("large", spec), other],
-                [new(NodeUnderTest.Labelled("web"), "10.244.1.2")]
+                Enumerable.Range(2, pods).Select(i => new LocalPod(NodeUnderTest.Labelled("web"), $"10.244.1.{i}"))
             );
     }
 

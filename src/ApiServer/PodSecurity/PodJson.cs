@@ -47,6 +47,9 @@ sealed class PodJson
 
     public JsonField Context => Spec["securityContext"];
 
+    public IReadOnlyDictionary<string, string> AnnotationTexts() =>
+        Annotations.Keys.ToDictionary(key => key, key => Annotations[key].Text);
+
     public static bool IsIn(Resource resource) => PathIn(resource) is not null;
 
     public static PodJson Of(Resource resource) =>

@@ -34,7 +34,8 @@ public sealed class PodSecurityAdmission : IAdmissionPlugin
     /// <summary>A pod that predates the policy can still be relabelled and lose its finalizers, and a workload be scaled.</summary>
     static bool NeedsCheck(Draft draft, WriteStep write) =>
         write.Operation is Update { Resource: Pod pod } && draft.State.Find(pod.Key) is Pod live
-            ? !ModelJson.Same(pod.Spec, live.Spec) && AllViolations(pod).Except(AllViolations(live)).Any()
+            ? (!ModelJson.Same(pod.Spec, live.Spec) || AnnotationChecks.Differ(pod, live))
+                && AllViolations(pod).Except(AllViolations(live)).Any()
             : draft.Access?.Subresource != "scale";
 
     static List<Violation> AllViolations(Pod pod) =>

@@ -25,6 +25,8 @@ static class Standards
             minor < 19 || RestrictedSince(19) ? null : BaselineChecks.Seccomp(pod),
             BaselineChecks.Sysctls(pod, minor),
             BaselineChecks.HostProcess(pod),
+            AnnotationChecks.Devices(pod),
+            AnnotationChecks.Limits(pod),
             RestrictedSince(8) ? RestrictedChecks.PrivilegeEscalation(pod) : null,
             RestrictedSince(22) ? RestrictedChecks.Capabilities(pod) : null,
             RestrictedSince(0) ? RestrictedChecks.Volumes(pod) : null,

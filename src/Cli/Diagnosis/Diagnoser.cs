@@ -16,6 +16,7 @@ sealed class Diagnoser(ClusterView view, DateTimeOffset now)
     static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
 
     readonly Dictionary<ResourceKey, Finding?> _found = [];
+    readonly Dictionary<ResourceKey, string> _oversized = PolicyLimit.Exceeding(view.All.OfType<NetworkPolicy>());
 
     public ClusterView View => view;
 
@@ -79,9 +80,9 @@ sealed class Diagnoser(ClusterView view, DateTimeOffset now)
             HttpRoute route => NetworkFindings.Of(this, route),
             PersistentVolumeClaim claim => ClaimFindings.Of(this, claim),
             Node node => NodeFindings.Of(this, node),
-            NetworkPolicy policy when PolicyLimit.IsExceeded(policy) => new(
+            NetworkPolicy policy when _oversized.TryGetValue(policy.Key, out var problem) => new(
                 policy.Key,
-                $"allows nothing, because it {PolicyLimit.Problem}"
+                $"allows nothing, because it {problem}"
             ),
             EndpointSlice or StorageClass => null,
             _ => StatusFindings.Of(resource),

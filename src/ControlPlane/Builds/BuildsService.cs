@@ -3,6 +3,7 @@ using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Meta;
@@ -173,10 +174,12 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
     }
 
     /// <summary>
-    /// The node pulls with its own rights. Names that the cluster's registry lacks are not its to guard.
+    /// The node pulls with its own rights. Other registries than the cluster's and those on loopback are open to all.
     /// </summary>
     internal static bool MayPull(ClusterState state, Caller user, string image)
     {
+        if (NodeSources.OfImage(image) is { } source && !NodeSources.MayUse(state, user, source, ""))
+            return false;
         try
         {
             if (ImageName.Parse(image).ClusterRepository is not { } named)

@@ -21,7 +21,7 @@ static class GrpcRules
             // These authorize each object that they read or write.
             ("Cluster", "Get" or "List" or "Watch" or "History" or "Diff" or "RemovedPods" or "Metrics") => new(Users),
             ("Cluster", "Apply" or "Delete" or "Patch" or "Transact" or "Rollback" or "Scale") => new(Users),
-            ("Cluster", "Logs" or "Exec" or "Forward") => new(Users),
+            ("Cluster", "Logs" or "Exec" or "Forward" or "HeldPorts") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),

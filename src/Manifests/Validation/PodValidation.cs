@@ -11,7 +11,11 @@ static class PodValidation
     {
         Dependencies.Read(metadata.Annotations, problem => findings.Add($"{path}.annotations.{Dependencies.Annotation}", problem));
         PodIsolationValidation.Annotations(findings, path, metadata);
-        Bandwidth.Read(metadata.Annotations, (key, problem) => findings.Add($"{path}.annotations.{key}", problem));
+        Bandwidth.Read(metadata.Annotations, Report);
+        ProcessLimits.Read(metadata.Annotations, Report);
+        NodeAccess.Check(metadata.Annotations, Report);
+
+        void Report(string key, string problem) => findings.Add($"{path}.annotations.{key}", problem);
     }
 
     public static void Spec(Findings findings, string path, PodSpec spec)

@@ -77,7 +77,10 @@ static class OciConfig
     {
         var (environment, scope) = ContainerProcess.Environment(place);
         var privileged = place.Container.SecurityContext?.Privileged == true;
-        var linux = Linux(place, privileged);
+        var limits = ProcessLimits.Read(place.Pod.Metadata.Annotations, (key, problem) => throw new ContainerConfigException($"{key}: {problem}"));
+        var linux = Linux(place, privileged, limits.Pids);
+        foreach (var rule in MappedDevices.Rules(place.Pod, place.Container))
+            linux["resources"]?["devices"]?.AsArray().Add(rule);
         ContainerDevice.AddTo(linux, place.Devices, user);
         JsonObject config = new()
         {
@@ -96,7 +99,7 @@ static class OciConfig
                 ),
                 ["oomScoreAdj"] = int.Max(
                     place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory))),
-                ["rlimits"] = ResourceLimits.OfProcess(privileged),
+                ["rlimits"] = ResourceLimits.OfProcess(privileged, limits.Ulimits),
                 ["noNewPrivileges"] = !(privileged || (place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod))),
             },
             ["root"] = new JsonObject { ["path"] = place.Rootfs, ["readonly"] = place.Container.SecurityContext?.ReadOnlyRootFilesystem == true },
@@ -141,13 +144,13 @@ static class OciConfig
         return namespaces;
     }
 
-    static JsonObject Linux(ContainerPlace place, bool privileged)
+    static JsonObject Linux(ContainerPlace place, bool privileged, long pids)
     {
         JsonObject linux = new()
         {
             ["namespaces"] = Namespaces(place),
             ["cgroupsPath"] = place.CgroupsPath,
-            ["resources"] = ResourceLimits.Json(place.Container.Resources, privileged, ResourceLimits.CanEndWhole()),
+            ["resources"] = ResourceLimits.Json(place.Container.Resources, privileged, ResourceLimits.CanEndWhole(), pids),
             // With "private", runc would cut the sources of binds off from the node before it binds them.
             ["rootfsPropagation"] = place.Mounts.Select(mount => mount.Propagation).DefaultIfEmpty().Max() switch
             {

@@ -8,9 +8,6 @@ namespace Orchestrator.NodeAgent.Containers;
 /// </summary>
 static class ResourceLimits
 {
-    /// <summary>Processes and threads a container may have: a fork bomb must not take the node.</summary>
-    public const long DefaultPids = 4096;
-
     // The kernel's period is 100 ms; below 1 ms of quota it refuses (cgroup v1 cpu, sched-bwc).
     public const long PeriodMicroseconds = 100_000;
     const long SmallestQuota = 1_000;
@@ -20,10 +17,10 @@ static class ResourceLimits
     const long MillicoresPerCore = 1_000;
 
     /// <param name="endsWhole">End all of it when the kernel kills one of its processes for memory: what is left would be a container that runs by halves.</param>
-    public static JsonObject Json(ResourceRequirements resources, bool privileged, bool endsWhole)
+    public static JsonObject Json(ResourceRequirements resources, bool privileged, bool endsWhole, long pids = ProcessLimits.DefaultPids)
     {
         var json = Compute(resources);
-        json["pids"] = new JsonObject { ["limit"] = DefaultPids };
+        json["pids"] = new JsonObject { ["limit"] = pids };
         json["devices"] = privileged ? new JsonArray(Allow(null, null, null, "rwm")) : Devices();
         if (endsWhole)
             json["unified"] = new JsonObject { ["memory.oom.group"] = "1" };
@@ -64,7 +61,12 @@ static class ResourceLimits
     /// Limits of each process (getrlimit(2)): no core dumps, which a program of the host may take, outside of the container's limits (core(5)). It is spared only at a limit of one byte, which no
     /// file has room in either. Who is privileged has the node's own.
     /// </summary>
-    public static JsonArray OfProcess(bool privileged) => privileged ? [] : [new JsonObject { ["type"] = "RLIMIT_CORE", ["soft"] = 1, ["hard"] = 1 }];
+    public static JsonArray OfProcess(bool privileged, params IReadOnlyList<Ulimit> asked) =>
+    [
+        .. asked.Where(limit => privileged || limit is not { Name: "core", Hard: 0 })
+            .UnionBy(privileged ? [] : [new Ulimit("core", 1, 1)], limit => limit.Name)
+            .Select(limit => new JsonObject { ["type"] = $"RLIMIT_{limit.Name.ToUpperInvariant()}", ["soft"] = limit.Soft, ["hard"] = limit.Hard }),
+    ];
 
     public static long Shares(long millicores) =>
         Math.Clamp(millicores * SharesPerCore / MillicoresPerCore, SmallestShares, LargestShares);

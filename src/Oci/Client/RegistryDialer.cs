@@ -23,7 +23,16 @@ public sealed class RegistryDialer(RegistryOptions options, Uri registry)
             return null;
         if (Array.Exists(Metadata, range => range.Contains(address)))
             return "a link-local or metadata address";
-        if (server == registry.Authority || IsConfigured(registry.Authority))
+        if (IsConfigured(registry.Authority))
+            return null;
+        // Admission has authorized a registry that is written as loopback.
+        var isDefaultPort = server.LastIndexOf(':') <= server.LastIndexOf(']');
+        if (
+            !options.IsPlain(registry.Authority)
+            && options.DescribeProtected?.Invoke(address, isDefaultPort) is { } what
+        )
+            return what;
+        if (server == registry.Authority)
             return null;
         // Podman's name for local images needs no right, and the ingress may serve a user's route there.
         if (registry.Authority == "localhost")

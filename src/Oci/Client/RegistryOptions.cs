@@ -18,6 +18,12 @@ public sealed record RegistryOptions
     /// <summary>Where the name "docker.io" is served: its API has another host than its name.</summary>
     public string DockerIoHost { get; init; } = "registry-1.docker.io";
 
+    /// <summary>
+    /// Says what is at an address that only a configured registry may have; null for any other. It also gets whether the
+    /// port is the scheme's default.
+    /// </summary>
+    public Func<System.Net.IPAddress, bool, string?>? DescribeProtected { get; init; }
+
     internal bool IsPlain(string host)
     {
         if (Insecure.Contains(host))

@@ -187,6 +187,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
 
         Assert.All(names, name => Assert.Equal((true, false), (MayPull("puller", name), MayPull("builder", name))));
         Assert.True(MayPull("builder", "registry.example/web:1"));
+        Assert.False(MayPull("builder", "localhost:5000/web:1"));
 
         bool MayPull(string user, string name) => Builds.BuildsService.MayPull(state, new(user, []), name);
     }

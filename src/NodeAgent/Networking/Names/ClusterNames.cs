@@ -23,6 +23,7 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
     static readonly AddressRange ServiceRange = new(ServiceNetwork.Range.BaseAddress, ServiceNetwork.Range.PrefixLength);
 
     readonly Lazy<HashSet<string>> _namespaces = new(() => [.. services.All.Keys.Select(name => name.Namespace)]);
+    readonly Lazy<ProjectNames> _projects = new(() => new(services));
     readonly Lazy<Dictionary<IPAddress, DomainName>> _back = new(() => Back(services));
     readonly Lazy<ILookup<ServiceName, KnownService>> _aliases = new(() => services.All
         .Where(each => each.Value.Service?.Metadata.Annotations.ContainsKey(ServiceAliases.Annotation) == true)
@@ -32,6 +33,18 @@ sealed class ClusterNames(NetworkObjects services, AddressRange podRange, Ipv6Pl
 
     /// <summary>What says that the cluster's zone is ours, and how long "there is none" may be kept.</summary>
     public static SoaRecord Authority { get; } = new(Zone, Ttl, DomainName.Parse("dns." + ServiceNetwork.Domain), DomainName.Parse("hostmaster." + ServiceNetwork.Domain), 1, 7200, 1800, 86400, Ttl);
+
+    /// <summary>With Docker's names for a pod of a Compose project. Resolvers such as nginx's apply no search domain.</summary>
+    /// <returns>Null for a name that is not the cluster's.</returns>
+    public NameAnswer? Answer(DomainName name, RecordType type, DnsClient? client)
+    {
+        var answer = Answer(name, type);
+        if (client is not { Project.Length: > 0 } || answer is { Code: not ReturnCode.NxDomain }) return answer;
+        var (text, search) = (string.Join('.', name.Labels), $".{client.Namespace}.svc.{ServiceNetwork.Domain}");
+        if (text.EndsWith(search, StringComparison.OrdinalIgnoreCase)) text = text[..^search.Length];
+        else if (answer is not null || type is not (RecordType.A or RecordType.Aaaa)) return answer; // a mail server's name keeps its public MX and TXT
+        return _projects.Value.Resolve(text, client) is { } addresses ? Addresses(name, type, addresses) : answer;
+    }
 
     /// <returns>Null for a name that is not the cluster's.</returns>
     public NameAnswer? Answer(DomainName name, RecordType type)

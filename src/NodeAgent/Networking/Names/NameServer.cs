@@ -29,6 +29,8 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
 
     volatile Known? _known;
 
+    public DnsClients? Clients { get; init; }
+
     /// <summary>Answers for ever. A port that is taken is tried again.</summary>
     /// <param name="range">The pods of this node: the first address is the node's.</param>
     public async Task RunAsync(AddressRange range, AddressRange allPods, CancellationToken cancel)
@@ -45,7 +47,7 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
 #pragma warning disable CA2000 // to dispose of it is to stop it, which throws where Stop does
                 DnsServer server = new(udp, tcp);
 #pragma warning restore CA2000
-                server.QueryReceived += async (_, asked) => asked.Response = await AnswerAsync(asked.Query, own.Address, allPods);
+                server.QueryReceived += async (_, asked) => asked.Response = await AnswerAsync(asked.Query, Clients?.Find(asked.RemoteEndpoint.Address), own.Address, allPods);
                 server.ExceptionThrown += (_, thrown) =>
                 {
                     LogQuestion(log, thrown.Exception.Message);
@@ -79,7 +81,7 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         }
     }
 
-    async Task<DnsMessageBase?> AnswerAsync(DnsMessageBase asked, IPAddress own, AddressRange allPods)
+    async Task<DnsMessageBase?> AnswerAsync(DnsMessageBase asked, DnsClient? client, IPAddress own, AddressRange allPods)
     {
         if (asked is not DnsMessage query) return null;
         var response = query.CreateResponseInstance();
@@ -103,8 +105,8 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
             return response;
         }
 
-        if (names.Answer(question.Name, question.RecordType) is { } ours) await TellAsync(response, question, ours, names, own);
-        else await ForwardAsync(query, response, own);
+        if (names.Answer(question.Name, question.RecordType, client) is { } ours) await TellAsync(response, question, ours, names, own);
+        else await ForwardAsync(query, response, client, own);
         return response;
     }
 
@@ -136,10 +138,10 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         }
     }
 
-    async Task ForwardAsync(DnsMessage query, DnsMessage response, IPAddress own)
+    async Task ForwardAsync(DnsMessage query, DnsMessage response, DnsClient? client, IPAddress own)
     {
         var (name, type) = (DnsWire.NameOf(query.Questions[0].Name), query.Questions[0].RecordType);
-        var forwarded = await upstream.AskAsync(new(name, type, query.IsDnsSecOk, query.IsCheckingDisabled), own);
+        var forwarded = await upstream.AskAsync(new(name, type, query.IsDnsSecOk, query.IsCheckingDisabled) { Servers = client?.Servers ?? "" }, own);
         response.ReturnCode = forwarded.Code;
         response.IsAuthenticData = forwarded.IsAuthenticated && (query.IsDnsSecOk || query.IsAuthenticData);
         response.AnswerRecords.AddRange(forwarded.Answers);

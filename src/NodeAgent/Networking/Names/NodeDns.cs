@@ -33,7 +33,10 @@ public static class NodeDns
             new Upstream(MachineResolvConf, time),
             time,
             log
-        );
+        )
+        {
+            Clients = new(runDirectory),
+        };
         while (!cancel.IsCancellationRequested)
         {
             if (records.Read()?.Network is not { } network)

@@ -45,7 +45,8 @@ sealed class Upstream(string file, TimeProvider time)
 
     async Task<UpstreamResponse> SendAsync(UpstreamQuery question, IPAddress self)
     {
-        IPAddress[] servers = [.. Machine().Nameservers.Select(server => IPAddress.TryParse(server, out var address) ? address : null).OfType<IPAddress>().Where(server => !server.Equals(self))];
+        var configured = question.Servers.Length > 0 ? question.Servers.Split(',') : Machine().Nameservers;
+        IPAddress[] servers = [.. configured.Select(server => IPAddress.TryParse(server, out var address) ? address : null).OfType<IPAddress>().Where(server => !server.Equals(self))];
         var (response, now) = (UpstreamResponse.Failure, time.GetUtcNow());
 
         // One at a time and in the file's order, as the machine's own resolver does: later ones may know less.

@@ -4,7 +4,11 @@ namespace Orchestrator.NodeAgent.Networking.Names;
 
 /// <summary>A query to forward, with the flags that change its response (RFC 4035, section 3.2).</summary>
 /// <param name="Name">In wire format and lower case, one character per byte.</param>
-sealed record UpstreamQuery(string Name, RecordType Type, bool DnssecOk = false, bool CheckingDisabled = false);
+sealed record UpstreamQuery(string Name, RecordType Type, bool DnssecOk = false, bool CheckingDisabled = false)
+{
+    /// <summary>With commas between; empty for the machine's. As part of the cache's key, it keeps their responses from other pods.</summary>
+    public string Servers { get; init; } = "";
+}
 
 /// <summary>
 /// A response of another DNS server. Its records stay opaque: ARSoft's typed ones do not survive encoding, as its TXT

@@ -27,6 +27,9 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     // Since this began: a table that was made is made anew or taken away.
     bool _hasIpv6;
 
+    /// <summary>The addresses of all nodes' pods, once they are known.</summary>
+    public Func<AddressRange?>? PodRange { get; init; }
+
     NftFamily[] Families => _hasIpv6 ? [NftFamily.Ipv4, NftFamily.Ipv6] : [NftFamily.Ipv4];
 
     /// <summary>Takes up the pods that stand from before. Until then the kernel's rules stay what they were: without all pods they would leave some open.</summary>
@@ -112,10 +115,10 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     /// <exception cref="IOException">The kernel refuses them; it is tried again (<see cref="RunAsync"/>).</exception>
     public Task SetAsync(IEnumerable<NetworkPolicy> policies, long? revision, CancellationToken cancel) => ChangeAsync(() =>
     {
-        var reported = _policies.Where(PolicyLimit.IsExceeded).Select(policy => policy.Key);
+        var reported = PolicyLimit.Exceeding(_policies).Keys;
         _policies = [.. policies];
-        foreach (var policy in _policies.Where(PolicyLimit.IsExceeded).ExceptBy(reported, policy => policy.Key))
-            LogOversized(log, policy.Namespace, policy.Name, PolicyLimit.MaxRules);
+        foreach (var (key, problem) in PolicyLimit.Exceeding(_policies).ExceptBy(reported, each => each.Key))
+            LogOversized(log, key.Namespace, key.Name, problem);
         _told = revision ?? _told;
         return true;
     }, cancel);
@@ -136,7 +139,7 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
             _settled = false;
             _hasIpv6 |= _pods.Values.Any(pod => pod.Ipv6 is not null);
             var rules = string.Concat(Families.Select(family =>
-                _policies.Count == 0 ? family.Without(PolicyRules.Table) : PolicyRules.Whole(family, _policies, _pods.Values)));
+                _policies.Count == 0 ? family.Without(PolicyRules.Table) : PolicyRules.Whole(family, _policies, _pods.Values, PodRange?.Invoke())));
             if (rules != _programmed) await Nft.RunAsync(home, rules, cancel);
             (_programmed, _settled) = (rules, true);
             if (_told > _revision) Came(_told);
@@ -149,8 +152,8 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
 
     public void Dispose() => _turn.Dispose();
 
-    [LoggerMessage(2790, LogLevel.Error, "network policy {Namespace}/{Policy} allows nothing: it has more than {Limit} pairs of an address block and a port")]
-    private static partial void LogOversized(ILogger log, string @namespace, string policy, int limit);
+    [LoggerMessage(2790, LogLevel.Error, "network policy {Namespace}/{Policy} allows nothing: it {Problem}")]
+    private static partial void LogOversized(ILogger log, string @namespace, string policy, string problem);
 
     [LoggerMessage(196, LogLevel.Warning, "pod {Namespace}/{Pod} starts with the cached network policies: the latest have not arrived")]
     private static partial void LogLate(ILogger log, string @namespace, string pod);

@@ -28,67 +28,96 @@ static class PolicyRules
     public const string Table = "orch_policies";
 
     /// <summary>The whole table, in place of whatever there is: packets meet the old one or the new one. The same for the same policies and pods in any order.</summary>
-    public static string Whole(NftFamily family, IEnumerable<NetworkPolicy> policies, IEnumerable<LocalPod> pods)
+    /// <remarks>Pods share the chain of a policy, so that the table does not grow with pods times rules. An accept ends only its own base chain.</remarks>
+    /// <param name="podRange">Null while it is not known, which keeps routed ports closed.</param>
+    public static string Whole(NftFamily family, IEnumerable<NetworkPolicy> policies, IEnumerable<LocalPod> pods, AddressRange? podRange = null)
     {
         var ip = family.Word;
         var ordered = policies.OrderBy(policy => policy.Namespace, StringComparer.Ordinal).ThenBy(policy => policy.Name, StringComparer.Ordinal).ToList();
-        var oversized = ordered.Where(PolicyLimit.IsExceeded).Select(policy => policy.Key).ToHashSet();
+        var oversized = PolicyLimit.Exceeding(ordered);
+        var local = pods.Select(pod => (pod.Pod, Address: pod.AddressOf(family.Family)!)).Where(each => each.Address is not null) // asked for
+            .OrderBy(each => each.Address, StringComparer.Ordinal).ToLookup(each => each.Pod.Namespace);
         StringBuilder sets = new(), chains = new();
-        List<string> inward = [], outward = [];
-        Dictionary<string, string> known = new(StringComparer.Ordinal);
-        foreach (var (pod, address) in pods.Select(pod => (Pod: pod, Address: pod.AddressOf(family.Family)!)).Where(each => each.Address is not null).OrderBy(each => each.Address, StringComparer.Ordinal)) // asked for
+        SortedDictionary<string, List<string>> inward = new(StringComparer.Ordinal), outward = new(StringComparer.Ordinal);
+        Dictionary<string, string> knownSets = new(StringComparer.Ordinal), knownChains = new(StringComparer.Ordinal);
+        foreach (var policy in ordered)
         {
-            var own = ordered.Where(policy => policy.Namespace == pod.Pod.Namespace && policy.Spec.PodSelector.Matches(pod.Pod.Metadata.Labels)).ToList();
-            var to = own.Where(policy => policy.Spec.LimitsIngress).ToList();
-            var from = own.Where(policy => policy.Spec.LimitsEgress).ToList();
-            if (to.Count > 0) Chain("to", inward, address, to.Where(Fits).SelectMany(policy => policy.Spec.Ingress.SelectMany((rule, i) => Inward(family, policy, rule, i, pod, SetOf))));
-            if (from.Count > 0) Chain("from", outward, address, from.Where(Fits).SelectMany(policy => policy.Spec.Egress.SelectMany((rule, i) => Outward(family, policy, rule, i, SetOf))));
+            var selected = local[policy.Namespace].Where(each => policy.Spec.PodSelector.Matches(each.Pod.Metadata.Labels)).ToList();
+            if (selected.Count == 0) continue;
+            if (policy.Spec.LimitsIngress)
+                Limit(inward, policy.Spec.Ingress.SelectMany((rule, i) => Inward(family, policy, rule, i, Named, AddressSet)).Concat(Routed(family, policy, podRange)));
+            if (policy.Spec.LimitsEgress) Limit(outward, policy.Spec.Egress.SelectMany((rule, i) => Outward(family, policy, rule, i, AddressSet)));
+
+            // An oversized one still isolates its pods: it fails closed.
+            void Limit(SortedDictionary<string, List<string>> jumps, IEnumerable<string> allowed)
+            {
+                var chain = oversized.ContainsKey(policy.Key) ? null : Chain(allowed.Select(line => $"{line}accept"));
+                foreach (var (_, address) in selected)
+                {
+                    jumps.TryAdd(address, []);
+                    if (chain is not null) jumps[address].Add($"jump {chain}");
+                }
+            }
+
+            IEnumerable<string> Named(string name, PortProtocol protocol) =>
+                selected.SelectMany(each => NumbersOf(each.Pod, name, protocol), (each, number) => $"{each.Address} . {number}").Distinct().ToList() is [_, ..] pairs
+                    ? [$"{ip} daddr . {Word(protocol)} dport @{Set($"{family.Type} . inet_service", pairs)} "]
+                    : [];
         }
 
+        var (to, from) = (Verdicts(inward, "saddr"), Verdicts(outward, "daddr"));
         return string.Create(CultureInfo.InvariantCulture, $$"""
             {{family.Without(Table)}}table {{ip}} {{Table}} {
-            {{sets}}{{chains}}    map limited_to { type {{family.Type}} : verdict;{{Elements(inward)}} }
-                map limited_from { type {{family.Type}} : verdict;{{Elements(outward)}} }
-                chain forward {
-                    type filter hook forward priority filter - 1; policy accept;
+            {{sets}}{{chains}}    map limited_to { type {{family.Type}} : verdict;{{Elements(to)}} }
+                map limited_from { type {{family.Type}} : verdict;{{Elements(from)}} }
+                chain from_pods {
+                    type filter hook forward priority filter - 2; policy accept;
                     ct state established,related accept
                     {{ip}} saddr vmap @limited_from
+                }
+                chain to_pods {
+                    type filter hook forward priority filter - 1; policy accept;
+                    ct state established,related accept
                     {{ip}} daddr vmap @limited_to
                 }
             }
 
             """);
 
-        // One that does not still isolates its pods: it fails closed.
-        bool Fits(NetworkPolicy policy) => !oversized.Contains(policy.Key);
-
         // A pod always reaches itself.
-        void Chain(string direction, List<string> map, string address, IEnumerable<string> allowed)
-        {
-            var name = $"{direction}_{address.Replace('.', '_').Replace(':', '_')}";
-            chains.Append(CultureInfo.InvariantCulture, $"    chain {name} {{\n        {ip} {(direction == "to" ? "saddr" : "daddr")} {address} return\n");
-            foreach (var line in allowed.Distinct()) chains.Append(CultureInfo.InvariantCulture, $"        {line}return\n");
-            chains.Append("        drop\n    }\n");
-            map.Add($"{address} : jump {name}");
-        }
+        List<string> Verdicts(SortedDictionary<string, List<string>> jumps, string peer) =>
+            [.. jumps.Select(pod => $"{pod.Key} : jump {Chain([$"{ip} {peer} {pod.Key} accept", $"jump {Chain([.. pod.Value, "drop"])}"])}")];
 
-        string SetOf(IReadOnlyList<string> addresses)
-        {
-            var text = string.Join(", ", addresses);
-            if (known.TryGetValue(text, out var name)) return name;
-            known[text] = name = string.Create(CultureInfo.InvariantCulture, $"peers_{known.Count}");
-            sets.Append(CultureInfo.InvariantCulture, $"    set {name} {{ type {family.Type}; elements = {{ {text} }} }}\n");
-            return name;
-        }
+        // Null without rules.
+        string? Chain(IEnumerable<string> rules) => string.Concat(rules.Distinct().Select(rule => $"        {rule}\n")) is [_, ..] body
+            ? Declare(chains, knownChains, "chain", $"{{\n{body}    }}")
+            : null;
+
+        string AddressSet(IReadOnlyList<string> addresses) => Set(family.Type, addresses);
+
+        string Set(string type, IReadOnlyList<string> elements) => Declare(sets, knownSets, "set", $"{{ type {type}; elements = {{ {string.Join(", ", elements)} }} }}");
     }
+
+    /// <returns>The name of the chain or set with this body, which is written only once.</returns>
+    static string Declare(StringBuilder text, Dictionary<string, string> known, string kind, string body)
+    {
+        if (known.TryAdd(body, $"{kind}_{known.Count}")) text.Append(CultureInfo.InvariantCulture, $"    {kind} {known[body]} {body}\n");
+        return known[body];
+    }
+
+    // Through the tunnel, a node sends from the first address of its /24, which no pod has.
+    static IEnumerable<string> Routed(NftFamily family, NetworkPolicy policy, AddressRange? podRange) =>
+        family.Family == IpFamily.IPv4 && podRange is not null && string.Join(", ", RoutedPorts.Of(policy).Distinct()) is [_, ..] ports
+            ? [$"ip saddr != {podRange} tcp dport {{ {ports} }} ", $"ip saddr & 0.0.0.255 == 0.0.0.0 tcp dport {{ {ports} }} "]
+            : [];
 
     static string Elements(List<string> elements) => elements.Count == 0 ? "" : $" elements = {{ {string.Join(", ", elements)} }}";
 
     // The start of each line that lets something through; what it matches ends with a blank.
-    static IEnumerable<string> Inward(NftFamily family, NetworkPolicy policy, NetworkPolicyIngressRule rule, int number, LocalPod pod, Func<IReadOnlyList<string>, string> setOf)
+    static IEnumerable<string> Inward(NftFamily family, NetworkPolicy policy, NetworkPolicyIngressRule rule, int number, Func<string, PortProtocol, IEnumerable<string>> named, Func<IReadOnlyList<string>, string> setOf)
     {
         var resolved = number < policy.Status.Ingress.Count ? policy.Status.Ingress[number] : new PeerAddresses();
-        var ports = rule.Ports.Count == 0 ? [""] : rule.Ports.SelectMany(port => PortsOf(port, name => NumbersOf(pod.Pod, name, port.Protocol))).ToList();
+        var ports = rule.Ports.Count == 0 ? [""] : rule.Ports.SelectMany(port => PortsOf(port, name => named(name, port.Protocol))).ToList();
         return from peer in Peers(family, "saddr", rule.From, resolved.Addresses, setOf) from port in ports select peer + port;
     }
 
@@ -112,11 +141,11 @@ static class PolicyRules
 
     static IReadOnlyList<string> Of(NftFamily family, IReadOnlyList<string> addresses) => [.. addresses.Where(address => IpFamilies.Of(address) == family.Family)];
 
-    static IEnumerable<string> PortsOf(NetworkPolicyPort port, Func<string, IEnumerable<int>> numbersOf)
+    static IEnumerable<string> PortsOf(NetworkPolicyPort port, Func<string, IEnumerable<string>> named)
     {
         var protocol = Word(port.Protocol);
         if (port.Port is not { } wanted) return [$"meta l4proto {protocol} "];
-        if (wanted.Text is { } name) return numbersOf(name).Distinct().Order().Select(number => string.Create(CultureInfo.InvariantCulture, $"{protocol} dport {number} "));
+        if (wanted.Text is { } name) return named(name);
         var last = port.EndPort is { } end && end != wanted.Number ? string.Create(CultureInfo.InvariantCulture, $"-{end}") : "";
         return [string.Create(CultureInfo.InvariantCulture, $"{protocol} dport {wanted.Number}{last} ")];
     }
