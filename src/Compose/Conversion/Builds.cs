@@ -80,11 +80,27 @@ static partial class Builds
             Args = Pairs(build["args"]),
             Labels = Pairs(build["labels"]),
             Secrets = secrets,
+            Contexts = build["additional_contexts"]
+                .Entries.ToDictionary(each => each.Name, each => ContextOf(project, each, isBuilt)),
             ExtraHosts = build["extra_hosts"].Texts,
             NoCache = build["no_cache"].IsTrue,
             Pull = build["pull"].IsTrue,
             NoNetwork = build["network"].Text == "none",
         };
+    }
+
+    static string ContextOf(ProjectScope project, Setting context, bool isBuilt)
+    {
+        var text = context.Text ?? "";
+        if (text.Split(':', 2) is ["service", var name] && project.Services.TryGetValue(name, out var other))
+            return $"docker-image://{other.Source["image"].Text ?? $"{ComposeNames.ObjectName(project.Name)}-{other.ObjectName}"}";
+        if (isBuilt && text is ['/', ..])
+            project.Files.Guard(context.Place, context.Path, () =>
+                _ = Exists(project.Files, context, text, FileKind.Directory)
+            );
+        else if (isBuilt && !text.StartsWith("docker-image://", StringComparison.Ordinal))
+            context.Error("expected a directory, docker-image://NAME or service:NAME");
+        return text;
     }
 
     static bool Exists(ProjectFiles files, Setting origin, string path, FileKind kind)

@@ -7,10 +7,10 @@ namespace Orchestrator.Compose.Conversion;
 /// <summary>The labels that mark a project's objects, and Kubernetes' names for Compose's.</summary>
 public static partial class ComposeNames
 {
-    public const string ProjectLabel = "compose.orchestrator/project";
+    public const string ProjectLabel = Model.Services.ComposeNetworks.ProjectLabel;
 
     /// <summary>Absent on what several services may share.</summary>
-    public const string ServiceLabel = "compose.orchestrator/service";
+    public const string ServiceLabel = Model.Services.ComposeNetworks.ServiceLabel;
 
     /// <summary>On a Job, whose spec can't be changed: tells whether it has to be replaced.</summary>
     public const string SpecHashAnnotation = "compose.orchestrator/spec-hash";

@@ -49,6 +49,9 @@ public sealed record ImageBuild(string Context, IReadOnlyList<string> Tags)
 
     public required IReadOnlyList<string> ExtraHosts { get; init; }
 
+    /// <summary>Further contexts by name: a directory, or <c>docker-image://NAME</c>.</summary>
+    public required IReadOnlyDictionary<string, string> Contexts { get; init; }
+
     public bool NoCache { get; init; }
 
     public bool Pull { get; init; }

@@ -8,6 +8,9 @@ public sealed record ImageSettings(IReadOnlyList<string> Test, IReadOnlyList<str
 {
     public int? Interval { get; init; }
 
+    /// <summary>Of its EXPOSE, such as 80/tcp.</summary>
+    public IReadOnlyList<string> Ports { get; init; } = [];
+
     public int? Timeout { get; init; }
 
     public int? StartPeriod { get; init; }
@@ -26,6 +29,11 @@ public sealed record ImageSettings(IReadOnlyList<string> Test, IReadOnlyList<str
         return new(test is ["CMD" or "CMD-SHELL", _, ..] ? test : [], [.. volumes ?? []])
         {
             Interval = Number("Interval", 1e9),
+            Ports =
+            [
+                .. Field(config, "ExposedPorts", JsonValueKind.Object)?.EnumerateObject().Select(each => each.Name)
+                    ?? [],
+            ],
             Timeout = Number("Timeout", 1e9),
             StartPeriod = Number("StartPeriod", 1e9),
             Retries = Number("Retries", 1),

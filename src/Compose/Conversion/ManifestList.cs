@@ -69,7 +69,7 @@ sealed class ManifestList(string project, string @namespace)
         {
             "Deployment" or "DaemonSet" => "apps/v1",
             "Job" => "batch/v1",
-            "NetworkPolicy" => "networking.k8s.io/v1",
+            "NetworkPolicy" or "Ingress" => "networking.k8s.io/v1",
             _ => "v1",
         };
 }

@@ -1,16 +1,23 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Policies;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.Compose.Conversion;
 
 /// <summary>Converts networks to NetworkPolicies: a service is reached from its networks and at its published ports.</summary>
 static class Networks
 {
-    const string LabelPrefix = "network.compose.orchestrator/";
+    /// <summary>The service's networks that other projects can join, with commas between; null if there is none.</summary>
+    public static string? Joinable(PodDraft pod) =>
+        string.Join(',', Of(pod).Where(each => IsShared(pod, each) || HasOwnNamespace(pod)).Select(NameOf))
+            is [_, ..] names
+            ? names
+            : null;
 
     public static void Convert(PodDraft pod, IReadOnlyList<PublishedPort> published)
     {
+        var routed = string.Join(',', new TraefikRoutes(pod).Convert());
         var mode = pod.Source["network_mode"];
         if (mode.Text == "host")
         {
@@ -21,7 +28,7 @@ static class Networks
         // With a VPN container's network, it would otherwise connect to the internet directly.
         if (mode.Text is not (null or "none" or "bridge" or "default"))
             mode.Error("only host, none and bridge are supported: a service can't use another one's network");
-        var networks = pod.Source["networks"].Entries.Select(each => pod.Project.Root["networks"][each.Name]).ToList();
+        var networks = Of(pod).ToList();
         foreach (var network in networks)
         {
             pod.Labels[LabelOf(network)] = "true";
@@ -32,7 +39,7 @@ static class Networks
         var isPlain =
             networks is [{ Name: "default" } only]
             && pod.Project.Root["networks"].Node.Entries().Count == 1
-            && !IsShared(only)
+            && !IsShared(pod, only)
             && !only["internal"].IsTrue;
         var isInternal =
             mode.Text == "none" || (networks.Count > 0 && networks.TrueForAll(each => each["internal"].IsTrue));
@@ -59,38 +66,71 @@ static class Networks
             ("egress", isInternal ? Json.List(Json.Object(("to", Peers()))) : null)
         );
         pod.Project.Manifests.Add(
-            NetworkPolicy.KindName,
-            pod.Service.ObjectName,
-            pod.Source,
-            pod.Service.Name,
-            Json.Object(("spec", spec))
-        );
+                NetworkPolicy.KindName,
+                pod.Service.ObjectName,
+                pod.Source,
+                pod.Service.Name,
+                Json.Object(("spec", spec))
+            )
+            .Set(
+                (
+                    "annotations",
+                    Json.Object((RoutedPorts.Annotation, routed.Length > 0 && mode.Text != "none" ? routed : null))
+                )
+            );
 
-        JsonArray? Peers() =>
-            isPlain
-                ? Json.List(Json.Object(("podSelector", new JsonObject())))
-                : Json.List(
-                    networks.Select(each =>
-                        Json.Object(
-                            ("podSelector", Json.Selector(KeyValuePair.Create(LabelOf(each), "true"))),
-                            ("namespaceSelector", IsShared(each) ? new JsonObject() : null)
-                        )
-                    )
-                );
+        JsonArray? Peers() => Json.List(networks.SelectMany(each => (JsonNode?[])[Members(each), Guests(pod, each)]));
 
-        // Other projects can join one that has a name of its own.
-        bool IsShared(Setting network) => network["name"].Text != $"{pod.Project.Name}_{network.Name}";
+        JsonObject? Members(Setting network) =>
+            Json.Object(
+                ("podSelector", isPlain ? [] : Json.Selector(KeyValuePair.Create(LabelOf(network), "true"))),
+                ("namespaceSelector", IsShared(pod, network) ? new JsonObject() : null)
+            );
     }
 
-    static string LabelOf(Setting network) =>
-        LabelPrefix + ComposeNames.LabelValue(network["name"].Text ?? network.Name);
+    /// <summary>
+    /// Other projects that name PROJECT_NETWORK as external. Any pod can have the label, so only namespaces count that
+    /// could take the node anyway.
+    /// </summary>
+    static JsonObject? Guests(PodDraft pod, Setting network) =>
+        IsShared(pod, network) || !HasOwnNamespace(pod)
+            ? null
+            : Json.Object(
+                (
+                    "podSelector",
+                    Json.Selector(KeyValuePair.Create(LabelOf(network), "true"))
+                        .Set(NotIn(ComposeNames.ProjectLabel, pod.Project.ProjectLabel.Value))
+                ),
+                (
+                    "namespaceSelector",
+                    Json.Object(NotIn("pod-security.kubernetes.io/enforce", "baseline", "restricted"))
+                )
+            );
+
+    static (string, JsonNode?) NotIn(string label, params string[] values) =>
+        (
+            "matchExpressions",
+            Json.List(Json.Object(("key", label), ("operator", "NotIn"), ("values", Json.Strings(values))))
+        );
+
+    static IEnumerable<Setting> Of(PodDraft pod) =>
+        pod.Source["networks"].Entries.Select(each => pod.Project.Root["networks"][each.Name]);
+
+    /// <summary>Any project can join one that has a name of its own.</summary>
+    static bool IsShared(PodDraft pod, Setting network) => network["name"].Text != $"{pod.Project.Name}_{network.Name}";
+
+    /// <summary>Elsewhere it may be one of several projects of that name.</summary>
+    static bool HasOwnNamespace(PodDraft pod) =>
+        pod.Project.Target.Namespace == ComposeNames.ObjectName(pod.Project.Name);
+
+    static string NameOf(Setting network) => ComposeNames.LabelValue(network["name"].Text ?? network.Name);
+
+    static string LabelOf(Setting network) => ComposeNetworks.LabelPrefix + NameOf(network);
 
     static void Check(Setting network)
     {
         network["labels"].Accept();
         network["attachable"].Accept(); // any pod with the network's label is on it
-        if (network["external"].IsTrue)
-            network.Warn("connects projects that name the same network; their services are found as SERVICE.PROJECT");
         if (network["driver"] is { Text: not (null or "bridge" or "overlay" or "default") } driver)
             driver.Warn("has no effect: all services are on the pod network");
         foreach (var option in network["driver_opts"].Entries)

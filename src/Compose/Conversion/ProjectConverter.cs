@@ -9,8 +9,6 @@ public static class ProjectConverter
     static readonly (string Keys, string Reason)[] Reasons =
     [
         ("logging", "the nodes keep and rotate the logs"),
-        ("ulimits", "a container has the limits of the node's daemon"),
-        ("pids_limit pids", "a container may have 4,096 processes"),
         ("develop", "run `orch compose up` after a change"),
         (
             "ipam ipv4_address ipv6_address link_local_ips mac_address enable_ipv4 enable_ipv6",
@@ -20,7 +18,7 @@ public static class ProjectConverter
         ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "use mem_limit, or deploy.resources"),
         ("delay window max_attempts", "restarts follow the cluster's back-off"),
         ("rollback_config", "a rollback follows update_config"),
-        ("external_links", "a service of another project is found as SERVICE.PROJECT"),
+        ("external_links", "share a network with that container, and give it the alias there"),
         ("cache_from cache_to", "each node has its own build cache"),
         ("platforms", "images are built for the nodes"),
     ];

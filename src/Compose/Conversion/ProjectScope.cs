@@ -39,6 +39,8 @@ sealed class ProjectScope
 
     public IEnumerable<ServiceShape> Selected => Project.Selected.Select(name => Services[name]);
 
+    public TraefikLabels Traefik => field ??= new(Services.Values);
+
     public ProjectFiles Files => Project.Files;
 
     /// <summary>Bytes of mounted files that are in ConfigMaps so far.</summary>

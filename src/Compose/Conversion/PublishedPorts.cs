@@ -10,7 +10,7 @@ namespace Orchestrator.Compose.Conversion;
 /// </summary>
 sealed class PublishedPorts(PodDraft pod)
 {
-    /// <summary>Docker would fail on a port that is in use. Here the connections would be taken from its owner.</summary>
+    /// <summary>Refused even while nothing listens there.</summary>
     static readonly Dictionary<(int, string), string> Reserved = new()
     {
         [(22, "TCP")] = "SSH",
@@ -24,7 +24,12 @@ sealed class PublishedPorts(PodDraft pod)
     readonly HashSet<(int, string)> _declared = [];
 
     public IReadOnlyList<PublishedPort> All { get; } =
-    [.. pod.Source["ports"].Items.Select(Read).OfType<PublishedPort>()];
+    [
+        .. pod.Source["ports"]
+            .Items.Select(Read)
+            .OfType<PublishedPort>()
+            .Where(port => port.Published is not (80 or 443) || !TraefikLabels.IsReplaced(pod.Service)),
+    ];
 
     /// <summary>Whether a second pod on the same node would not start.</summary>
     public bool TakesNodePorts => pod.Source["network_mode"].Text == "host" || All.Any(IsHostPort);

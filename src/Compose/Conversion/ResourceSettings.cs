@@ -44,12 +44,28 @@ static class ResourceSettings
                 )
             )
         );
+        ConvertProcessLimits(pod, [source["pids_limit"], limits["pids"]]);
         if (source["shm_size"] is { Integer: > 0 and var size } shm && source["ipc"].Text != "host")
             pod.Mount(shm, "/dev/shm", MemoryVolume(size), readOnly: false);
     }
 
     public static (string, JsonObject) MemoryVolume(long? size) =>
         ("emptyDir", new JsonObject().Set(("medium", "Memory"), ("sizeLimit", Bytes(size))));
+
+    static void ConvertProcessLimits(PodDraft pod, Setting[] spellings)
+    {
+        var (ulimits, pids) = (pod.Source["ulimits"], Array.Find(spellings, each => each.Integer is not (null or 0)));
+        if (ulimits.Entries is [_, ..] entries)
+            pod.Annotations[ProcessLimits.UlimitsAnnotation] = string.Join(
+                ',',
+                entries.Select(each => $"{each.Name}={each.Text ?? $"{each["soft"].Text}:{each["hard"].Text}"}")
+            );
+        if (pids?.Integer is { } count)
+            pod.Annotations[ProcessLimits.PidsAnnotation] = count < 0 ? "-1" : $"{count}";
+        ProcessLimits.Read(pod.Annotations, (key, problem) =>
+            (key == ProcessLimits.PidsAnnotation ? pids : ulimits)?.Error(problem)
+        );
+    }
 
     /// <summary>The first that is set; 0 and -1 mean no limit.</summary>
     static string? Cores(params double?[] values) =>

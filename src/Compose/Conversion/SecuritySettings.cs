@@ -47,8 +47,14 @@ static class SecuritySettings
             source["cgroup"].Warn("has no effect: the container has a cgroup namespace of its own");
         if (source["userns_mode"].Text is not (null or "host"))
             source["userns_mode"].Error("only host is supported; remove this to run with the node's user ids");
-        foreach (var device in source["devices"].Items)
-            Device(pod, device, isPrivileged);
+        if (
+            string.Join(
+                ',',
+                source["devices"].Items.Select(device => Device(pod, device, isPrivileged)).OfType<string>()
+            )
+            is [_, ..] devices
+        )
+            pod.Annotations[NodeAccess.Devices] = devices;
     }
 
     static JsonArray? Capabilities(Setting names) =>
@@ -132,13 +138,26 @@ static class SecuritySettings
         }
     }
 
-    static void Device(PodDraft pod, Setting device, bool isPrivileged)
+    /// <returns>Its entry for <see cref="NodeAccess.Devices"/>; null if it needs none.</returns>
+    static string? Device(PodDraft pod, Setting device, bool isPrivileged)
     {
-        device.Accept();
-        var (path, target) = (device["source"].Text, device["target"].Text);
-        if (!isPrivileged || path is not ['/', ..])
-            device.Warn("has no effect: only a service with privileged: true has the node's devices");
-        else if (target is not null && target != path)
-            pod.Mount(device, target, ("hostPath", new() { ["path"] = path }), readOnly: false);
+        var (path, target, access) = (
+            device["source"].Text,
+            device["target"].Text,
+            device["permissions"].Text ?? "rwm"
+        );
+        if (NodeAccess.IsDeviceAccess(target))
+            (target, access) = (path, target); // SOURCE:PERMISSIONS
+        if (path is not ['/', ..])
+            device.Warn("has no effect: name the device by its path");
+        else if (!NodeAccess.IsDeviceAccess(access))
+            device.Error("its permissions must have the letters r, w and m");
+        else if (!isPrivileged || (target ?? path) != path)
+        {
+            var volume = pod.Mount(device, target ?? path, ("hostPath", new() { ["path"] = path }), readOnly: false);
+            return isPrivileged ? null : $"{volume}={access}";
+        }
+
+        return null;
     }
 }

@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 
 namespace Orchestrator.Compose.Conversion;
@@ -10,6 +10,8 @@ namespace Orchestrator.Compose.Conversion;
 /// </summary>
 static class ServiceNames
 {
+    const string HostGateway = "host-gateway";
+
     public static void Convert(PodDraft pod)
     {
         var (service, project) = (pod.Service, pod.Project);
@@ -25,33 +27,29 @@ static class ServiceNames
             service.Source.Warn(
                 $"its alias {other.ObjectName} has no effect, because that is the name of the service {other.Name}"
             );
+        var networks = Networks.Joinable(pod);
         var rest = aliases.Except(plain).ToList();
-        Add(service.ObjectName)
-            .Set(
-                (
-                    "annotations",
-                    rest.Count == 0 ? null : Json.Object((ServiceAliases.Annotation, string.Join(',', rest)))
-                )
-            );
+        Add(service.ObjectName, rest.Count == 0 ? null : string.Join(',', rest));
         plain.ForEach(alias => Add(alias));
         if (service.Deploy["endpoint_mode"] is { Text: "vip" } mode)
             mode.Warn("has no effect: the name resolves to the addresses of the replicas, as with dnsrr");
         Resolver(pod);
 
-        JsonObject Add(string name)
+        void Add(string name, string? furtherNames = null)
         {
             var spec = Json.Object(
                 ("clusterIP", "None"),
                 ("publishNotReadyAddresses", true),
                 ("selector", Json.Map(project.LabelsOf(service)))
             );
-            return project.Manifests.Add(
-                Service.KindName,
-                name,
-                service.Source,
-                service.Name,
-                Json.Object(("spec", spec))
-            );
+            project
+                .Manifests.Add(Service.KindName, name, service.Source, service.Name, Json.Object(("spec", spec)))
+                .Set(
+                    (
+                        "annotations",
+                        Json.Object((ServiceAliases.Annotation, furtherNames), (ComposeNetworks.Annotation, networks))
+                    )
+                );
         }
     }
 
@@ -71,13 +69,7 @@ static class ServiceNames
         ];
         return
         [
-            .. names
-                .OfType<string>()
-                .Where(name =>
-                    name.Length > 0 && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-')
-                )
-                .Select(name => name.ToLowerInvariant())
-                .Distinct(),
+            .. names.OfType<string>().Where(NodeAccess.IsHostName).Select(name => name.ToLowerInvariant()).Distinct(),
         ];
     }
 
@@ -100,8 +92,11 @@ static class ServiceNames
                 hostname.Warn($"the container's own host name is {label}, as it must be one DNS label");
         }
 
-        if (source["dns"].Texts.Count > 0)
-            source["dns"].Warn("has no effect: the node's DNS servers are asked for names outside the cluster");
+        var gateways = source["extra_hosts"]
+            .Texts.Select(each => each.Split('=', 2))
+            .Where(parts => parts is [_, HostGateway]);
+        if (string.Join(',', gateways.Select(parts => parts[0])) is [_, ..] names)
+            pod.Annotations[NodeAccess.HostGateway] = names;
         var options = source["dns_opt"]
             .Texts.Select(each => each.Split(':', 2))
             .Select(parts => Json.Object(("name", parts[0]), ("value", parts.ElementAtOrDefault(1))));
@@ -113,6 +108,7 @@ static class ServiceNames
             (
                 "dnsConfig",
                 Json.Object(
+                    ("nameservers", Json.Strings(DnsServers(pod))),
                     ("searches", Json.Strings(source["dns_search"].Texts.Where(each => each is not ("" or ".")))),
                     ("options", Json.List(options))
                 )
@@ -124,12 +120,31 @@ static class ServiceNames
         );
     }
 
+    /// <returns>Those for resolv.conf. Off the node's network, Docker's own server stays in front of them, as does ours.</returns>
+    static List<string> DnsServers(PodDraft pod)
+    {
+        var dns = pod.Source["dns"];
+        List<string> servers = [.. dns.Texts.Except(["", "127.0.0.11"])];
+        if (servers.Find(each => !PortSyntax.IsAddress(each)) is { } invalid)
+            dns.Error($"\"{invalid}\" is not an IP address");
+        if (servers.Count > NodeAccess.MaxDnsServers)
+            dns.Warn($"only the first {NodeAccess.MaxDnsServers} are used");
+        servers = [.. servers.Take(NodeAccess.MaxDnsServers)];
+        if (servers.Count > 0 && pod.Source["network_mode"].Text == "host")
+        {
+            pod.Spec["dnsPolicy"] = "None";
+            return servers;
+        }
+
+        if (servers.Count > 0)
+            pod.Annotations[NodeAccess.DnsServers] = string.Join(',', servers);
+        return [];
+    }
+
     static bool HasAddress(Setting host)
     {
         var address = host.Text?.Split('=', 2)[^1] ?? "";
-        if (address == "host-gateway")
-            host.Warn("has no effect: name the address of the machine instead of host-gateway");
-        else if (!PortSyntax.IsAddress(address))
+        if (address != HostGateway && !PortSyntax.IsAddress(address))
             host.Error($"\"{address}\" is not an IP address");
         return PortSyntax.IsAddress(address);
     }

@@ -18,6 +18,8 @@ sealed class Setting(
     Diagnostics diagnostics
 )
 {
+    Dictionary<string, Setting>? _keys;
+
     public Node? Node => node;
 
     public Place Place => place;
@@ -44,14 +46,14 @@ sealed class Setting(
     public int? Seconds =>
         Text is not null && Units.Seconds(Text) is { } seconds ? (int)decimal.Ceiling(seconds) : null;
 
-    public Setting this[string key] =>
-        Handle(Child(node.Entries().FirstOrDefault(entry => entry.Key == key) ?? new(place, key, null!))); // absent
+    /// <summary>Remembered, because every service looks up the others' keys.</summary>
+    public Setting this[string key] => (_keys ??= []).TryGetValue(key, out var known) ? known : _keys[key] = Find(key);
 
-    public IReadOnlyList<Setting> Entries => [.. node.Entries().Select(Child).Select(Handle)];
+    public IReadOnlyList<Setting> Entries => field ??= [.. node.Entries().Select(Child).Select(Handle)];
 
-    public IReadOnlyList<Setting> Items => [.. Children().Select(Handle)];
+    public IReadOnlyList<Setting> Items => field ??= [.. Children().Select(Handle)];
 
-    public IReadOnlyList<string> Texts => [.. Items.Select(item => item.Node.Text() ?? "")];
+    public IReadOnlyList<string> Texts => field ??= [.. Items.Select(item => item.Node.Text() ?? "")];
 
     public void Error(string message) => diagnostics.Error(place, path, message);
 
@@ -79,6 +81,9 @@ sealed class Setting(
                     )
             )
             .SelectMany(child => handled.Contains(child.Path) ? child.Unhandled() : [child]);
+
+    Setting Find(string key) =>
+        Handle(Child(node.Entries().FirstOrDefault(entry => entry.Key == key) ?? new(place, key, null!))); // absent
 
     IEnumerable<Setting> Children() =>
         node.Entries()

@@ -6,10 +6,7 @@ static class UserLabels
     /// <summary>Each becomes a label if Kubernetes allows it, else an annotation. None replaces one that is there.</summary>
     public static void Sort(Setting source, IDictionary<string, string> labels, IDictionary<string, string> annotations)
     {
-        var entries = source.Entries;
-        if (entries.Any(IsRouting))
-            source.Warn("Traefik reads no labels here, so nothing is routed by them; write an Ingress");
-        foreach (var label in entries.OrderBy(each => each.Name, StringComparer.Ordinal))
+        foreach (var label in source.Entries.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
             if (!ComposeNames.IsLabelKey(label.Name) || label.Name.Contains("orchestrator/", StringComparison.Ordinal))
             {
@@ -26,5 +23,5 @@ static class UserLabels
         }
     }
 
-    static bool IsRouting(Setting label) => label.Name.StartsWith("traefik.", StringComparison.Ordinal);
+    static bool IsRouting(Setting label) => label.Name.StartsWith(TraefikLabels.Prefix, StringComparison.Ordinal);
 }

@@ -23,7 +23,7 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
     /// <summary>What the dry run found changed.</summary>
     HashSet<ResourceKey> _changed = [];
 
-    /// <summary>Reports ownership conflicts and missing objects in the project's diagnostics.</summary>
+    /// <summary>Reports ownership conflicts, ports in use and missing objects in the project's diagnostics.</summary>
     /// <param name="createsNamespace">Whether a missing namespace is created.</param>
     public async Task CheckNamesAsync(ConvertedProject converted, bool createsNamespace, CancellationToken token)
     {
@@ -64,6 +64,8 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
                     $"the external {ProjectObjects.NameOf(key)} {(found is null ? $"is not in namespace {key.Namespace}" : $"has no key {key.Name}")}; {how}"
                 );
         }
+
+        await PortCheck.RunAsync(objects, project, converted, live, token);
     }
 
     /// <summary>Has the cluster check everything before anything is built or deleted.</summary>

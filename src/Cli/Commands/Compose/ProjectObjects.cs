@@ -26,6 +26,7 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
     [
         .. WorkloadKinds,
         Service.KindName,
+        Ingress.KindName,
         ConfigMap.KindName,
         Secret.KindName,
         NetworkPolicy.KindName,

@@ -147,6 +147,7 @@ sealed class ServiceImages(ClusterConnection cluster)
         {
             Context = build.Context,
             Tags = build.Tags,
+            Contexts = build.Contexts,
             Dockerfile = build.Dockerfile,
             DockerfileText = build.DockerfileText,
             Target = build.Target,
