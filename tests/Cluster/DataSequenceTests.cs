@@ -33,9 +33,12 @@ public sealed class DataSequenceTests
 
     sealed class Shop(TestCluster cluster)
     {
+        const long RevisionBump = 1_000_000_000;
+
         /// <summary>The model: the rows of each StatefulSet.</summary>
         readonly Dictionary<string, string> _rows = [];
-        int _count;
+        int _count,
+            _restores;
 
         public async Task MoveDeleteRollBackAsync()
         {
@@ -68,6 +71,7 @@ public sealed class DataSequenceTests
                 await host.KillAsync();
             Directory.Delete(server.DataDirectory, recursive: true);
             (await server.OrchdAsync(["server", "restore", backup, .. NameOf(server)])).Succeeded();
+            _restores++;
             server.Start(["server", .. NameOf(server), .. TestCluster.Patient]);
             await new Joined(cluster.Lan).FollowAsync(server);
             await ApplyAsync(later);
@@ -80,11 +84,12 @@ public sealed class DataSequenceTests
                     "--token",
                     await cluster.TokenAsync("agent"),
                 ]);
-            await CheckAndWriteAsync();
+            await cluster.HoldsAsync(AllHaveRejoinedAsync, "both agents");
             await cluster.HoldsAsync(
-                async () => await cluster.ReadyNodesAsync() == 2 && await AllHaveRejoinedAsync(),
-                "both agents"
+                async () => await PodView.OfAppAsync(cluster, later, "shop") is [{ Ready: true }],
+                $"the pod of {later}"
             );
+            await CheckAndWriteAsync();
         }
 
         public async Task CheckAndWriteAsync()
@@ -135,7 +140,10 @@ public sealed class DataSequenceTests
 
         // The restored state has its nodes as ready, too.
         async Task<bool> AllHaveRejoinedAsync() =>
-            (await cluster.TryOrchAsync("image", "import", await TestImage.Hello.ArchiveAsync())).ExitCode == 0;
+            (await cluster.ListAsync("nodes")).Count(node =>
+                (long?)node["status"]?["sessionEpoch"] > _restores * RevisionBump
+            ) == 2
+            && await cluster.ReadyNodesAsync() == 2;
 
         Task SeesAsync(string set, string rows)
         {

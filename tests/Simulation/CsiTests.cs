@@ -239,6 +239,26 @@ public sealed class CsiTests
             pod.Metadata.Labels.GetValueOrDefault("pod-template-hash") ?? pod.Metadata.Labels[ControllerRevision.Label];
     }
 
+    [Fact]
+    public void A_deleted_pod_on_a_silent_node_keeps_its_NFS_volume_from_a_second_writer()
+    {
+        _client.Apply(
+            "{apiVersion: v1, kind: PersistentVolume, metadata: {name: nas}, spec: {storageClassName: disk, "
+                + "accessModes: [ReadWriteOnce], capacity: {storage: 1Mi}, nfs: {server: nas, path: /}}}",
+            Claim(),
+            new AppManifest("Deployment", "app") { Replicas = 1, PodSpec = Mounts }.ToString()
+        );
+        var node = OnlyNode!;
+        _cluster.Kill(node);
+        _cluster.Write(new Delete(_cluster.Pods[0].Key));
+        _cluster.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal([null, node], _cluster.Pods.Select(pod => pod.Spec.NodeName).Order());
+
+        _cluster.Revive(node);
+        _cluster.Settle();
+        Assert.True(Assert.Single(_cluster.Pods).IsReady());
+    }
+
     /// <summary>One pod with an attached volume that every node reaches.</summary>
     /// <returns>Its node.</returns>
     string Run(string kind)

@@ -72,14 +72,15 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
         var same = own.FindAll(each =>
             each.Volume is { } volume ? Continues(volume, past, lineage) : each.Identity?.Lineage == lineage
         );
-        return (
-            same.Count > 0
-                ? same
-                : own.FindAll(each =>
-                    each.Identity?.ClaimUid == past.Metadata.Uid
-                    && each.Identity?.Lineage == each.Name[PersistentVolume.ProvisionedPrefix.Length..]
-                )
-        ).MaxBy(each => (each.Identity?.Generation, each.Volume is not null));
+        return (same.Count > 0 ? same : own.FindAll(WasItsLast)).MaxBy(each =>
+            (each.Identity?.Generation, each.Volume is not null)
+        );
+
+        // It had no volume yet, or an earlier release moved it and recorded no lineage.
+        bool WasItsLast(KnownVolume volume) =>
+            volume.Identity?.ClaimUid == past.Metadata.Uid
+            && volume.StateIn(now) is not (VolumeState.Bound or VolumeState.Missing)
+            && (!past.IsBound() || PersistentVolume.ProvisionedPrefix + volume.Identity?.Lineage == volume.Name);
     }
 
     string? Problem(KnownVolume volume, PersistentVolumeClaim? live) =>

@@ -40,7 +40,11 @@ static class StatusCommand
                 );
                 var (servers, serverProblems) = await ServersAsync(cluster, token);
                 List<Finding> findings = [.. serverProblems, .. found.Diagnoser.Problems()];
-                var warnings = PlacementWarnings.Of(found.View);
+                List<Finding> warnings =
+                [
+                    .. ClaimFindings.Unclaimed(found.View, scope),
+                    .. PlacementWarnings.Of(found.View),
+                ];
                 if (parsed.GetValue(output) is not null)
                     Console.WriteLine(
                         new JsonObject
@@ -168,7 +172,7 @@ static class StatusCommand
             Console.WriteLine($"\nFor details: orch why {Located(first)}");
     }
 
-    static void ShowWarnings(IReadOnlyList<Finding> warnings, bool all)
+    static void ShowWarnings(List<Finding> warnings, bool all)
     {
         foreach (var warning in all ? warnings : warnings.Take(MaxShown))
             Console.WriteLine(TerminalText.Line($"Warning: {Located(warning)}: {warning.Summary}; {warning.Advice}"));

@@ -43,6 +43,20 @@ static class ClaimFindings
         };
     }
 
+    /// <summary>Warns of data that a restored cluster found on its nodes, and that nothing has asked for yet.</summary>
+    public static IEnumerable<Finding> Unclaimed(ClusterView view, string @namespace) =>
+        from volume in view.In<PersistentVolume>(PersistentVolume.KindName, "")
+        let claim = volume.Spec.ClaimRef
+        where volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
+        where claim is not null && (@namespace.Length == 0 || claim.Namespace == @namespace)
+        select new Finding(
+            volume.Key,
+            $"has the data of claim {claim.Namespace}/{claim.Name}, which the restored cluster lacks"
+        )
+        {
+            Advice = "apply its workload again, and the claim gets it",
+        };
+
     const string Restore = "bring the node back, or restore a backup with `orch volume restore`";
 
     static Finding? Diverged(ClusterView view, PersistentVolumeClaim claim) =>

@@ -109,17 +109,17 @@ static class VolumeRequests
         var node = state.Find<Node>(Node.KindName, "", volume.Node);
         if (UserOf(state, volume) is { } user)
             throw Rejection($"{volume.Place} is in use by {user}");
-        if (node?.IsReady() == false)
+        if (node is not null && (!node.IsReady() || RestoreEpoch.AwaitedNodes(state).Contains(node.Name)))
             throw Rejection($"node {volume.Node} is not ready; purge {volume.Name} when it is back");
         List<Operation> writes = volume.Volume is { } stored
             ? [new Expect(stored.Key, stored.Metadata.Revision()), new Delete(stored.Key)]
             : [];
         if (
-            node is null
-            && state.Find(RestoreEpoch.InventoryKey(volume.Node)) is Record record
+            state.Find(RestoreEpoch.InventoryKey(volume.Node)) is Record record
             && NodeInventory.In(record) is { } inventory
         )
         {
+            // At once, so that no rollback counts on it. If the purge fails, the node reports it again.
             var rest = inventory with { Volumes = [.. inventory.Volumes.Where(each => each.Name != volume.Name)] };
             writes.Add(new Update(record with { Data = rest.ToJson() }));
         }
@@ -209,6 +209,12 @@ static class VolumeRequests
             .ToList() switch
         {
             [var only] => only,
+            [] when !Authorization.Allows(state, caller, new("list", "", Volumes)) => throw new RpcException(
+                new Status(
+                    StatusCode.PermissionDenied,
+                    $"forbidden: no namespace of user \"{caller.Name}\" has a volume {name}"
+                )
+            ),
             [] => throw new RpcException(
                 new Status(StatusCode.NotFound, $"volume {name} not found; see `orch volume list`")
             ),

@@ -51,6 +51,7 @@ static class Refusals
         Rule.NodeSelector => "node(s) didn't match Pod's node selector",
         Rule.NodeAffinity => "node(s) didn't match Pod's node affinity/selector",
         Rule.TaintToleration => $"node(s) had untolerated taint {{{NameOf(Taint(fleet, shape, node))}}}",
+        Rule.VolumeBinding when shape.Constraint.Volumes is { IsHeld: true } held => $"node(s) had no volume for the pod's claims ({held.Obstacle})",
         Rule.VolumeBinding when shape.Constraint.Volumes?.Obstacle is not null => "node(s) had no volume for the pod's claims",
         Rule.VolumeBinding => "node(s) had volume node affinity conflict",
         Rule.NodePorts => "node(s) didn't have free ports for the requested pod ports",

@@ -9,7 +9,8 @@ namespace Orchestrator.Scheduler.Topology;
 
 /// <summary>The nodes from which a pod reaches its volumes, sorted.</summary>
 /// <param name="Obstacle">Why there is none; null when there are some.</param>
-sealed record VolumeReach(IReadOnlyList<string> Nodes, string? Obstacle = null);
+/// <param name="IsHeld">The pod waits to protect data, which its status then explains in full.</param>
+sealed record VolumeReach(IReadOnlyList<string> Nodes, string? Obstacle = null, bool IsHeld = false);
 
 /// <summary>
 /// Where pods reach their volumes. A claim that has no volume yet gets one where its first pod goes, so that the others that use it go there, too, though nobody has written it down.
@@ -58,6 +59,7 @@ sealed class VolumePlaces(ClusterState state)
             if (!pod.Uses(claim))
                 return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
             var users = _users.GetValueOrDefault(key) ?? [];
+            if (!claim.IsBeingDeleted() && (VolumeHold.Reason(state, claim) ?? LeavingWriter(claim, users)) is { } held) return new([], $"claim {key.Name} {held}", IsHeld: true);
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
             var named = NamedBy(claim);
             if (named?.IsExternal() == true)
@@ -99,6 +101,13 @@ sealed class VolumePlaces(ClusterState state)
         return new([.. nodes.Select(node => node.Name)]);
     }
 
+    /// <summary>Without an attachment, as with NFS, nothing else keeps a ReadWriteOnce volume on one node.</summary>
+    string? LeavingWriter(PersistentVolumeClaim claim, List<(string Pod, string Node)> users) =>
+        users is [var (pod, node), ..] && !claim.IsShared() && NamedBy(claim) is { } volume && volume.IsExternal()
+        && VolumeAttachment.AttacherOf(volume, state.Find) is null && !users.Exists(user => Stays(claim.Key, user.Pod))
+            ? $"is ReadWriteOnce, and pod {pod} may still write to it on node {node}"
+            : null;
+
     bool Stays(ResourceKey claim, string pod) =>
         state.Find<Pod>(Pod.KindName, claim.Namespace, pod)?.IsBeingDeleted() != true;
 
@@ -115,7 +124,6 @@ sealed class VolumePlaces(ClusterState state)
     string? Obstacle(PersistentVolumeClaim claim, string? other)
     {
         if (claim.IsBeingDeleted()) return "is being deleted";
-        if (VolumeHold.Reason(state, claim) is { } held) return held;
         if (other is not null && claim.Spec.AccessModes.Contains(AccessMode.ReadWriteOncePod)) return $"is ReadWriteOncePod, and pod {other} uses it";
         return claim.NodeName() is null && claim.Spec.VolumeName is { } name && VolumeChoice.Refusal(state, claim, name) is { } refusal ? $"is not bound: {refusal}" : null;
     }

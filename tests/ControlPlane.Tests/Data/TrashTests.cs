@@ -164,10 +164,13 @@ public sealed class TrashTests : DataScenario
         Assert.Throws<ApiException>(() => Cluster.List("shop", stranger));
         Assert.Throws<ApiException>(() => Cluster.List("", stranger));
         Assert.Equal(
-            StatusCode.NotFound,
+            StatusCode.PermissionDenied,
             Assert.Throws<RpcException>(() => Cluster.Adopt(First, "mine", "default", stranger)).StatusCode
         );
-        Assert.Equal(StatusCode.NotFound, Assert.Throws<RpcException>(() => Cluster.Purge(First, stranger)).StatusCode);
+        Assert.Equal(
+            StatusCode.PermissionDenied,
+            Assert.Throws<RpcException>(() => Cluster.Purge(First, stranger)).StatusCode
+        );
         Assert.Throws<ApiException>(() => Cluster.Adopt(First, "gift", "default", owner));
 
         Cluster.ApplyDatabase();

@@ -28,6 +28,7 @@ static class PlannedChanges
             warnings.Add($"The effect on pods could not be planned: {invalid.Reason()}");
         }
 
+        warnings.AddRange([.. (plan?.DataEffects ?? []).Except(warnings)]);
         if (plan is { Incomplete: true })
             warnings.Add("The change takes more steps than a plan follows. More pods are affected than are listed.");
         await call.SendAsync(

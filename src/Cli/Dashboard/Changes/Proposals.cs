@@ -83,7 +83,9 @@ sealed class Proposals(ClusterConnection cluster, BrowserCall call, Cancellation
     async Task<Proposal> RollbackAsync()
     {
         List<string> warnings = [];
-        var steps = (await RequestAsync(dryRun: true)).Objects;
+        var trial = await RequestAsync(dryRun: true);
+        warnings.AddRange([.. trial.DataEffects.Except(warnings)]);
+        var steps = trial.Objects;
         var made = steps.Where(step => step.Action != RolledBackObject.Types.Action.Left).ToList();
         warnings.AddRange(
             steps

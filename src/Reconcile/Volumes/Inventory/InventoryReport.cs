@@ -88,7 +88,10 @@ public sealed class InventoryReport
         var isStoodInFor = IsFirstSinceRestore && current?.Annotation(VolumeAnnotations.StandIn) == held.Name;
         if (volume is not null && (current == volume || !(isNews || isStoodInFor) || !IsFirstSinceRestore))
             CatchUp(volume, identity, isNews);
-        else if (isNews || isStoodInFor)
+        // Later reports may be older than a deletion. They count only against the volume that a claim has.
+        else if (
+            IsFirstSinceRestore ? isNews || isStoodInFor : isNews && identity.Generation > current?.DataGeneration()
+        )
             Recover(new(held.Name, _node, identity, volume, held), identity, current, isStoodInFor);
     }
 

@@ -63,6 +63,8 @@ public sealed record InventorySync(
             return null;
         if (known.Volume is null)
             identity = identity with { Bound = false };
+        else if (known.Volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim)
+            identity = identity with { Bound = true }; // for a second restore
         if (
             identity.Successor is null
             && KnownVolume.BoundTo(state, identity.ClaimKey()) is { Status.Usage: VolumeUsage.Used } current
