@@ -22,6 +22,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["Builds"] = ([User], "Build"),
         ["ImageRegistry"] = ([User], "List"),
         ["VolumeData"] = ([User], "PlanMove"),
+        ["VolumeInventory"] = ([User], "List"),
         ["Maintenance"] = ([User, Server], "Status"),
         ["Nodes"] = ([Agent, Server], "Withdrawn"),
         ["Routes"] = ([Ingress, Server], "Watch"),
