@@ -113,6 +113,6 @@ sealed class Machine : IAsyncDisposable
     {
         _channel.Dispose();
         foreach (var each in Enumerable.Reverse(_running)) await each.DisposeAsync();
-        await Running.OutputAsync($"{_bin}/orchd", "reset", "--data-dir", $"{_directory}/orchd", "--run-dir", $"{_directory}/run", "--cgroup-root", Cgroups);
+        await Running.OutputAsync($"{_bin}/orchd", "reset", "--yes", "--data-dir", $"{_directory}/orchd", "--run-dir", $"{_directory}/run", "--cgroup-root", Cgroups);
     }
 }

@@ -129,7 +129,7 @@ hold 400 "vm2 takes pods again: three nodes are ready" nodes_ready 3
 
 echo "vm3 leaves"
 orch drain vm3 || true
-orch delete node vm3
+orch delete node vm3 </dev/null
 on 3 dpkg --purge orchd orun orch | tail -n 3
 left=$(on 3 'ls -d /var/lib/orchd /run/orchd /etc/orchd /sys/fs/cgroup/orch /usr/lib/orchd 2>/dev/null; ip -br link | grep orch; nft list tables | grep orch; pgrep -af ^orun; grep -E "orchd|orun" /proc/mounts' || true)
 [ -z "$left" ] || { echo "NOT SEEN: nothing left on vm3: $left"; exit 1; }

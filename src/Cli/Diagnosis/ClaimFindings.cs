@@ -72,8 +72,8 @@ static class ClaimFindings
             )
             {
                 Advice =
-                    $"to switch to it: orch volume adopt {other.Name} -n {claim.Namespace} --overwrite; "
-                    + $"to go on as it is: orch annotate pv/{other.Name} {VolumeAnnotations.Recovery}-",
+                    $"switch to it with orch volume adopt {other.Name} -n {claim.Namespace} --overwrite; "
+                    + $"or keep the present one with orch annotate pv/{other.Name} {VolumeAnnotations.Recovery}-",
             }
             : null;
 

@@ -117,6 +117,6 @@ sealed partial class InventoryTask(
         }
     }
 
-    [LoggerMessage(7310, LogLevel.Warning, "Failed to update the volumes of node {Node}; will retry: {Reason}")]
+    [LoggerMessage(7783, LogLevel.Warning, "Failed to update the volumes of node {Node}; will retry: {Reason}")]
     private static partial void LogFailed(ILogger log, string node, string reason);
 }

@@ -207,12 +207,12 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
 
     string FileOf(string volume) => Path.Combine(_directory, $"{VolumeDirectories.Checked(volume)}.json");
 
-    [LoggerMessage(7300, LogLevel.Warning, "volume inventory: failed to read or write {Path}: {Problem}")]
+    [LoggerMessage(7780, LogLevel.Warning, "volume inventory: failed to read or write {Path}: {Problem}")]
     private static partial void LogFailed(ILogger log, string path, string problem);
 
-    [LoggerMessage(7301, LogLevel.Warning, "disk pressure: purging volume {Volume} from the trash")]
+    [LoggerMessage(7781, LogLevel.Warning, "disk pressure: purging volume {Volume} from the trash")]
     private static partial void LogEvicted(ILogger log, string volume);
 
-    [LoggerMessage(7302, LogLevel.Warning, "this node has too many volumes to report; only {Count} are listed")]
+    [LoggerMessage(7782, LogLevel.Warning, "this node has too many volumes to report; only {Count} are listed")]
     private static partial void LogTruncated(ILogger log, int count);
 }
