@@ -39,6 +39,47 @@ public sealed class PodActionTests
         );
     }
 
+    [Fact]
+    public async Task A_pod_that_a_custom_owner_lacks_counts_against_the_budget()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync("/api/v1/nodes", """{"metadata":{"name":"n1"}}""");
+        await server.Api.PostAsync(
+            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+            """
+            {"metadata":{"name":"herds.a.example"},"spec":{"group":"a.example","scope":"Namespaced","names":{"kind":"Herd","plural":"herds"},
+             "versions":[{"name":"v1","served":true,"storage":true,
+              "subresources":{"scale":{"specReplicasPath":".spec.size","statusReplicasPath":".status.size"}},
+              "schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}
+            """
+        );
+        const string Herds = "/apis/a.example/v1/namespaces/default/herds";
+        var herd = await server.Api.PostAsync(
+            Herds,
+            """{"apiVersion":"a.example/v1","kind":"Herd","metadata":{"name":"db"},"spec":{"size":2}}"""
+        );
+        await server.Api.PostAsync(
+            "/apis/policy/v1/namespaces/default/poddisruptionbudgets",
+            """{"metadata":{"name":"web"},"spec":{"maxUnavailable":1,"selector":{"matchLabels":{"app":"web"}}}}"""
+        );
+        var owner =
+            $$"""{"apiVersion":"a.example/v1","kind":"Herd","name":"db","uid":"{{herd["metadata"]?["uid"]}}","controller":true}""";
+        await server.Api.PostAsync(Pods, Pod("a"));
+        await server.Api.PostAsync($"{Pods}/a/binding", Binding("a"));
+        await server.Api.PatchAsync($"{Pods}/a", $$$"""{"metadata":{"ownerReferences":[{{{owner}}}]}}""");
+        await server.Api.PatchAsync(
+            $"{Pods}/a/status",
+            """{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}"""
+        );
+
+        Assert.Equal(429, await EvictAsync());
+        await server.Api.PatchAsync($"{Herds}/db", """{"spec":{"size":1}}""");
+        Assert.Equal(201, await EvictAsync());
+
+        async Task<int> EvictAsync() =>
+            (await server.Api.SendAsync("POST", $"{Pods}/a/eviction", """{"metadata":{"name":"a"}}""")).Code;
+    }
+
     [Theory]
     [InlineData("Background")]
     [InlineData("Foreground")]

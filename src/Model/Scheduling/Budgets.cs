@@ -55,13 +55,13 @@ public sealed class Budgets
 
     /// <summary>How many there should be: what their controllers are to keep, however many of those are missing or doubled at the moment. Source: Kubernetes, pkg/controller/disruption.</summary>
     static int Expected(ClusterState state, IReadOnlyList<Pod> pods) =>
-        pods.GroupBy(pod => KeeperOf(state, pod)).Sum(kept => kept.Key is { } keeper && Scale.Of(state.Find(keeper)) is { } scale ? scale.Replicas : kept.Count());
+        pods.GroupBy(pod => KeeperOf(state, pod)).Sum(kept => kept.Key is { } keeper && Scale.Of(state, keeper) is { } scale ? scale.Replicas : kept.Count());
 
     /// <summary>Whose number of pods counts: of a Deployment its own, as its ReplicaSets have more together while it is rolled out.</summary>
     static ResourceKey? KeeperOf(ClusterState state, Pod pod)
     {
         if (pod.Metadata.Controller() is not { } owner) return null;
-        var key = new ResourceKey(owner.Kind, pod.Namespace, owner.Name);
+        var key = new ResourceKey(Kinds.StorageName(owner.ApiVersion, owner.Kind), pod.Namespace, owner.Name);
         return state.Find(key)?.Metadata.Controller() is { Kind: Deployment.KindName } above ? new ResourceKey(above.Kind, pod.Namespace, above.Name) : key;
     }
 

@@ -53,6 +53,9 @@ static class BudgetReconciler
             _ when !state.Objects.ContainsKey(PodDisruptionBudget.KindName) => [],
             PodDisruptionBudget budget => [budget],
             Pod pod => In(state, pod).Where(each => each.Covers(pod) || (change.Before is Pod was && each.Covers(was))),
+            Unstructured custom
+                when change.Before?.Metadata.Generation != change.After?.Metadata.Generation
+                    && (change.After is null || Scale.Of(state, custom.Key) is not null) => In(state, custom),
             { } workload
                 when Scale.Of(change.Before)?.Replicas != Scale.Of(change.After)?.Replicas
                     || (
