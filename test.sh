@@ -60,14 +60,14 @@ need_dotnet || exit 1
 need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs attr || exit 1
 need_test_programs || exit 1
 if [ $level != quick ]; then
-  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman chromium || exit 1
+  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io chromium || exit 1
   need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
   need_conda conda-s3 seaweedfs=4 || exit 1
   unpack firewalld || exit 1
   eng/vm-kernel.sh || exit 1
 fi
 if $conformance; then
-  need docker.io podman containerd || exit 1
+  need podman containerd || exit 1
   eng/suites.sh || exit 1
 fi
 
