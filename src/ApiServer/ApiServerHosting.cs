@@ -32,7 +32,9 @@ public static class ApiServerHosting
             .AddSingleton<IRestHandler, ProxyHandler>()
             .AddSingleton<IRestHandler, MetricsHandler>()
             .AddSingleton<PrometheusEndpoint>()
-            .AddSingleton<IRestHandler, WatchHandler>()
+            .AddSingleton<WatchHandler>()
+            .AddSingleton<IRestHandler, WatchSocketHandler>()
+            .AddSingleton<IRestHandler>(provider => provider.GetRequiredService<WatchHandler>())
             .AddSingleton<IRestHandler, ReadHandler>()
             .AddSingleton<IRestHandler, WriteHandler>()
             .AddSingleton<IRestHandler, DeleteHandler>();

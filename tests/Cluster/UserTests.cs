@@ -54,6 +54,32 @@ public sealed class UserTests(JoiningServer cluster)
     }
 
     [Fact]
+    public async Task A_kubeconfigs_key_names_its_algorithm_and_works_over_TLS_1_2()
+    {
+        var config = await AdminAsync("user add legacy --role view -n default");
+        Assert.StartsWith("-----BEGIN EC PRIVATE KEY-----", Field("client-key"));
+
+        var response = await cluster.Lan.Outer.RunAsync(
+            "curl",
+            "-sSf",
+            "--tls-max",
+            "1.2",
+            "--cacert",
+            await WriteAsync("ca.pem", Field("certificate-authority")),
+            "--cert",
+            await WriteAsync("legacy.pem", $"{Field("client-certificate")}\n{Field("client-key")}"),
+            $"https://{cluster.Server.Address}:6440/api/v1/namespaces/default/pods"
+        );
+
+        Assert.Contains("PodList", response.Output);
+
+        string Field(string name) =>
+            System.Text.Encoding.ASCII.GetString(
+                Convert.FromBase64String(config.Split($"{name}-data: ")[1].Split('\n')[0].Trim('"', '\''))
+            );
+    }
+
+    [Fact]
     public async Task A_revoked_admin_certificate_is_replaced_on_the_server()
     {
         var (written, old) = (

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
@@ -28,6 +29,14 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
 
     public async Task HandleAsync(RestRequest request)
     {
+        var watch = await PrepareAsync(request);
+        request.Http.Response.BeginJson();
+        await watch(request.Http.Response.BodyWriter, request.Token);
+    }
+
+    /// <summary>Checks the request. The result writes one line for each event, until the watch ends.</summary>
+    public async Task<Func<PipeWriter, CancellationToken, Task>> PrepareAsync(RestRequest request)
+    {
         var (view, filter) = (new ObjectView(request, clock, converter), request.Filter());
         var sendsInitial = SendsInitialEvents(request);
         var timeout = request.Number("timeoutSeconds") is > 0 and var seconds
@@ -45,35 +54,39 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
             await view.PrepareAsync(filter.From(state));
         }
 
-        await using var definition = new DefinitionWatch(store, resources, request.Kind);
-        using var late = new CancellationTokenSource(timeout, clock);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Token, late.Token);
-        var stream = new EventStream(request, view, ended.Token);
-        request.Http.Response.BeginJson();
-        try
+        return WriteAsync;
+
+        async Task WriteAsync(PipeWriter body, CancellationToken token)
         {
-            foreach (var resource in sendsInitial ? filter.From(state) : [])
-                await stream.WriteAsync(WatchEventType.Added, resource, ResourceVersion.Of(resource));
-            if (request.Flag("sendInitialEvents"))
-                stream.Bookmark(position, endsInitialEvents: true);
-            await stream.FlushAsync();
-            await FollowAsync(filter, stream, position, definition.Changed, ended.Token);
-        }
-        catch (CompactedException compacted)
-        {
-            stream.Error(
-                ApiException.Expired(
-                    $"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"
-                )
-            );
-        }
-        catch (ApiException failure)
-        {
-            stream.Error(failure);
-        }
-        catch (OperationCanceledException) when (ended.IsCancellationRequested)
-        {
-            // The stream ends cleanly, and the client resumes from its last event.
+            await using var definition = new DefinitionWatch(store, resources, request.Kind);
+            using var late = new CancellationTokenSource(timeout, clock);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(token, late.Token);
+            var stream = new EventStream(request, view, body, ended.Token);
+            try
+            {
+                foreach (var resource in sendsInitial ? filter.From(state) : [])
+                    await stream.WriteAsync(WatchEventType.Added, resource, ResourceVersion.Of(resource));
+                if (request.Flag("sendInitialEvents"))
+                    stream.Bookmark(position, endsInitialEvents: true);
+                await stream.FlushAsync();
+                await FollowAsync(filter, stream, position, definition.Changed, ended.Token);
+            }
+            catch (CompactedException compacted)
+            {
+                stream.Error(
+                    ApiException.Expired(
+                        $"too old resource version: {position} ({ResourceVersion.EndOf(compacted.Oldest)})"
+                    )
+                );
+            }
+            catch (ApiException failure)
+            {
+                stream.Error(failure);
+            }
+            catch (OperationCanceledException) when (ended.IsCancellationRequested)
+            {
+                // The stream ends cleanly, and the client resumes from its last event.
+            }
         }
     }
 
@@ -145,7 +158,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
             await stream.FlushAsync();
     }
 
-    sealed class EventStream(RestRequest request, ObjectView view, CancellationToken token)
+    sealed class EventStream(RestRequest request, ObjectView view, PipeWriter body, CancellationToken token)
     {
         readonly bool _takesBookmarks = request.Flag("allowWatchBookmarks");
         long _pending;
@@ -183,12 +196,11 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
         public async Task FlushAsync()
         {
             _pending = 0;
-            await request.Http.Response.BodyWriter.FlushAsync(token);
+            await body.FlushAsync(token);
         }
 
         void Write(string type, byte[] json)
         {
-            var body = request.Http.Response.BodyWriter;
             Encoding.UTF8.GetBytes($$"""{"type":"{{type}}","object":""", body);
             body.Write(json);
             body.Write("}\n"u8);

@@ -50,7 +50,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
     {
         var (http, token) = (request.Http, request.Token);
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
-        var protocol = http.WantsWebSocket() ? http.WebSocketProtocol(LogSocket.Binary, LogSocket.Base64) : null;
+        var protocol = http.WantsWebSocket() ? http.WebSocketProtocol(OutputSocket.Binary, OutputSocket.Base64) : null;
         var first = call.ReceiveAsync(reading.Token).AsTask();
         if (!follows || await Task.WhenAny(first, Task.Delay(ConfirmationTimeout, clock, token)) == first)
             await first; // an error still gets its status code
@@ -67,7 +67,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         }
 
         using var socket = await http.AcceptWebSocketAsync(protocol);
-        using var connection = new LogSocket(socket, protocol, token);
+        using var connection = new OutputSocket(socket, protocol, token);
         await using var onClose = connection.Closed.Register(reading.Cancel);
         await connection.RunAsync(async () =>
         {

@@ -49,9 +49,15 @@ static class Upgrades
         headers.SecWebSocketAccept = Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + AcceptSuffix)));
         if (protocol.Length > 0)
             headers.SecWebSocketProtocol = protocol;
+        // kube-apiserver sends no unsolicited pongs, so only kubectl's protocols get them.
+        var needsPongs = protocol == WebSocketChannels.V5 || protocol.StartsWith(Spdy, StringComparison.Ordinal);
         return WebSocket.CreateFromStream(
             await http.UpgradeAsync(),
-            new WebSocketCreationOptions { IsServer = true, KeepAliveInterval = PongInterval }
+            new WebSocketCreationOptions
+            {
+                IsServer = true,
+                KeepAliveInterval = needsPongs ? PongInterval : TimeSpan.Zero,
+            }
         );
     }
 

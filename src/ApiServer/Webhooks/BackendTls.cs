@@ -34,9 +34,15 @@ sealed record BackendTls(string CaBundle, bool SkipsVerification, SslStreamCerti
             return true;
         if (chain is null || errors != SslPolicyErrors.RemoteCertificateChainErrors)
             throw new AuthenticationException("x509: certificate is not valid for the host name");
+        var isSameSubject =
+            chain.ChainElements is [{ Certificate: var leaf }]
+            && anchors.Any(anchor =>
+                SameSubjectChain.IsIssuer(anchor, leaf, TimeProvider.System.GetLocalNow().DateTime)
+            );
         // Go trusts every certificate of the bundle, and .NET only the self-signed ones.
         if (
             anchors.Count > 0
+            && !isSameSubject
             && !chain.ChainElements.Any(link =>
                 anchors.Any(anchor => anchor.RawData.SequenceEqual(link.Certificate.RawData))
             )
@@ -44,6 +50,8 @@ sealed record BackendTls(string CaBundle, bool SkipsVerification, SslStreamCerti
             throw new AuthenticationException("x509: certificate signed by unknown authority");
         foreach (var problem in chain.ChainStatus)
         {
+            if (isSameSubject && problem.Status == X509ChainStatusFlags.NotSignatureValid)
+                continue; // OpenSSL has tried the certificate's own key
             if (
                 anchors.Count == 0
                 || problem.Status is not (X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot)

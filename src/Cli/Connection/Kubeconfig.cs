@@ -92,7 +92,7 @@ sealed partial class Kubeconfig
             User,
             chosen,
             ("client-certificate-data", Encoded(entry.Certificate)),
-            ("client-key-data", Encoded(entry.Key))
+            ("client-key-data", Encoded(WithAlgorithm(entry.Key)))
         );
         Set(Context, chosen, (Cluster, chosen), (User, chosen), ("namespace", entry.Namespace));
         _root.Children["current-context"] = Quoted(chosen);
@@ -106,6 +106,21 @@ sealed partial class Kubeconfig
         new YamlStream(new YamlDocument(_root)).Save(new Emitter(text, 2, int.MaxValue), assignAnchors: false);
         var yaml = text.ToString();
         return yaml.EndsWith("\n...\n", StringComparison.Ordinal) ? yaml[..^4] : yaml;
+    }
+
+    /// <summary>As "EC PRIVATE KEY". The fabric8 client takes any "PRIVATE KEY" for RSA.</summary>
+    static string WithAlgorithm(string pem)
+    {
+        using var key = ECDsa.Create();
+        try
+        {
+            key.ImportFromPem(pem);
+            return key.ExportECPrivateKeyPem();
+        }
+        catch (Exception other) when (other is ArgumentException or CryptographicException)
+        {
+            return pem; // an imported key of another algorithm
+        }
     }
 
     bool Uses(string name) => Sections.Any(section => Find(section, name) is not null);

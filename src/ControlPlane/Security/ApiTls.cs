@@ -1,3 +1,5 @@
+using System.Net.Security;
+using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -14,17 +16,26 @@ public static class ApiTls
         {
             OnConnection = context =>
                 ValueTask.FromResult(
-                    gate.Credentials.Current.ForAsked(shown =>
-                    {
-                        if (shown is null)
+                    WithTls12(
+                        gate.Credentials.Current.ForAsked(shown =>
+                        {
+                            if (shown is null)
+                                return true;
+                            if (gate.Judge(shown, "the API") is not { } identity)
+                                return false;
+                            Track(gate, context.Connection, identity, shown.NotAfter);
                             return true;
-                        if (gate.Judge(shown, "the API") is not { } identity)
-                            return false;
-                        Track(gate, context.Connection, identity, shown.NotAfter);
-                        return true;
-                    })
+                        })
+                    )
                 ),
         };
+
+    /// <summary>kube-apiserver's minimum, and the maximum of older Java clients. Our own programs offer only 1.3.</summary>
+    static SslServerAuthenticationOptions WithTls12(SslServerAuthenticationOptions options)
+    {
+        options.EnabledSslProtocols |= SslProtocols.Tls12;
+        return options;
+    }
 
     // A user keeps the connection and loses its streams, so that one who revokes their own certificate gets the response.
     static void Track(Gate gate, ConnectionContext connection, Identity identity, DateTimeOffset expires)
