@@ -8,6 +8,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Acme;
+using Orchestrator.ControlPlane.Backups;
 using Orchestrator.ControlPlane.Builds;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
@@ -81,6 +82,9 @@ public static class ControlPlaneHosting
             .AddSingleton<ReclaimLoop>()
             .AddSingleton<CertificateLoop>()
             .AddHostedService<LeaderLoops>()
+            .AddSingleton<StateBackups>()
+            .AddSingleton<ILeaderTask, ClusterBackupTask>()
+            .AddHostedService<LocalSnapshotLoop>()
             .AddHostedService<ServerRegistration>()
             .AddHostedService<EncryptionLoop>();
     }
@@ -99,6 +103,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<VolumeDataService>(),
             endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
+            endpoints.MapGrpcService<ClusterBackupsService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<RoutesService>(),
             endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), // counted by the server that was asked first

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
 
@@ -26,16 +27,19 @@ public sealed partial class ClusterStore
 
     /// <summary>The same, for restoring without the servers' keys.</summary>
     /// <param name="key">Decrypts its Secrets too. Null makes a backup that includes its own key.</param>
-    public Task<Backup> ExportAsync(EncryptionKey? key, CancellationToken token) =>
-        BackupAsync(active => key is null ? new([], IncludesKey: true) : new([key, active]), token);
+    /// <param name="attachment">The data of <see cref="OfflineStore.Attachment"/>; left out of an unencrypted backup.</param>
+    public Task<Backup> ExportAsync(EncryptionKey? key, CancellationToken token, string? attachment = null) =>
+        BackupAsync(active => key is null ? new([], IncludesKey: true) : new([key, active]), token, attachment);
 
-    async Task<Backup> BackupAsync(Func<EncryptionKey, SnapshotEncryption> encrypt, CancellationToken token)
+    async Task<Backup> BackupAsync(Func<EncryptionKey, SnapshotEncryption> encrypt, CancellationToken token, string? attachment = null)
     {
         await ReadAsync(token);
         _disk.CheckBackup(BytesIn(RaftStateLog.SnapshotsPath(_options))); // about as large as the snapshot is
         var index = _log.AppliedIndex;
         var (state, kept) = _cluster.Frozen();
         var encryption = _cluster.ActiveKey(state) is { } active ? encrypt(active) : null;
+        if (attachment is not null && encryption is not null)
+            kept = kept with { Base = kept.Base.With(new Record { Metadata = new() { Name = OfflineStore.Attachment.Name }, Data = attachment }) };
         var path = Path.Combine(Directory.CreateDirectory(_options.DataDirectory).FullName, $"{BackupPrefix}{Guid.NewGuid():N}");
         try
         {
@@ -51,6 +55,20 @@ public sealed partial class ClusterStore
             File.Delete(path);
             throw;
         }
+    }
+
+    /// <inheritdoc cref="StoreOptions.LocalSnapshots"/>
+    public LocalSnapshots? LocalSnapshots => _options.LocalSnapshots;
+
+    /// <summary>Saves this server's state, without its history, and deletes the oldest snapshot of the kind.</summary>
+    /// <returns>Its path.</returns>
+    /// <exception cref="DiskFullException">There is no room for it beside the log.</exception>
+    public string SaveLocalSnapshot(string kind)
+    {
+        var snapshots = LocalSnapshots ?? throw new InvalidOperationException("The store keeps no local snapshots.");
+        _disk.CheckBackup(BytesIn(RaftStateLog.SnapshotsPath(_options)));
+        var state = Current;
+        return snapshots.Save(kind, state, _log.AppliedIndex, _cluster.ActiveKey(state), _clock.GetUtcNow());
     }
 
     /// <summary>Those that were being sent when a server was killed.</summary>

@@ -15,7 +15,9 @@ public sealed partial class ClusterStore
     public IReadOnlyList<EncryptionKey> Keys => _options.Keys?.Keys ?? [];
 
     /// <summary>Whether files here may still hold Secrets in plaintext, under a replaced key, or purged.</summary>
-    public bool HasObsoleteFiles => _log is RaftStateLog raft && raft.Entries.ErasedIndex < _cluster.ObsoleteIndex;
+    public bool HasObsoleteFiles => HasObsoleteLog || LocalSnapshots?.Obsolete(Current).Any() == true;
+
+    bool HasObsoleteLog => _log is RaftStateLog raft && raft.Entries.ErasedIndex < _cluster.ObsoleteIndex;
 
     /// <inheritdoc cref="StoreOptions.SaveKeys"/>
     public void SaveKeys(IEnumerable<EncryptionKey> keys) => _options.SaveKeys(keys);
@@ -48,7 +50,9 @@ public sealed partial class ClusterStore
     /// <exception cref="StoreUnavailableException">There is no leader, or the snapshot was not written in time.</exception>
     public async Task EraseObsoleteFilesAsync(CancellationToken token)
     {
-        if (_log is not RaftStateLog raft || !HasObsoleteFiles)
+        if (LocalSnapshots?.Obsolete(Current).ToList() is [_, ..] snapshots)
+            LocalSnapshots.Delete(snapshots);
+        if (_log is not RaftStateLog raft || !HasObsoleteLog)
             return;
         raft.Entries.CloseSegmentOf(_cluster.ObsoleteIndex);
         await WriteAsync(new Command(_newId(), _clock.GetUtcNow(), "snapshot"), token); // starts the segment

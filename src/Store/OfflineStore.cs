@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
 using Orchestrator.Store.Raft.Wal;
@@ -15,6 +16,9 @@ public static class OfflineStore
     /// remember its revisions are told that they are too old, and never see time go backwards.
     /// </summary>
     public const long RevisionBump = 1_000_000_000;
+
+    /// <summary>A record that exists only in backups. A restore drops it.</summary>
+    public static ResourceKey Attachment { get; } = new(Record.KindName, "", "backup-attachment");
 
     /// <summary>What is in a backup, after every byte of it was checked.</summary>
     /// <exception cref="CorruptSnapshotException">It is not what was written.</exception>
@@ -42,7 +46,7 @@ public static class OfflineStore
         if (prepare is not null) content = content with { State = await prepare(content.State) };
 
         using var held = DataDirectoryLock.Take(options.DataDirectory);
-        var restored = content.State with { Revision = content.State.Revision + RevisionBump };
+        var restored = content.State.Without(Attachment) with { Revision = content.State.Revision + RevisionBump };
         SnapshotEncryption? encryption = null;
         if (options.Keys is not null)
         {
@@ -139,5 +143,6 @@ public sealed record StoreContent(long LastIndex, long Term, IReadOnlyList<IPEnd
     /// <summary>How many objects there are.</summary>
     public int Objects => State.Count;
 
-    internal ClusterState State { get; init; } = ClusterState.Empty;
+    /// <summary>The objects.</summary>
+    public ClusterState State { get; init; } = ClusterState.Empty;
 }

@@ -10,4 +10,10 @@ sealed record SnapshotEncryption(IReadOnlyList<EncryptionKey> Keys, bool Include
 /// <summary>How the encrypted Secrets of a snapshot or backup are read.</summary>
 /// <param name="KeyFiles">Where to look for a key.</param>
 /// <param name="Skip">If set and no key fits, Secrets are left out instead of failing, and this receives their names.</param>
-public sealed record SnapshotDecryption(IReadOnlyList<KeyFile> KeyFiles, Action<string>? Skip = null);
+public sealed record SnapshotDecryption(IReadOnlyList<KeyFile> KeyFiles, Action<string>? Skip = null)
+{
+    /// <summary>Further keys, which are in no file.</summary>
+    public IReadOnlyList<EncryptionKey> Keys { get; init; } = [];
+
+    public IEnumerable<EncryptionKey> AllKeys() => KeyFiles.SelectMany(file => file.Keys).Concat(Keys);
+}

@@ -60,10 +60,7 @@ static partial class StateSnapshot
             while (frames.Next() == Frame.WrappedKey)
             {
                 _keyIds.Add(EncryptionKey.IdOf(frames.Bytes));
-                if (
-                    decryption.KeyFiles.SelectMany(file => file.Keys).FirstOrDefault(key => key.Id == _keyIds[^1]) is
-                    { } outer
-                )
+                if (decryption.AllKeys().FirstOrDefault(key => key.Id == _keyIds[^1]) is { } outer)
                     _key = new EncryptionKey(outer.Decrypt(frames.Bytes));
             }
 

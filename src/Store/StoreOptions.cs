@@ -100,6 +100,9 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     /// <summary>The keys that encrypt Secrets; null for a store that never does.</summary>
     public KeyFile? Keys { get; init; }
 
+    /// <summary>Null keeps none.</summary>
+    public LocalSnapshots? LocalSnapshots { get; init; }
+
     /// <summary>Adds to this server's keys, durably.</summary>
     /// <exception cref="IOException">The key file can't be written.</exception>
     public void SaveKeys(IEnumerable<EncryptionKey> keys)

@@ -18,7 +18,7 @@ static class ClusterCommand
         Status(shared), Members(shared), Add(shared),
         Change(shared, "promote", "Promote a learner to a voting member, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
         Change(shared, "remove", "Remove a server from the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
-        BackupCommand.Create(shared), Restore(), Recover(),
+        BackupCommand.Create(shared), ClusterBackupCommands.Create(shared), Restore(), Recover(),
         EncryptionCommands.Status(shared), EncryptionCommands.RotateKey(shared), EncryptionCommands.PurgeSecret(shared),
     };
 
@@ -89,7 +89,7 @@ static class ClusterCommand
     }
 
     static Command Restore() => Elsewhere("restore", "Explain how to restore a backup, which is done on a server.",
-        "restore a backup on the first server of the new cluster, before starting it:\n  orchd server restore FILE --advertise ADDRESS\nThen start it, and join the other servers with a token from `orch token create`");
+        "restore a backup on the first server of the new cluster, before starting it:\n  orchd server restore FILE --advertise ADDRESS\n  orchd server restore TARGET --key-file RECOVERY_KEY --advertise ADDRESS   (scheduled backups)\nThen start it, and join the other servers with a token from `orch token create`");
 
     static Command Recover() => Elsewhere("recover", "Explain how to recover from a permanent loss of quorum, which is done on a surviving server.",
         "to recover from a permanent loss of quorum, stop orchd on a surviving server and run\n  orchd server recover --advertise ADDRESS\nIt shows what it found, and changes nothing without --yes");

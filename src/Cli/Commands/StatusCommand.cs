@@ -39,19 +39,26 @@ static class StatusCommand
                     token
                 );
                 var (servers, serverProblems) = await ServersAsync(cluster, token);
-                List<Finding> findings = [.. serverProblems, .. found.Diagnoser.Problems()];
+                var backups = scope.Length == 0 ? await BackupHealth.ReadAsync(cluster, token) : null;
+                List<Finding> findings =
+                [
+                    .. serverProblems,
+                    .. BackupHealth.Findings(backups),
+                    .. found.Diagnoser.Problems(),
+                ];
                 var warnings = PlacementWarnings.Of(found.View);
                 if (parsed.GetValue(output) is not null)
                     Console.WriteLine(
                         new JsonObject
                         {
                             ["findings"] = new JsonArray([.. findings.Select(each => each.ToJson())]),
+                            ["backups"] = backups is null ? null : BackupHealth.ToJson(backups),
                             ["warnings"] = new JsonArray([.. warnings.Select(each => each.ToJson())]),
                         }
                     );
                 else
                 {
-                    Show(scope, servers, found.View, findings, parsed.GetValue(all));
+                    Show(scope, servers, backups, found.View, findings, parsed.GetValue(all));
                     ShowWarnings(warnings, parsed.GetValue(all));
                 }
 
@@ -134,7 +141,14 @@ static class StatusCommand
         );
     }
 
-    static void Show(string scope, string? servers, ClusterView view, List<Finding> findings, bool all)
+    static void Show(
+        string scope,
+        string? servers,
+        ClusterBackupStatus? backups,
+        ClusterView view,
+        List<Finding> findings,
+        bool all
+    )
     {
         var (nodes, pods) = (
             view.All.OfType<Node>().ToList(),
@@ -147,6 +161,8 @@ static class StatusCommand
         Console.WriteLine(
             $"Pods:     {pods.Count(pod => pod.IsReady())} of {pods.Count} ready{(scope.Length > 0 ? $" in {scope}" : "")}"
         );
+        if (backups is not null)
+            Console.WriteLine(TerminalText.Line($"Backups:  {BackupHealth.Summary(backups)}"));
         if (view.Hidden.Count > 0)
             Console.WriteLine(
                 $"Not checked, for lack of permission: {string.Join(", ", view.Hidden.Order(StringComparer.Ordinal))}"

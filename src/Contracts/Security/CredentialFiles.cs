@@ -11,14 +11,18 @@ namespace Orchestrator.Contracts.Security;
 /// </summary>
 public sealed class CredentialFiles
 {
+    /// <summary>The newest incarnation among the servers that this machine has connected to.</summary>
+    const string IncarnationFile = "incarnation";
 
     readonly string _directory;
+    volatile string _incarnation;
     volatile Credential? _current;
 
     public CredentialFiles(string directory)
     {
         _directory = directory;
         DurableFile.CreatePrivateDirectory(directory);
+        _incarnation = ReadSecret(IncarnationFile) ?? "";
         if (File.Exists(NodePath)) _current = Read();
     }
 
@@ -94,8 +98,34 @@ public sealed class CredentialFiles
             CertificateChainPolicy = OfflineChain.Policy(),
             AllowTlsResume = false,
             LocalCertificateSelectionCallback = (_, _, _, _, _) => Current.Certificate,
-            RemoteCertificateValidationCallback = (_, shown, _, _) => Current.IsServer(shown as X509Certificate2),
+            RemoteCertificateValidationCallback = (_, shown, _, _) => AcceptsServer(shown as X509Certificate2),
         };
+    }
+
+    /// <summary>Once a machine has reached a restored cluster, it never returns to a server from before the restore.</summary>
+    public bool AcceptsServer(X509Certificate2? shown)
+    {
+        if (Current.Judge(shown, out _) is not { Purpose: Purpose.Server, Incarnation: var theirs }) return false;
+        if (string.CompareOrdinal(theirs, Current.Identity.Incarnation) < 0 || string.CompareOrdinal(theirs, _incarnation) < 0) return false;
+        if (theirs == _incarnation || Current.Identity.Purpose == Purpose.Server) return true;
+        _incarnation = theirs;
+        try
+        {
+            DurableFile.ReplaceConcurrently(Path.Combine(_directory, IncarnationFile), System.Text.Encoding.UTF8.GetBytes(theirs));
+        }
+        catch (IOException)
+        {
+            // A full disk must not keep the node out. The next start saves it.
+        }
+
+        return true;
+    }
+
+    /// <summary>For a machine that joins anew, perhaps another cluster.</summary>
+    public void ForgetIncarnation()
+    {
+        ForgetSecret(IncarnationFile);
+        _incarnation = "";
     }
 
     Credential Read()

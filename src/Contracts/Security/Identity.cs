@@ -35,11 +35,24 @@ public sealed record Identity(Purpose Purpose, string Name, string Membership)
     public IReadOnlyList<string> Groups { get; init; } = [];
 
     /// <param name="after">The last one of the same name; null for the first.</param>
-    public static string NewMembership(DateTimeOffset now, string? after)
+    /// <param name="incarnation">The cluster's.</param>
+    public static string NewMembership(DateTimeOffset now, string? after, string incarnation = "")
     {
+        after = after?[IncarnationOf(after).Length..];
         var last = after is { Length: > 0 } && long.TryParse(after, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var known) ? known : 0;
-        return long.Max(now.ToUnixTimeMilliseconds(), last + 1).ToString("x16", CultureInfo.InvariantCulture);
+        return incarnation + long.Max(now.ToUnixTimeMilliseconds(), last + 1).ToString("x16", CultureInfo.InvariantCulture);
     }
+
+    /// <summary>
+    /// Starts each membership after a restore that kept the CA, and grows with each such restore (ordinal comparison).
+    /// Empty before the first. Servers of different incarnations reject each other.
+    /// </summary>
+    public string Incarnation => IncarnationOf(Membership);
+
+    public static string IncarnationOf(string membership) => membership[..(membership.IndexOf('-') + 1)];
+
+    // "r" sorts after every hex digit, so these memberships replace all earlier ones.
+    public static string NewIncarnation(DateTimeOffset now, string after) => $"r{NewMembership(now, after.Trim('r', '-'))}-";
 
     public static string WordOf(Purpose purpose) => purpose switch
     {

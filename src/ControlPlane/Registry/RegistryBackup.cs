@@ -29,6 +29,25 @@ sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas)
         return pipe.Reader.AsStream();
     }
 
+    /// <summary>Makes sure that this server has an intact file of every blob in a state.</summary>
+    /// <returns>Their size.</returns>
+    public async Task<long> CollectAsync(Backup backup, CancellationToken token)
+    {
+        var entries = new RegistryIndex(backup.State).ReplicatedFiles().ToList();
+        foreach (var (_, digest, size) in entries)
+        {
+            await replicas.FetchAsync(digest, size, null).WaitAsync(token);
+            await using var file = await OpenIntactAsync(digest, size, token);
+        }
+
+        return entries.Sum(entry => entry.Size);
+    }
+
+    // A damaged blob is found now, and not when the backup is needed.
+    async Task<Stream> OpenIntactAsync(ContentDigest digest, long size, CancellationToken token) =>
+        await replicas.OpenLocalAsync(digest, size, verify: true, token)
+        ?? throw RegistryException.Retry($"blob {digest} was damaged on this server; repeat the backup");
+
     async Task WriteAsync(PipeWriter pipe, Stream state, List<ContentEntry> entries, CancellationToken token)
     {
         try
@@ -37,9 +56,7 @@ sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas)
             await tar.AddAsync(StateName, state.Length, archive => state.CopyToAsync(archive, CopyBytes, token), token);
             foreach (var (_, digest, size) in entries)
             {
-                // A damaged blob is found now, and not when the backup is needed.
-                await using var file = await replicas.OpenLocalAsync(digest, size, verify: true, token)
-                    ?? throw RegistryException.Retry($"blob {digest} was damaged on this server; repeat the backup");
+                await using var file = await OpenIntactAsync(digest, size, token);
                 await tar.AddAsync(NameOf(digest), size, archive => file.CopyToAsync(archive, CopyBytes, token), token);
             }
 

@@ -9,6 +9,7 @@ namespace Orchestrator.ControlPlane.Registry;
 public static class RegistryRestore
 {
     /// <summary>Drops the images that neither the backup nor this machine has whole.</summary>
+    /// <param name="backup">A file, or a directory with the content of an archive.</param>
     /// <returns>What was restored, and the names of those images.</returns>
     /// <exception cref="ImageException">The backup's archive or one of its blobs is damaged.</exception>
     /// <inheritdoc cref="OfflineStore.RestoreAsync(string, StoreOptions, CancellationToken)" path="/exception"/>
@@ -17,12 +18,14 @@ public static class RegistryRestore
         StoreOptions options,
         RegistryStorage storage,
         SnapshotDecryption decryption,
-        CancellationToken token
+        CancellationToken token,
+        Func<ClusterState, Task<ClusterState>>? prepare = null
     )
     {
-        using var archive = IsArchive(backup)
-            ? ImportSource.Open(backup, new ImageLimits(), maxFiles: ClusterRegistry.MaxEntries)
-            : null;
+        using var archive =
+            Directory.Exists(backup) || IsArchive(backup)
+                ? ImportSource.Open(backup, new ImageLimits(), maxFiles: ClusterRegistry.MaxEntries)
+                : null;
         var extracted = $"{storage.Directory}.restoring";
         List<string> missing = [];
         try
@@ -39,6 +42,7 @@ public static class RegistryRestore
 
         async Task<ClusterState> PrepareAsync(ClusterState state)
         {
+            state = prepare is null ? state : await prepare(state);
             var index = new RegistryIndex(state);
             if (!index.Files().Any())
                 return state;

@@ -72,7 +72,13 @@ sealed partial class AccessService
             var reply = new RevokeUserReply();
             await WriteUserAsync(context, draft =>
             {
-                var user = UserRecord.Find(draft.State, request.Name)
+                // A restored state lacks the users and generations that came after its backup.
+                var isRestored = authority.Incarnation.Length > 0;
+                var user = (
+                    isRestored
+                        ? UserRecord.FindOrNew(draft.State, request.Name)
+                        : UserRecord.Find(draft.State, request.Name)
+                )
                     ?? throw new RpcException(
                         new Status(
                             StatusCode.NotFound,
@@ -83,7 +89,7 @@ sealed partial class AccessService
                 foreach (var ours in bindings[true])
                     draft.Add(new Delete(ours.Binding));
                 reply = new() { RemainingRoles = { bindings[false].Select(each => each.Role) } };
-                return user.Revoked();
+                return (isRestored ? user with { Generation = draft.State.Revision } : user).Revoked();
             });
             return reply;
         });

@@ -14,13 +14,13 @@ namespace Orchestrator.ControlPlane.Security;
 public sealed partial class ClusterAuthority(
     ClusterStore store, CredentialFiles credentials, ControlPlaneOptions options, TimeProvider clock, ILogger<ClusterAuthority> log) : BackgroundService
 {
-    const string KeyFile = "cluster.key";
+    internal const string KeyFile = "cluster.key";
 
     /// <summary>The CA of a cluster that is just being made, until its store has it.</summary>
-    const string NewFile = "authority.json";
+    internal const string NewFile = "authority.json";
 
     /// <summary>The CA as the store last had it, for a start without the store.</summary>
-    const string CopyFile = "authority.copy.json";
+    internal const string CopyFile = "authority.copy.json";
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
@@ -76,6 +76,9 @@ public sealed partial class ClusterAuthority(
         ArgumentNullException.ThrowIfNull(files);
         files.WriteSecret(KeyFile, clusterKey);
     }
+
+    /// <inheritdoc cref="Identity.Incarnation"/>
+    internal string Incarnation => credentials.Current.Identity.Incarnation;
 
     /// <summary>What a joining server needs beside its certificate.</summary>
     internal string KeyText => credentials.ReadSecret(KeyFile) ?? throw new IOException($"the file {KeyFile} is missing beside this server's certificate");

@@ -27,8 +27,11 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
     public bool IsRemoved(Identity identity)
     {
         ArgumentNullException.ThrowIfNull(identity);
-        return _store?.Current is { } state && (identity.Purpose == Purpose.User ? UserRecord.IsRevoked(state, identity) : MemberRecord.Of(state, identity.Name)?.Excludes(identity) == true);
+        return IsOfOtherIncarnation(identity) || (_store?.Current is { } state && (identity.Purpose == Purpose.User ? UserRecord.IsRevoked(state, identity) : MemberRecord.Of(state, identity.Name)?.Excludes(identity) == true));
     }
+
+    // By the certificates alone: Raft accepts connections before the store is known here.
+    bool IsOfOtherIncarnation(Identity identity) => identity.Purpose == Purpose.Server && identity.Incarnation != credentials.Current.Identity.Incarnation;
 
     /// <summary>Who shows a certificate; null for a stranger. Whether it was removed is another question, so that it can be told.</summary>
     public Identity? Judge(X509Certificate2? shown, string door)
@@ -48,6 +51,7 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
             return null;
         }
 
+        if (IsOfOtherIncarnation(identity)) Conflicts.ServerFromBeforeRestore(identity.Name);
         var why = identity.Purpose != Purpose.Server ? "it is not a server certificate" : IsRemoved(identity) ? "its owner was removed from the cluster" : null;
         if (why is null) return identity;
         Tell(door, identity.ToString(), why);

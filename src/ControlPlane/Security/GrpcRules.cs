@@ -33,10 +33,15 @@ static class GrpcRules
             ("Cluster", "CustomKinds") => new(Users, RequestAttributes.ForPath("get", "/apis")),
             ("Cluster", "ImportImage") => new(Users, new("create", "orchestrator", "images")),
             ("Maintenance", "Status" or "ListMembers") => new(UsersAndServers, ListNodes),
+            ("ClusterBackups", "GetStatus") => new(Users, ListNodes),
             ("Access", "GetAuthorityStatus") => new(Users, ListNodes),
 
             // Each of these leads to every Secret, or can take the cluster down.
             ("Access", "CreateToken" or "ListTokens" or "RevokeToken" or "RotateAuthority") => new(
+                Users,
+                RequestAttributes.Everything
+            ),
+            ("ClusterBackups", "Schedule" or "Start" or "Suspend" or "List") => new(
                 Users,
                 RequestAttributes.Everything
             ),

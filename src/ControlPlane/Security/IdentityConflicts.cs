@@ -32,5 +32,11 @@ sealed class IdentityConflicts(TimeProvider clock)
                 + "if it is a clone, run `orchd reset` there and join it under another name"
         );
 
+    public void ServerFromBeforeRestore(string name) =>
+        Add(
+            name,
+            $"server {name} from before the restore still runs, and is rejected; run `orchd reset --keep-volumes` there, which deletes its copy of the state, and join it with a new token"
+        );
+
     void Add(string key, string message) => _seen[key] = (message, clock.GetTimestamp());
 }

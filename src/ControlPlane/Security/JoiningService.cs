@@ -83,7 +83,7 @@ sealed partial class JoiningService(
         var node = state.Find<Node>(Node.KindName, "", name);
         if (known is { Removed: null } && node?.IsReady() == true)
             throw Taken($"a node {name} is running at {node.Status.InternalIp()}; choose another --name, or run `orch delete node {name}`");
-        var member = new MemberRecord(role, name, Identity.NewMembership(clock.GetUtcNow(), known?.Membership), clock.GetUtcNow(), Follows: known is null ? 0 : state.Revision);
+        var member = new MemberRecord(role, name, Identity.NewMembership(clock.GetUtcNow(), known?.Membership, authority.Incarnation), clock.GetUtcNow(), Follows: known is null ? 0 : state.Revision);
         var notice = known is { Removed: null } ? $"the name {name} belonged to a machine that joined at {known.Joined:yyyy-MM-dd HH:mm} UTC and is offline: its certificate is now revoked" : "";
         return (member, notice);
     }

@@ -53,11 +53,20 @@ sealed partial record MemberRecord(
     public static IEnumerable<Operation> Removal(ClusterState state, string name, DateTimeOffset now, TimeSpan certificateLife)
     {
         foreach (var old in All(state).Where(member => member.Removed + certificateLife + RootAuthority.Backdating < now && member.Name != name)) yield return new Delete(old.Key);
-        if (Of(state, name) is { Removed: null } member)
+
+        // A restored state lacks the memberships that were granted after its backup. The bare incarnation excludes them all.
+        if (Incarnation(state) is var floor && string.CompareOrdinal(Of(state, name)?.Membership ?? "", floor) < 0)
+        {
+            foreach (var operation in new MemberRecord(Of(state, name)?.Purpose ?? Purpose.Agent, name, floor, now, Removed: now).Put(state)) yield return operation;
+        }
+        else if (Of(state, name) is { Removed: null } member)
         {
             foreach (var operation in (member with { Removed = now }).Put(state)) yield return operation;
         }
     }
+
+    /// <inheritdoc cref="Identity.Incarnation"/>
+    public static string Incarnation(ClusterState state) => All(state).Select(member => Identity.IncarnationOf(member.Membership)).Max(StringComparer.Ordinal) ?? "";
 
     /// <summary>Whether a machine may be called so: as Kubernetes' nodes.</summary>
     public static bool IsName(string name) => NameText().IsMatch(name);

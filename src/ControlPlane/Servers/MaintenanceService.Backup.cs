@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Registry;
+using Orchestrator.ControlPlane.Security;
 
 namespace Orchestrator.ControlPlane.Servers;
 
@@ -20,7 +21,7 @@ sealed partial class MaintenanceService
         // An earlier orch sends no key and saves one file, which must be enough to restore.
         var key = request.Key.IsEmpty ? null : KeyExchange.KeyOf(request.Key);
         using var held = request.IncludeImages ? images.HoldFiles() : null;
-        using var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token));
+        using var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token, ClusterIdentity.Attach(gate.Credentials, key, clock.GetUtcNow())));
         if (backup.Encrypted && key is null) KeyIncluded();
         await using var content = request.IncludeImages
             ? await RpcErrors.Translated(() => images.OpenAsync(backup, token))

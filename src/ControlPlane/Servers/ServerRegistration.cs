@@ -28,6 +28,8 @@ sealed partial class ServerRegistration(
     /// <summary>So often without a leader, before the others are asked.</summary>
     const int PatientLooks = 2;
 
+    bool _hasUpgradeSnapshot, _hasWarned;
+
     ServerInfo Self => new(options.ServerName, store.Self.ToString(), options.ApiAddress.ToString().TrimEnd('/'), options.Version) { Words = Vocabulary.Own.Id, Features = Model.Meta.ServerFeatures.Own };
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -72,9 +74,36 @@ sealed partial class ServerRegistration(
     {
         var state = store.Current;
         if (Self.Put(state) is not { } operation) return;
+        if (!await TrySnapshotBeforeUpgradeAsync(token)) return;
         if (WordsRecord.Put(state) is { } words) await WriteAsync([words], token); // another server of this release may have been faster
         if (await WriteAsync([operation, .. WordsRecord.Unused(state)], token) is Applied) Registered(options.ServerName, store.Self);
     }
+
+    /// <summary>While this server's record names its earlier release, the cluster writes nothing that this release can't read.</summary>
+    async Task<bool> TrySnapshotBeforeUpgradeAsync(CancellationToken token)
+    {
+        if (_hasUpgradeSnapshot || store.LocalSnapshots is null) return true;
+        var stored = ServerInfo.All(await store.ReadAsync(token)).FirstOrDefault(server => server.Name == options.ServerName);
+        if (stored is null || stored.Version == options.Version) return true;
+        try
+        {
+            var path = store.SaveLocalSnapshot(LocalSnapshots.BeforeUpgrade);
+            SavedBeforeUpgrade(stored.Version, path);
+            return _hasUpgradeSnapshot = true;
+        }
+        catch (Exception failure) when (failure is DiskFullException or IOException)
+        {
+            if (!_hasWarned) UpgradeWaits(failure.Message);
+            _hasWarned = true;
+            return false;
+        }
+    }
+
+    [LoggerMessage(7310, LogLevel.Information, "Saved the state from before the upgrade of version {Version} as {Path}")]
+    partial void SavedBeforeUpgrade(string version, string path);
+
+    [LoggerMessage(7311, LogLevel.Error, "New features stay off until a snapshot from before the upgrade is saved; will retry: {Problem}")]
+    partial void UpgradeWaits(string problem);
 
     Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, CancellationToken token) =>
         store.WriteAsync(new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), ClusterStore.ServerAuthorPrefix + options.ServerName) { Operations = operations }, token);

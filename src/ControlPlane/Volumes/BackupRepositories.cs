@@ -1,6 +1,7 @@
 using System.Text;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Backups;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -14,12 +15,19 @@ namespace Orchestrator.ControlPlane.Volumes;
 static class BackupRepositories
 {
     /// <exception cref="VolumeOperationException">The namespace has no such location, or its Secret is incomplete.</exception>
-    public static BackupRepository Of(ClusterState state, string @namespace, string? name)
+    public static BackupRepository Of(
+        ClusterState state,
+        string @namespace,
+        string? name,
+        Func<byte[], byte[]>? unseal = null
+    )
     {
         name = string.IsNullOrEmpty(name) ? BackupLocation.DefaultName : name;
         // The namespace becomes a part of a path, so it must be a real one.
         if (state.Find<Namespace>(Namespace.KindName, "", @namespace) is null)
             throw new VolumeOperationException($"there is no namespace {@namespace}");
+        if (unseal is not null && ClusterBackupAt(state, name) is { } settings)
+            return settings.Target(unseal).ForVolumes(@namespace);
         if (
             state.Find<BackupLocation>(BackupLocation.KindName, "", name)
                 is not { Spec.SecretRef: { } reference } location
@@ -51,6 +59,9 @@ static class BackupRepositories
                     $"BackupLocation {name} needs the key {key} in Secret {reference.Namespace}/{reference.Name}"
                 );
     }
+
+    public static BackupSettings? ClusterBackupAt(ClusterState state, string? location) =>
+        location == BackupSettings.Location ? BackupSettings.Of(state) : null;
 
     /// <summary>The node that reads a repository: the one asked for, else the claim's, else the first that is ready.</summary>
     public static string Reader(ClusterState state, ResourceKey claim, string? wanted)

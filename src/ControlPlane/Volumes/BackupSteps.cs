@@ -1,4 +1,5 @@
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Backups;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
@@ -11,8 +12,6 @@ namespace Orchestrator.ControlPlane.Volumes;
 /// <summary>One attempt at a backup, or at a restore up to its switch.</summary>
 sealed class BackupSteps(OperationRun run)
 {
-    const int ShortIdLength = 8;
-
     readonly VolumeCluster _cluster = run.Cluster;
 
     public async Task BackUpAsync(VolumeBackup backup, CancellationToken token)
@@ -23,13 +22,22 @@ sealed class BackupSteps(OperationRun run)
         var schedule = backup.Metadata.Controller() is { Kind: VolumeBackupSchedule.KindName } owner
             ? state.Find<VolumeBackupSchedule>(owner.Kind, backup.Namespace, owner.Name)
             : null;
+        var clusterRun = BackupSettings.RunOf(backup);
+        if (clusterRun is null && BackupRepositories.ClusterBackupAt(state, backup.Spec.Location) is not null)
+            throw new VolumeOperationException(
+                $"only whole-cluster backups write to the location {BackupSettings.Location}"
+            );
+        // A namespace's editor can set an owner, but must not prune the cluster's backups. Restores take no lock.
+        var keep = clusterRun is null && !IsRestoring(state, backup.Namespace) ? schedule?.Spec.Keep : null;
         BackupVolume request = new()
         {
-            Repository = BackupRepositories.Of(state, backup.Namespace, backup.Spec.Location),
+            Repository = BackupRepositories
+                .Of(state, backup.Namespace, backup.Spec.Location, _cluster.Unseal)
+                .OnNode(state, node),
             Snapshot = new BackupSnapshot
             {
                 Claim = claim.Name,
-                Schedule = schedule?.Name ?? "",
+                Schedule = clusterRun ?? schedule?.Name ?? "",
                 RequestedBytes = Math.Max(claim.RequestedBytes(), volume.LimitBytes()),
                 StorageClass = volume.IsBuiltIn() ? claim.Spec.StorageClassName ?? "" : "",
                 AccessModes = { claim.Spec.AccessModes.Select(mode => mode.ToString()) },
@@ -39,7 +47,7 @@ sealed class BackupSteps(OperationRun run)
             PreHook = { hooks?.Pre ?? [] },
             PostHook = { hooks?.Post ?? [] },
             HookTimeoutSeconds = hooks?.TimeoutSeconds ?? BackupHooks.DefaultTimeoutSeconds,
-            Keep = { (schedule?.Spec.Keep?.Rules() ?? []).ToDictionary() },
+            Retention = { (keep?.Rules() ?? []).ToDictionary() },
         };
         if (state.Find<Model.Nodes.Node>(Model.Nodes.Node.KindName, "", node)?.IsReady() != true)
             throw new VolumeOperationException($"its node {node} is not ready");
@@ -56,6 +64,8 @@ sealed class BackupSteps(OperationRun run)
                 result = await _cluster.Nodes.AskAsync(node, call, ready, report => run.ReportAsync(report, ready)),
             token
         );
+        if (result.Lineage is "" && keep is not null)
+            result.Warning = $"old snapshots are kept until node {node} is upgraded";
         await run.FinishAsync(
             status =>
                 status with
@@ -65,19 +75,27 @@ sealed class BackupSteps(OperationRun run)
                     PauseMilliseconds = result.PauseMilliseconds,
                     Message = result.Warning is "" ? null : result.Warning,
                 },
-            token
+            token,
+            (now, _) =>
+                [
+                    .. BackupMounts.Remember(now, request.Repository, node, result.MountPoint),
+                    .. Pruned(now, backup, result),
+                ]
         );
     }
+
+    public static bool IsRestoring(ClusterState state, string @namespace) =>
+        state.In<VolumeRestore>(VolumeRestore.KindName, @namespace).Any(VolumeOperations.IsActive);
 
     public async Task RestoreAsync(VolumeRestore restore, CancellationToken token)
     {
         var state = _cluster.Current();
         var (claim, old) = Restorable(state, restore);
-        var repository = BackupRepositories.Of(state, restore.Namespace, restore.Spec.Location);
+        var repository = BackupRepositories.Of(state, restore.Namespace, restore.Spec.Location, _cluster.Unseal);
         var reader = BackupRepositories.Reader(state, claim.Key, restore.Spec.Node);
         if (restore.Spec.Node is not null && VolumeTargets.Problem(state, [claim], reader) is { } unfit)
             throw new VolumeOperationException(unfit);
-        var snapshot = Pick(await _cluster.Nodes.ListAsync(reader, repository, token), restore);
+        var snapshot = Pick(await _cluster.Nodes.ListAsync(reader, repository.OnNode(state, reader), token), restore);
 
         // The node is filled in below.
         var like =
@@ -97,7 +115,7 @@ sealed class BackupSteps(OperationRun run)
                     Message = null,
                     SourceNode = claim.NodeName(),
                     Node = node,
-                    Snapshot = snapshot.Id[..ShortIdLength],
+                    Snapshot = snapshot.Id[..ResticRepository.ShortIdLength],
                     TotalBytes = snapshot.Bytes,
                     Volumes =
                     [
@@ -123,13 +141,18 @@ sealed class BackupSteps(OperationRun run)
             [node],
             async ready =>
             {
-                await _cluster.Nodes.AskAsync(node, call, ready);
+                await _cluster.Nodes.AskAsync(node, call, ready, report => run.ReportAsync(report, ready));
                 await steps.StopPodsAsync(restore.Spec.Force, ready);
             },
             token
         );
         await steps.SwitchAsync(token);
     }
+
+    static IEnumerable<Operation> Pruned(ClusterState state, VolumeBackup latest, VolumeReport result) =>
+        from backup in state.In<VolumeBackup>(VolumeBackup.KindName, latest.Namespace)
+        where backup.Status.Snapshot is { } id && result.RemovedSnapshots.Contains(id)
+        select new UpdateStatus(backup.With(backup.Status with { Message = "retention has removed its snapshot" }));
 
     static (PersistentVolumeClaim Claim, PersistentVolume? Old) Restorable(ClusterState state, VolumeRestore restore)
     {

@@ -123,6 +123,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
                 status with
                 {
                     Bytes = report.Bytes,
+                    Message = report.Retrying is "" ? null : $"retrying {report.Retrying}",
                     TotalBytes = report.TotalBytes > 0 ? report.TotalBytes : status.TotalBytes,
                 },
             token

@@ -14,7 +14,11 @@ sealed record VolumeCluster(
     Func<long, Func<Change, bool>, TimeSpan, CancellationToken, Task> ChangeAsync,
     INodeGateway Nodes,
     TimeProvider Clock
-);
+)
+{
+    /// <summary>Decrypts with the key that only servers have.</summary>
+    public Func<byte[], byte[]>? Unseal { get; init; }
+}
 
 /// <summary>An operation can't be done, and trying again would not help.</summary>
 sealed class VolumeOperationException(string message) : Exception(message);

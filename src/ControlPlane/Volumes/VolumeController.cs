@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
@@ -18,6 +19,7 @@ sealed class VolumeTask(
     ClusterStore store,
     RequestPipeline pipeline,
     INodeGateway nodes,
+    IClusterTrust trust,
     TimeProvider clock,
     ILogger<VolumeController> log
 ) : ILeaderTask
@@ -32,7 +34,10 @@ sealed class VolumeTask(
                 (after, concerns, timeout, cancel) => store.ChangeAsync(after, concerns, timeout, clock, cancel),
                 nodes,
                 clock
-            ),
+            )
+            {
+                Unseal = trust.Open,
+            },
             log
         ).RunAsync(token);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
@@ -12,13 +13,16 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Volumes;
 
 /// <summary>The questions about volumes that need a node's help.</summary>
-sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeData.VolumeDataBase
+sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterTrust trust) : VolumeData.VolumeDataBase
 {
     /// <summary>Each request has a node run restic or walk a volume.</summary>
     const int MaxAtOnce = 4;
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
-    static readonly FairLimiter Turns = new(MaxAtOnce);
+    static readonly FairLimiter Plans = new(MaxAtOnce);
+
+    /// <summary>By location, so that one which is down holds up no other. Only administrators add locations.</summary>
+    static readonly ConcurrentDictionary<string, FairLimiter> Listings = new();
 
     public override Task<BackupSnapshots> ListBackups(ListBackupsRequest request, ServerCallContext context) =>
         ServeAsync(
@@ -26,9 +30,12 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeD
             new("list", VolumeOperations.Group, "volumebackups", request.Namespace),
             async (state, token) =>
             {
-                var repository = BackupRepositories.Of(state, request.Namespace, request.Location);
+                var repository = BackupRepositories.Of(state, request.Namespace, request.Location, trust.Open);
                 var node = BackupRepositories.Reader(state, ClaimKey(request.Namespace, request.Claim), request.Node);
-                var all = await nodes.ListAsync(node, repository, token);
+                using var permit = await Listings
+                    .GetOrAdd(repository.Root, _ => new(MaxAtOnce))
+                    .AcquireAsync(request.Namespace, token);
+                var all = await nodes.ListAsync(node, repository.OnNode(state, node), token);
                 return new BackupSnapshots
                 {
                     Snapshots = { all.Where(each => request.Claim is "" || each.Claim == request.Claim) },
@@ -46,6 +53,7 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeD
                     ClaimKey(request.Namespace, request.Claim),
                     request.Node is "" ? null : request.Node
                 );
+                using var permit = await Plans.AcquireAsync(request.Namespace, token);
                 var plan = await MovePlan.MakeAsync(state, nodes, claim, wanted, request.Force, token);
                 return new PlanMoveReply
                 {
@@ -79,7 +87,6 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes) : VolumeD
         {
             var state = await store.ReadAsync(limit.Token);
             Authorization.Require(state, context.User(), access);
-            using var permit = await Turns.AcquireAsync(access.Namespace, limit.Token);
             return await serve(state, limit.Token);
         }
         catch (VolumeOperationException failure)

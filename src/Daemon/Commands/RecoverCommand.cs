@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Store;
 
@@ -66,7 +67,7 @@ static class RecoverCommand
         DurableFile.Rename(directory, before);
         try
         {
-            var recovered = await RestoreCommand.RestoreAsync(backup, settings, new([]), token);
+            var recovered = await RestoreCommand.ReportAsync(backup, RegistryRestore.RunAsync(backup, StoreSettings.Of(settings), StoreSettings.RegistryOf(settings), new([]), token));
             Console.WriteLine($"\nThis server is now a cluster of one; revisions continue from {recovered.Revision}. Its previous data is in {before}");
             Console.WriteLine($"start it with: orchd server --name {settings.Name} --advertise {settings.Advertise}");
             return 0;

@@ -130,7 +130,7 @@ static class Configuration
 
     static string VariableOf(string option) => Prefix + option[2..].Replace('-', '_').ToUpperInvariant();
 
-    static bool IsSetting(Option option) => option.Name is not ("--help" or "--version" or FileOption or "--yes");
+    static bool IsSetting(Option option) => option.Name is not ("--help" or "--version" or FileOption or "--yes" or "--force" or "--list" or "--snapshot" or "--new-ca" or "--keep-identity" or "--wait-for-nodes");
 
     static List<string> Known(Command root) =>
         [.. Commands(root).SelectMany(command => command.Options).Where(IsSetting).Select(option => option.Name).Where(name => name.StartsWith("--", StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal)];

@@ -107,6 +107,7 @@ static class Joining
         }, deadline: DateTime.UtcNow + AskTimeout, cancellationToken: cancel);
         // The certificate last: with it this machine has joined, and must know the rest.
         if (reply.ClusterKey.Length > 0) ClusterAuthority.TakeKey(files, reply.ClusterKey);
+        files.ForgetIncarnation();
         servers.Heard(reply.Servers);
         files.Replace(reply.Certificate, key, reply.Roots);
         return reply;

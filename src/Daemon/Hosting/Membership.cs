@@ -15,15 +15,25 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
     /// <summary>Noted beside the certificate of a machine that has come to a cluster, instead of making it.</summary>
     const string JoinedMark = "joined";
 
+    const string ServersFile = "servers";
+
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
 
     public bool HasJoined => Files.ReadSecret(JoinedMark) is not null;
+
+    /// <summary>For a machine that a restore has made the first server.</summary>
+    public static void ForgetOtherServers(CredentialFiles files)
+    {
+        files.ForgetSecret(JoinedMark);
+        files.ForgetSecret(ServersFile);
+        files.ForgetIncarnation();
+    }
 
     /// <exception cref="StartException">This machine can't be one of the cluster.</exception>
     public static async Task<Membership> PrepareAsync(ServerSettings settings, TimeProvider clock, Serilog.ILogger log, CancellationToken token)
     {
         var files = new CredentialFiles(settings.CredentialDirectory);
-        var servers = new KnownServers(Path.Combine(settings.CredentialDirectory, "servers"), settings.Server ? settings.ApiOf(settings.Advertise) : null);
+        var servers = new KnownServers(Path.Combine(settings.CredentialDirectory, ServersFile), settings.Server ? settings.ApiOf(settings.Advertise) : null);
         if (files.Known is { } known)
         {
             CheckSame(settings, known.Identity);

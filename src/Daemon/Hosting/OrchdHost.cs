@@ -33,6 +33,7 @@ static partial class OrchdHost
         Machine.CheckDirectory(settings.DataDirectory);
         Listening.Check(settings);
         using var held = DataDirectoryLock.Take(settings.DataDirectory);
+        RestoreDirectory.RequireNone(settings);
         if (settings.Server) Directory.CreateDirectory(StoreSettings.DirectoryOf(settings), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);

@@ -23,6 +23,7 @@ static class StoreSettings
             ServerName = settings.Name,
             Join = joined,
             Keys = new KeyFile(Path.Combine(settings.CredentialDirectory, "secrets.keys")),
+            LocalSnapshots = SnapshotsOf(settings),
             ReserveBytes = ReserveBytes,
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
@@ -32,6 +33,9 @@ static class StoreSettings
     }
 
     public static string DirectoryOf(ServerSettings settings) => Path.Combine(settings.DataDirectory, "store");
+
+    public static LocalSnapshots SnapshotsOf(ServerSettings settings) =>
+        new(Path.Combine(settings.DataDirectory, "snapshots"), Path.Combine(settings.CredentialDirectory, "snapshots.key"));
 
     public static RegistryStorage RegistryOf(ServerSettings settings) =>
         new(Path.Combine(settings.DataDirectory, "registry")) { QuotaBytes = settings.RegistryQuotaBytes };

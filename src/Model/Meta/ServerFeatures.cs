@@ -30,6 +30,9 @@ public static class ServerFeatures
     /// <summary>Reads encrypted log entries and snapshots, exchanges keys, and purges Secrets.</summary>
     public const string SecretEncryption = "secret-encryption";
 
+    /// <summary>Runs the schedule of whole-cluster backups.</summary>
+    public const string ClusterBackups = "cluster-backups";
+
     /// <summary>Serves the cluster's registry, and keeps copies of its blobs.</summary>
     public const string ImageRegistry = "image-registry";
 
@@ -40,7 +43,16 @@ public static class ServerFeatures
     public const string VolumeOperations = "volume-operations";
 
     public static IReadOnlyList<string> Own { get; } =
-    [ConfigDigests, KubernetesApi, AccessControl, SecretEncryption, ImageRegistry, ExternalVolumes, VolumeOperations];
+    [
+        ConfigDigests,
+        KubernetesApi,
+        AccessControl,
+        SecretEncryption,
+        ImageRegistry,
+        ExternalVolumes,
+        VolumeOperations,
+        ClusterBackups,
+    ];
 
     // Every write asks, and the records seldom change.
     static readonly ConditionalWeakTable<object, string[]> Common = [];

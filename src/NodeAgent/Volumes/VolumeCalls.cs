@@ -55,7 +55,10 @@ sealed class VolumeCalls(
                 var source = call.Volumes.Single();
                 return await backups.BackUpAsync(source, PathOf(source), call.Backup, channel, cancel);
             case Request.Restore:
-                await backups.RestoreAsync(call.Volumes.Single(), call.Restore, cancel);
+                await backups.RestoreAsync(call.Volumes.Single(), call.Restore, channel, cancel);
+                return report;
+            case Request.Verify:
+                await backups.VerifyAsync(call.Verify, channel, cancel);
                 return report;
             case Request.List:
                 report.Snapshots.AddRange(await backups.ListAsync(call.List, cancel));

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Contracts.Backups;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 
@@ -131,7 +133,18 @@ static class VolumeBackupCommand
         };
         // A mistake in the claim or the location would otherwise show only at the first scheduled time.
         await cluster.ReadAsync(new(Model.Storage.PersistentVolumeClaim.KindName, @namespace, spec.ClaimName), token);
-        await BackupsCommand.ListAsync(cluster, @namespace, spec.Location, spec.ClaimName, null, token);
+        try
+        {
+            await BackupsCommand.ListAsync(cluster, @namespace, spec.Location, spec.ClaimName, null, token);
+        }
+        catch (RpcException missing)
+            when (missing.Status.Detail.Contains(ResticRepository.NoSuchBucket, StringComparison.Ordinal))
+        {
+            await Console.Error.WriteLineAsync(
+                $"Warning: {missing.Status.Detail}; the first backup tries to create it"
+            );
+        }
+
         await cluster.PutAsync([schedule], mustBeNew: false, token);
         Console.WriteLine($"volumebackupschedule/{schedule.Name} configured");
     }

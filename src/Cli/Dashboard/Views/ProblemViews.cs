@@ -73,7 +73,11 @@ static class ProblemViews
     {
         try
         {
-            return (await StatusCommand.ServersAsync(cluster, token)).Problems;
+            return
+            [
+                .. (await StatusCommand.ServersAsync(cluster, token)).Problems,
+                .. BackupHealth.Findings(await BackupHealth.ReadAsync(cluster, token)),
+            ];
         }
         catch (Exception failure) when (failure is CliException or RpcException)
         {

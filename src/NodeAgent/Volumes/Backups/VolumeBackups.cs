@@ -1,5 +1,6 @@
 using Google.Protobuf.Collections;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Backups;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;
@@ -27,8 +28,13 @@ sealed class VolumeBackups(
     /// <summary>The second pass takes what changed during the first, which may have been long.</summary>
     const int LivePasses = 2;
 
-    public Task<IReadOnlyList<BackupSnapshot>> ListAsync(BackupRepository repository, CancellationToken cancel) =>
-        new ResticRepository(repository, scratch, clock).ListAsync(cancel);
+    public async Task<IReadOnlyList<BackupSnapshot>> ListAsync(BackupRepository repository, CancellationToken cancel)
+    {
+        var snapshots = await new ResticRepository(repository, scratch, clock).ListAsync(cancel);
+        if (snapshots.Count == 0)
+            BackupDirectory.Check(repository);
+        return snapshots;
+    }
 
     public async Task<VolumeReport> BackUpAsync(
         NodeVolume volume,
@@ -39,10 +45,12 @@ sealed class VolumeBackups(
     )
     {
         ResticRepository repository = new(request.Repository, scratch, clock);
+        var mount = BackupDirectory.Check(request.Repository);
         await repository.PrepareAsync(cancel); // first, so that a wrong password pauses nothing
         var snapshot = request.Snapshot.Clone();
-        VolumeReport report = new();
-        var copy = await directories.BeginAsync($"{PersistentVolume.ProvisionedPrefix}backup-{Guid.NewGuid():N}", 0);
+        snapshot.Lineage = BackupLineage.Of(path) ?? volume.Name;
+        VolumeReport report = new() { Lineage = snapshot.Lineage, MountPoint = mount };
+        var copy = await directories.BeginAsync(TemporaryName(), 0);
         try
         {
             (var tree, var instant, var pause) = await CopyAsync(volume, path, copy.Data, request, cancel);
@@ -51,8 +59,9 @@ sealed class VolumeBackups(
             (report.TotalBytes, report.PauseMilliseconds) = (tree.Bytes, (long)pause.TotalMilliseconds);
             report.Snapshot = await repository.BackUpAsync(
                 copy.Root,
+                [VolumeDirectories.DataName],
                 snapshot,
-                bytes => progress.SendAsync(new VolumeReport { Bytes = bytes, TotalBytes = tree.Bytes }),
+                ProgressTo(progress, tree.Bytes),
                 cancel
             );
         }
@@ -61,10 +70,15 @@ sealed class VolumeBackups(
             await DiskWork.RunAsync(copy.Dispose);
         }
 
+        BackupDirectory.EndAcceptance(request.Repository);
         try
         {
-            if (request.Keep.Count > 0)
-                await repository.ForgetAsync(snapshot, request.Keep, cancel);
+            var keep = request.Retention.Count > 0 ? request.Retention : request.Keep;
+            var expired = keep.Count > 0 ? await repository.ExpiredAsync(snapshot, keep, cancel) : [];
+            // By a clock that is behind, the new snapshot looks old.
+            expired = [.. expired.Where(each => !each.Id.StartsWith(report.Snapshot, StringComparison.Ordinal))];
+            await repository.RemoveAsync(expired, cancel);
+            report.RemovedSnapshots.AddRange(expired.Select(each => each.Id[..ResticRepository.ShortIdLength]));
         }
         catch (ResticException failure)
         {
@@ -74,7 +88,48 @@ sealed class VolumeBackups(
         return report;
     }
 
-    public async Task RestoreAsync(NodeVolume volume, RestoreVolume request, CancellationToken cancel)
+    public async Task RestoreAsync(
+        NodeVolume volume,
+        RestoreVolume request,
+        VolumeChannel progress,
+        CancellationToken cancel
+    )
+    {
+        try
+        {
+            await ExtractAsync(volume, request, keep: true, progress, cancel);
+        }
+        catch (ResticException)
+        {
+            // A restore takes no lock, so a prune may have repacked its data. The second run reads the new index.
+            await ExtractAsync(volume, request, keep: true, progress, cancel);
+        }
+    }
+
+    /// <summary>A trial restore, which leaves nothing behind.</summary>
+    public Task VerifyAsync(RestoreVolume request, VolumeChannel progress, CancellationToken cancel) =>
+        ExtractAsync(new() { Name = TemporaryName() }, request, keep: false, progress, cancel);
+
+    static string TemporaryName() => $"{PersistentVolume.ProvisionedPrefix}backup-{Guid.NewGuid():N}";
+
+    static ResticProgress ProgressTo(VolumeChannel channel, long totalBytes) =>
+        (bytes, retrying) =>
+            channel.SendAsync(
+                new VolumeReport
+                {
+                    Bytes = bytes,
+                    TotalBytes = totalBytes,
+                    Retrying = retrying,
+                }
+            );
+
+    async Task ExtractAsync(
+        NodeVolume volume,
+        RestoreVolume request,
+        bool keep,
+        VolumeChannel progress,
+        CancellationToken cancel
+    )
     {
         ResticRepository repository = new(request.Repository, scratch, clock);
         var sparse = await repository.RestoresHolesAsync(cancel);
@@ -86,8 +141,18 @@ sealed class VolumeBackups(
         var restored = await directories.BeginAsync(volume.Name, volume.LimitBytes);
         try
         {
-            await repository.RestoreAsync(request.Snapshot.Id, restored.Root, sparse, cancel);
-            await DiskWork.RunAsync(restored.Commit);
+            await repository.RestoreAsync(
+                request.Snapshot,
+                restored.Root,
+                sparse,
+                ProgressTo(progress, request.Snapshot.Bytes),
+                cancel
+            );
+            if (new DirectoryInfo(restored.Data) is not { Exists: true, LinkTarget: null })
+                throw new IOException($"snapshot {request.Snapshot.Id} holds no volume");
+            BackupLineage.Begin(restored.Data);
+            if (keep)
+                await DiskWork.RunAsync(restored.Commit);
         }
         finally
         {

@@ -67,21 +67,58 @@ public static class BackupScheduleReconciler
                     claims.Count == 0 ? schedule.Status.LastSuccessfulTime
                     : successes.Contains(null) ? null
                     : successes.Min(),
-                Conditions = schedule.Status.Conditions.With(
-                    new Condition
-                    {
-                        Type = VolumeBackupScheduleStatus.Overdue,
-                        Status = overdue.Count > 0 ? ConditionStatus.True : ConditionStatus.False,
-                        Message = overdue.Count > 0 ? $"no recent backup of {string.Join(", ", overdue)}" : null,
-                        LastTransitionTime = now,
-                    }
-                ),
+                Conditions = WithFailures(schedule, claims.Select(claim => backups[claim.Name]), now)
+                    .With(
+                        new Condition
+                        {
+                            Type = VolumeBackupScheduleStatus.Overdue,
+                            Status = overdue.Count > 0 ? ConditionStatus.True : ConditionStatus.False,
+                            Message = overdue.Count > 0 ? $"no recent backup of {string.Join(", ", overdue)}" : null,
+                            LastTransitionTime = now,
+                        }
+                    ),
             },
         };
         if (!updated.SameStatusAs(schedule))
             operations.Add(new UpdateStatus(updated));
         var next = deadlines.Select(each => each.At).Where(at => at > now).Append(times.NextAfter(now)).Min();
         return new Plan(operations, NextCheck: next);
+    }
+
+    /// <summary>The first time of a cron schedule, in UTC, after another time.</summary>
+    public static DateTimeOffset? NextAfter(string schedule, DateTimeOffset time) =>
+        TimesOf(
+                new()
+                {
+                    Metadata = new() { Name = "" },
+                    Spec = new() { Schedule = schedule },
+                },
+                time
+            )
+            .NextAfter(time);
+
+    // A failure is a problem at once, and not only when the backup is overdue.
+    static IReadOnlyList<Condition> WithFailures(
+        VolumeBackupSchedule schedule,
+        IEnumerable<IEnumerable<VolumeBackup>> backups,
+        DateTimeOffset now
+    )
+    {
+        const string Type = "Degraded";
+        var failed = backups
+            .Select(newestFirst => newestFirst.FirstOrDefault(each => each.Status.IsFinished()))
+            .FirstOrDefault(last => last?.Status.Phase == VolumeOperationPhase.Failed);
+        return failed is null || schedule.Spec.Suspend
+            ? [.. schedule.Status.Conditions.Where(each => each.Type != Type)]
+            : schedule.Status.Conditions.With(
+                new Condition
+                {
+                    Type = Type,
+                    Status = ConditionStatus.True,
+                    Message = $"the last backup of {failed.Spec.ClaimName} failed: {failed.Status.Message}",
+                    LastTransitionTime = now,
+                }
+            );
     }
 
     static VolumeBackup? LatestSuccess(IEnumerable<VolumeBackup> newestFirst) =>

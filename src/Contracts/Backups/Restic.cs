@@ -1,11 +1,12 @@
 using System.Diagnostics;
-using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Syscalls;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 
-namespace Orchestrator.NodeAgent.Volumes.Backups;
+namespace Orchestrator.Contracts.Backups;
 
 /// <summary>restic failed. The message has no credentials.</summary>
-sealed class ResticException(string message, int exitCode) : IOException(message)
+public sealed class ResticException(string message, int exitCode) : IOException(message)
 {
     /// <summary>From restic 0.17 on. Earlier versions tell these cases apart only by their text.</summary>
     const int NoRepository = 10,
@@ -15,15 +16,34 @@ sealed class ResticException(string message, int exitCode) : IOException(message
         exitCode == NoRepository
         || (Has("unable to open config file") && (Has("does not exist") || Has("no such file or directory")));
 
+    public bool IsMissingBucket => Has(Restic.NoSuchBucket);
+
+    public bool IsWrongPassword => Has("or no key found");
+
     public bool IsLocked => exitCode == LockFailed || Has("repository is already locked");
 
     bool Has(string text) => Message.Contains(text, StringComparison.Ordinal);
 }
 
-/// <summary>Runs restic on one repository. It gets its credentials in its environment, and none of the agent's.</summary>
+/// <param name="retrying">The request that restic has lately retried; empty if there is none.</param>
+public delegate Task ResticProgress(long bytes, string retrying);
+
+/// <summary>Runs restic on one repository. It gets its credentials in its environment, and none of the daemon's.</summary>
 /// <param name="scratch">A directory for root alone.</param>
 sealed class Restic(BackupRepository repository, string scratch)
 {
+    public const string NoSuchBucket = "bucket does not exist";
+
+    /// <summary>restic retries a request for 15 minutes. That is allowed only where progress shows it.</summary>
+    const int MaxSilentRetries = 3;
+
+    const string RetryMark = " returned error, retrying after ";
+
+    static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer than restic's longest pause between two retries.</summary>
+    static readonly TimeSpan RetryShown = TimeSpan.FromSeconds(100);
+
     /// <summary>
     /// Interrupts restic when its input closes. One that outlived the agent would go on reading a directory which the
     /// next agent deletes, and save that as a snapshot.
@@ -52,31 +72,59 @@ sealed class Restic(BackupRepository repository, string scratch)
     ];
 
     /// <param name="onLine">Gets each line of its output.</param>
+    /// <param name="onTick">Gets the bytes that the process has written, every second.</param>
     /// <exception cref="ResticException">It failed.</exception>
     public async Task RunAsync(
         IReadOnlyList<string> arguments,
         CancellationToken cancel,
-        Func<string, Task>? onLine = null,
-        string? directory = null
+        Action<string>? onLine = null,
+        string? directory = null,
+        ResticProgress? onTick = null
     )
     {
-        var authority = Path.Combine(PrivateDirectory.Make(scratch), $"{Guid.NewGuid():N}.crt");
+        var authority = Path.Combine(DurableFile.CreatePrivateDirectory(scratch), $"{Guid.NewGuid():N}.crt");
         try
         {
             string[] trust = repository.CaCertificate.Length > 0 ? ["--cacert", authority] : [];
             if (trust.Length > 0)
                 await File.WriteAllTextAsync(authority, repository.CaCertificate, cancel);
             using var process = Start(["--no-cache", .. trust, .. arguments], directory ?? scratch);
-            var errors = LastErrorsAsync(process.StandardError);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            Dictionary<string, int> retries = [];
+            Tuple<string, long>? retry = null;
+            var errors = LastErrorsAsync(process.StandardError, (request, reason) =>
+            {
+                Volatile.Write(ref retry, new($"{request}: {reason}", Stopwatch.GetTimestamp()));
+                var count = retries[request] = retries.GetValueOrDefault(request) + 1;
+                if (
+                    (onTick is null && count >= MaxSilentRetries)
+                    || reason.Contains(NoSuchBucket, StringComparison.Ordinal)
+                )
+                    stop.Cancel();
+            });
             try
             {
-                while (await process.StandardOutput.ReadLineAsync(cancel) is { } line)
-                    await (onLine?.Invoke(line) ?? Task.CompletedTask);
-                await process.WaitForExitAsync(cancel);
+                var working = ReadAsync(process, onLine, stop.Token);
+                while (
+                    onTick is not null
+                    && await Task.WhenAny(working, Task.Delay(ProgressInterval, CancellationToken.None)) != working
+                )
+                    await onTick(
+                        WrittenBytes(process),
+                        Volatile.Read(ref retry) is var (text, at) && Stopwatch.GetElapsedTime(at) < RetryShown
+                            ? text
+                            : ""
+                    );
+                await working;
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancel.IsCancellationRequested)
+            {
+                throw new ResticException($"restic {arguments[0]} failed: {retry?.Item1}", 1);
             }
             finally
             {
                 await EndAsync(process);
+                await errors;
             }
 
             if (process.ExitCode != 0)
@@ -85,6 +133,44 @@ sealed class Restic(BackupRepository repository, string scratch)
         finally
         {
             File.Delete(authority);
+        }
+    }
+
+    static async Task ReadAsync(Process process, Action<string>? onLine, CancellationToken cancel)
+    {
+        while (await process.StandardOutput.ReadLineAsync(cancel) is { } line)
+            onLine?.Invoke(line);
+        await process.WaitForExitAsync(cancel);
+    }
+
+    // proc_pid_io(5). restic before 0.16 reports no progress of a restore.
+    static long WrittenBytes(Process process)
+    {
+        try
+        {
+            return File.ReadLines($"/proc/{process.Id}/io")
+                .Sum(line =>
+                    line.Split(' ') is ["wchar:", var bytes] ? long.Parse(bytes, CultureInfo.InvariantCulture) : 0
+                );
+        }
+        catch (Exception ended) when (ended is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
+
+    // With --json, restic 0.18 reports its errors as JSON too.
+    static string PlainText(string line)
+    {
+        try
+        {
+            return line.StartsWith('{') && JsonNode.Parse(line)?["message"] is { } message
+                ? $"{message}".Replace('\n', ' ')
+                : line;
+        }
+        catch (JsonException)
+        {
+            return line;
         }
     }
 
@@ -131,7 +217,7 @@ sealed class Restic(BackupRepository repository, string scratch)
         await process.WaitForExitAsync();
     }
 
-    async Task<string> LastErrorsAsync(StreamReader errors)
+    async Task<string> LastErrorsAsync(StreamReader errors, Action<string, string> onRetry)
     {
         string[] secrets = [repository.Password, repository.AccessKey, repository.SecretKey];
         Queue<string> lines = new();
@@ -139,7 +225,9 @@ sealed class Restic(BackupRepository repository, string scratch)
         {
             line = secrets
                 .Where(each => each.Length > 0)
-                .Aggregate(line, (text, secret) => text.Replace(secret, "***"));
+                .Aggregate(PlainText(line), (text, secret) => text.Replace(secret, "***"));
+            if (line.Split(RetryMark) is [var request, var rest])
+                onRetry(request, string.Concat(rest.Split(": ", 2)[^1].Take(MaxLineLength)));
             if (line.Trim().Length > 0)
                 lines.Enqueue(string.Concat(line.Trim().Where(letter => !char.IsControl(letter)).Take(MaxLineLength)));
             if (lines.Count > ErrorLines && !lines.Peek().Contains("already locked", StringComparison.Ordinal))

@@ -1,0 +1,280 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Orchestrator.Contracts.Backups;
+
+/// <summary>
+/// The restic repository of a namespace, or of a cluster's state. A volume's snapshot has the claim as its host, one
+/// directory <c>/data</c>, and tags that say how to create the claim again.
+/// </summary>
+public sealed class ResticRepository(BackupRepository repository, string scratch, TimeProvider clock)
+{
+    public const int ShortIdLength = 8;
+
+    public const string NoSuchBucket = Restic.NoSuchBucket;
+
+    const int LockRetries = 12;
+
+    /// <summary>Keeps a command line well below the kernel's limit.</summary>
+    const int IdsPerCommand = 1000;
+
+    /// <summary>Marks our snapshots, so that others in the repository are neither listed nor removed.</summary>
+    const string OwnTag = "orchestrator";
+
+    /// <summary>For three small requests and a key derivation. restic itself waits for a silent server for ever.</summary>
+    public static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(60);
+
+    static readonly TimeSpan LockRetryDelay = TimeSpan.FromSeconds(5);
+    static readonly Version SparseSince = new(0, 15);
+
+    readonly Restic _restic = new(repository, scratch);
+
+    /// <summary>Opens it, within <see cref="OpenTimeout"/>.</summary>
+    /// <returns>Its id; null if it does not exist.</returns>
+    public async Task<string?> FindAsync(CancellationToken cancel)
+    {
+        // It is never created: it may be a network mount that is missing.
+        if (repository.Root.StartsWith('/') && !Directory.Exists(repository.Root))
+            throw new IOException($"the backup directory {repository.Root} does not exist; create or mount it");
+        try
+        {
+            return await ReadIdAsync(cancel);
+        }
+        catch (ResticException failure) when (failure.IsMissingRepository || failure.IsMissingBucket)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Creates the repository, and its bucket, if there is none.</summary>
+    public async Task PrepareAsync(CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is null)
+            await _restic.RunAsync(["init"], cancel);
+    }
+
+    /// <summary>Oldest first; empty if there is no repository yet.</summary>
+    public async Task<IReadOnlyList<BackupSnapshot>> ListAsync(CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is not null)
+            return InOrder(
+                Items(JsonNode.Parse(await OutputAsync(["snapshots", "--no-lock", "--json", "--tag", OwnTag], cancel)))
+            );
+        return !repository.Root.StartsWith('/') && await LacksBucketAsync(cancel)
+            ? throw new IOException($"{repository.Root}: the {NoSuchBucket}")
+            : [];
+    }
+
+    /// <param name="names">What to save of the directory <paramref name="parent"/>.</param>
+    /// <returns>The snapshot's short id.</returns>
+    public async Task<string> BackUpAsync(
+        string parent,
+        IEnumerable<string> names,
+        BackupSnapshot snapshot,
+        ResticProgress onProgress,
+        CancellationToken cancel
+    )
+    {
+        string? id = null;
+        long done = 0;
+        try
+        {
+            // --force: the copy has new inodes, and equal times and sizes do not prove equal content.
+            await WithLockAsync(
+                ["backup", "--json", "--force", "--host", snapshot.Claim, "--tag", TagsOf(snapshot), .. names],
+                cancel,
+                line =>
+                {
+                    var message = line.StartsWith('{') ? JsonNode.Parse(line) : null;
+                    id ??= (string?)message?["snapshot_id"];
+                    done = (long?)message?["bytes_done"] ?? done;
+                },
+                parent,
+                (_, retrying) => onProgress(done, retrying)
+            );
+            return id?[..ShortIdLength] ?? throw new IOException("restic backup did not name its snapshot");
+        }
+        catch (ResticException) when (id is not null)
+        {
+            // restic also saves a snapshot that lacks the files it could not read.
+            await WithLockAsync(["forget", id], cancel);
+            throw;
+        }
+    }
+
+    /// <summary>The snapshots of this host and schedule that the retention does not keep. None is the last of its lineage.</summary>
+    public async Task<IReadOnlyList<BackupSnapshot>> ExpiredAsync(
+        BackupSnapshot like,
+        IEnumerable<KeyValuePair<string, int>> keep,
+        CancellationToken cancel
+    )
+    {
+        var json = await OutputAsync(
+            [
+                "forget",
+                "--dry-run",
+                "--no-lock",
+                "--json",
+                "--group-by=host",
+                $"--host={like.Claim}",
+                $"--tag={OwnTag},schedule={like.Schedule}",
+                .. keep.Select(rule => $"--keep-{rule.Key}={rule.Value}"),
+            ],
+            cancel
+        );
+        var groups = json.Split('\n')
+            .Where(line => line.StartsWith('['))
+            .SelectMany(line => Items(JsonNode.Parse(line)))
+            .ToList();
+        var expired = groups.SelectMany(group => Items(group["remove"])).ToList();
+        var all = InOrder(groups.SelectMany(group => Items(group["keep"])).Concat(expired));
+        return [.. Superseded(all).Intersect(InOrder(expired))];
+    }
+
+    /// <summary>Those that a later snapshot of the same data follows. Retention may remove no others.</summary>
+    public static IEnumerable<BackupSnapshot> Superseded(IEnumerable<BackupSnapshot> oldestFirst) =>
+        oldestFirst.GroupBy(each => (each.Claim, each.Lineage)).SelectMany(lineage => lineage.SkipLast(1));
+
+    public async Task RemoveAsync(IEnumerable<BackupSnapshot> snapshots, CancellationToken cancel)
+    {
+        foreach (var ids in snapshots.Select(each => each.Id).Chunk(IdsPerCommand))
+            await WithLockAsync(["forget", "--prune", "--", .. ids], cancel);
+    }
+
+    /// <summary>Older versions of restic fill holes with zeros.</summary>
+    public async Task<bool> RestoresHolesAsync(CancellationToken cancel) =>
+        (await OutputAsync(["version"], cancel)).Split(' ', '-') is [_, var text, ..]
+        && Version.TryParse(text, out var version)
+        && version >= SparseSince;
+
+    /// <summary>Takes no lock: the repository may be read-only, or locked by a machine that is lost.</summary>
+    public Task RestoreAsync(
+        BackupSnapshot snapshot,
+        string parent,
+        bool sparse,
+        ResticProgress onProgress,
+        CancellationToken cancel
+    ) =>
+        _restic.RunAsync(
+            [
+                "restore",
+                "--no-lock",
+                "--verify",
+                .. sparse ? (string[])["--sparse"] : [],
+                "--target",
+                parent,
+                "--",
+                snapshot.Id,
+            ],
+            cancel,
+            onTick: (bytes, retrying) => onProgress(Math.Min(bytes, snapshot.Bytes), retrying)
+        );
+
+    async Task<string> ReadIdAsync(CancellationToken cancel)
+    {
+        using CancellationTokenSource timeout = new(OpenTimeout, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        try
+        {
+            return $"{JsonNode.Parse(await OutputAsync(["cat", "config", "--no-lock", "--json"], either.Token))?["id"]}";
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new IOException(
+                $"{repository.Root} is unavailable: restic could not open it within {OpenTimeout.TotalSeconds} s"
+            );
+        }
+    }
+
+    // With a region restic sends only HEAD, whose 404 does not say what is missing. Without, it looks up the bucket.
+    async Task<bool> LacksBucketAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await new ResticRepository(new(repository) { Region = "" }, scratch, clock).ReadIdAsync(cancel);
+            return false;
+        }
+        catch (ResticException failure)
+        {
+            return failure.IsMissingBucket; // a server may also reject the lookup itself
+        }
+    }
+
+    async Task WithLockAsync(
+        string[] arguments,
+        CancellationToken cancel,
+        Action<string>? onLine = null,
+        string? directory = null,
+        ResticProgress? onTick = null
+    )
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                await _restic.RunAsync(arguments, cancel, onLine, directory, onTick);
+                return;
+            }
+            catch (ResticException failure) when (failure.IsLocked)
+            {
+                if (attempt == LockRetries)
+                    throw new ResticException(
+                        $"{failure.Message}; the lock of a lost machine expires after 30 minutes, and does not block restores",
+                        1
+                    );
+                if (attempt > 0)
+                    await Task.Delay(LockRetryDelay, clock, cancel);
+                await _restic.RunAsync(["unlock"], cancel); // only stale locks
+            }
+        }
+    }
+
+    async Task<string> OutputAsync(string[] arguments, CancellationToken cancel)
+    {
+        using StringWriter output = new();
+        await _restic.RunAsync(arguments, cancel, output.WriteLine);
+        return output.ToString();
+    }
+
+    static string TagsOf(BackupSnapshot snapshot) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{OwnTag},schedule={snapshot.Schedule},instant={snapshot.UnixSeconds},bytes={snapshot.Bytes},"
+                + $"apparent={snapshot.ApparentBytes},request={snapshot.RequestedBytes},"
+                + $"lineage={Uri.EscapeDataString(snapshot.Lineage)},{string.Concat(snapshot.Runs.Select(run => $"run={run},"))}"
+                + $"class={Uri.EscapeDataString(snapshot.StorageClass)},modes={string.Join('+', snapshot.AccessModes)}"
+        );
+
+    static IEnumerable<JsonNode> Items(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
+
+    static List<BackupSnapshot> InOrder(IEnumerable<JsonNode> snapshots) =>
+        [.. snapshots.OrderBy(TimeOf).Select(SnapshotOf)];
+
+    static DateTimeOffset TimeOf(JsonNode snapshot) =>
+        DateTimeOffset.Parse((string?)snapshot["time"] ?? "", CultureInfo.InvariantCulture);
+
+    static BackupSnapshot SnapshotOf(JsonNode snapshot)
+    {
+        var tags = (snapshot["tags"]?.AsArray().GetValues<string>() ?? [])
+            .Select(tag => tag.Split('=', 2))
+            .ToLookup(parts => parts[0], parts => parts[^1]);
+        return new BackupSnapshot
+        {
+            Id = (string?)snapshot["id"] ?? "",
+            Claim = (string?)snapshot["hostname"] ?? "",
+            UnixSeconds = Number("instant"),
+            Bytes = Number("bytes"),
+            ApparentBytes = Number("apparent"),
+            RequestedBytes = Number("request"),
+            Schedule = Text("schedule"),
+            Lineage = Uri.UnescapeDataString(Text("lineage")),
+            Runs = { tags["run"] },
+            StorageClass = Uri.UnescapeDataString(Text("class")),
+            AccessModes = { Text("modes").Split('+', StringSplitOptions.RemoveEmptyEntries) },
+        };
+
+        string Text(string name) => tags[name].FirstOrDefault() ?? "";
+
+        long Number(string name) => long.TryParse(Text(name), NumberStyles.None, null, out var number) ? number : 0;
+    }
+}

@@ -1,0 +1,65 @@
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Leading;
+using Orchestrator.ControlPlane.Volumes;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes.Moves;
+
+namespace Orchestrator.ControlPlane.Backups;
+
+/// <summary>A claim's latest snapshot. It is stored before the state is saved, so each state names its own volumes.</summary>
+sealed record SavedVolume(
+    string Repository,
+    string Namespace,
+    string Claim,
+    string? ClaimUid,
+    string Run,
+    string Snapshot,
+    long Bytes,
+    long ApparentBytes,
+    DateTimeOffset Taken
+)
+{
+    public const string Prefix = "cluster-backup-volume ";
+
+    /// <summary>Those at this target whose claims still exist.</summary>
+    public static List<SavedVolume> All(ClusterState state, BackupSettings settings) =>
+        state
+            .ReadAll<SavedVolume>(Prefix)
+            .FindAll(each =>
+                each.Repository == settings.Repository && state.Find(each.ClaimKey())?.Metadata.Uid == each.ClaimUid
+            );
+
+    /// <summary>The claims with a built-in volume, except those that end with their pod.</summary>
+    public static IEnumerable<(PersistentVolumeClaim Claim, PersistentVolume Volume)> Covered(ClusterState state) =>
+        from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+        where claim.NodeName() is not null && claim.Metadata.Controller()?.Kind != Pod.KindName
+        let volume = VolumeSwitch.Find(state, claim.Spec.VolumeName)
+        where volume is not null && volume.IsBuiltIn()
+        select (claim, volume);
+
+    public static IEnumerable<string> Excluded(ClusterState state) =>
+        from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
+        where
+            volume.IsBuiltIn()
+                ? volume
+                    is { Status.Phase: not VolumePhase.Bound, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain }
+                : volume.Status.Phase == VolumePhase.Bound
+        select volume.IsBuiltIn()
+            ? $"volume {volume.Name}, which has no claim"
+            : $"claim {volume.Spec.ClaimRef?.Namespace}/{volume.Spec.ClaimRef?.Name}, whose volume is not built-in";
+
+    public string RecordName() => $"{Prefix}{Namespace}/{Claim}";
+
+    public ResourceKey ClaimKey() => new(PersistentVolumeClaim.KindName, Namespace, Claim);
+
+    public BackupSnapshot ToSnapshot() =>
+        new()
+        {
+            Id = Snapshot,
+            Bytes = Bytes,
+            ApparentBytes = ApparentBytes,
+        };
+}
