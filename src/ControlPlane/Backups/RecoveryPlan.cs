@@ -107,14 +107,14 @@ sealed class RecoveryPlan(ClusterState state, IReadOnlyDictionary<string, bool> 
         return true;
     }
 
-    // A later volume of the claim, as after a move, is bound to it by the inventory's reconciler.
+    // A later volume of the claim, as after a move, is bound to it when its node reports.
     bool HasSurvived(PendingVolume pending) =>
         probed.GetValueOrDefault(pending.Volume)
         || NodeInventory
             .All(state)
             .Where(each => RestoreEpoch.HasReported(state, each.Node))
             .SelectMany(each => each.Inventory.Volumes)
-            .Any(held => held.Name == pending.Volume && held.TrashedAt is null);
+            .Any(held => held.Name == pending.Volume && held.Identity?.Successor is null);
 
     VolumeRestore? RestoreOf(PendingVolume pending) =>
         state.Find<VolumeRestore>(VolumeRestore.KindName, pending.Namespace, pending.Restore ?? "");

@@ -42,6 +42,9 @@ public static class ServerFeatures
     /// <summary>Moves, backs up and restores volumes, and provisions those with an enforced size.</summary>
     public const string VolumeOperations = "volume-operations";
 
+    /// <summary>Records what nodes hold, orders volumes by generation, and lets a claim adopt another volume.</summary>
+    public const string VolumeInventory = "volume-inventory";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -51,6 +54,7 @@ public static class ServerFeatures
         ImageRegistry,
         ExternalVolumes,
         VolumeOperations,
+        VolumeInventory,
         ClusterBackups,
     ];
 
