@@ -11,19 +11,22 @@ public sealed class DatabaseMoveTests
 
     /// <summary>pgbench's scale factor, about 15 MB each. <c>./bench.sh volumes</c> sets it.</summary>
     static readonly int Scale = int.Parse(
-        Environment.GetEnvironmentVariable("ORCH_PGBENCH_SCALE") ?? "5",
+        Environment.GetEnvironmentVariable("ORCH_PGBENCH_SCALE") ?? (Cases.Full ? "5" : "1"),
         CultureInfo.InvariantCulture
     );
+
+    /// <summary>Transactions a second.</summary>
+    static readonly int Rate = Scale > 1 ? 200 : 25;
+
+    /// <summary>On a busy machine the usual election timeout adds elections, and each one starts a copy over.</summary>
+    static readonly string[] Options = ["--node-lease", "10", "--election-timeout", "2000"];
 
     [Fact]
     public async Task PostgreSQL_is_drained_under_load_without_a_lost_row_and_restored_from_S3_after_its_node_is_destroyed()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            hosts: 3,
-            ["--node-lease", "10", "--election-timeout", "2000"]
-        );
+        await using var cluster = await TestCluster.StartAsync(hosts: 3, Options);
         var first = (await Postgres.StartAsync(cluster, Scale)).Host;
-        await using (var load = await PgbenchLoad.StartAsync(cluster, first))
+        await using (var load = await PgbenchLoad.StartAsync(cluster, first, Rate))
         {
             Figures.Note("database, MB", await load.QueryAsync("select pg_database_size('postgres') / 1000000"));
             var plan = await cluster.OrchAsync("plan", "drain", first.Name, "--move-volumes");
@@ -41,7 +44,7 @@ public sealed class DatabaseMoveTests
         Assert.NotEqual(first, second);
         await cluster.OrchAsync("uncordon", first.Name);
         await using var s3 = await S3Server.StartAsync(cluster);
-        await using var client = await PgbenchLoad.StartAsync(cluster, first);
+        await using var client = await PgbenchLoad.StartAsync(cluster, first, Rate);
         var before = await client.QueryAsync("select count(*) from pgbench_history");
         await cluster.OrchAsync("volume", "backup", Claim, "--pre-hook", "psql -c checkpoint", "--max-pause", "60");
         Figures.Note("pause of a backup, s", await PauseSecondsAsync(cluster, "volumebackups"));
@@ -62,15 +65,16 @@ public sealed class DatabaseMoveTests
     [Fact]
     public async Task No_row_is_lost_when_the_source_the_target_or_the_leader_is_killed_during_a_move()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, ["--node-lease", "10"]);
+        await using var cluster = await TestCluster.StartAsync(hosts: 3, Options);
         await Postgres.StartAsync(cluster, Scale);
-        await using var load = await PgbenchLoad.StartAsync(cluster, cluster.Hosts[0]);
-        foreach (
-            var (victim, phase) in from each in (string[])["source", "target", "leader"]
-            from line in (string[])["copying ", "stopping", "copying the last"]
-            select (each, line)
-        )
+        await using var load = await PgbenchLoad.StartAsync(cluster, cluster.Hosts[0], Rate);
+        string[] victims = ["leader", "target", "source"],
+            phases = ["copying ", "stopping", "copying the last"];
+
+        // Three rounds have every victim and every phase, and nine have every pair.
+        for (var round = 0; round < Cases.Or(3, 9); round++)
         {
+            var (victim, phase) = (victims[round % 3], phases[(round + (round / 3)) % 3]);
             var source = await HostAsync(cluster);
             var leader = await cluster.SomeLeaderAsync();
             var target = cluster.Hosts.First(host => host != source && host != leader);

@@ -11,9 +11,6 @@ sealed class PgbenchLoad : IAsyncDisposable
 {
     const string Programs = "/usr/lib/postgresql/15/bin";
 
-    /// <summary>Transactions a second, which leaves processors for the cluster.</summary>
-    const int Rate = 200;
-
     /// <summary>Ends the loop if the test itself is killed.</summary>
     const int MaxSeconds = 1800;
 
@@ -30,7 +27,8 @@ sealed class PgbenchLoad : IAsyncDisposable
         _logs = Directory.CreateDirectory($"{cluster.Lan.Directory}/pgbench-{Guid.NewGuid():N}").FullName;
     }
 
-    public static async Task<PgbenchLoad> StartAsync(TestCluster cluster, LanHost client)
+    /// <param name="rate">Transactions a second. It tries to reconnect a tenth as often.</param>
+    public static async Task<PgbenchLoad> StartAsync(TestCluster cluster, LanHost client, int rate = 200)
     {
         var service = await cluster.OrchAsync("get", "service", "postgres", "-o", "jsonpath={.spec.clusterIP}");
         PgbenchLoad load = new(cluster, client, service.Output.Trim());
@@ -44,7 +42,8 @@ sealed class PgbenchLoad : IAsyncDisposable
             $"""
             cd {load._logs}
             while [ ! -e stop ] && [ $SECONDS -lt {MaxSeconds} ]; do
-              {Programs}/pgbench --no-vacuum --rate={Rate} --time=3 --log --log-prefix=log-$((++run)) >/dev/null 2>&1 || sleep 0.05
+              {Programs}/pgbench --no-vacuum --rate={rate} --time=3 --log --log-prefix=log-$((++run)) >/dev/null 2>&1 || sleep {10_000
+                / rate}e-3
             done
             """,
         ]);

@@ -39,6 +39,8 @@ public sealed class ReleasedDataTests
         await AssertMetricsAsync(cluster, release);
         Assert.Equal(kept.Order(), (await cluster.ListAsync("pods,pvc", "-A")).Select(Identity).Order());
 
+        Assert.Single(Directory.GetFiles($"{cluster.Hosts[0].DataDirectory}/snapshots", "upgrade-*"));
+
         await HelmAsync(cluster, "rollback", "greeter", "1", "--no-hooks");
         Assert.Contains(
             "Hello from Helm",

@@ -13,6 +13,13 @@ static class S3Server
 
     public static IReadOnlyList<string> Secrets { get; } = [AccessKey, SecretKey, Password];
 
+    /// <summary>For whole-cluster backups.</summary>
+    public static string Target { get; } = $"s3:http://{Lan.OuterAddress}:{Port}/backups/cluster";
+
+    /// <summary>Starts a command line that has the credentials.</summary>
+    public static IReadOnlyList<string> WithCredentials { get; } =
+    ["env", "-u", "AWS_SESSION_TOKEN", $"AWS_ACCESS_KEY_ID={AccessKey}", $"AWS_SECRET_ACCESS_KEY={SecretKey}"];
+
     public static async Task<RunningProgram> StartAsync(TestCluster cluster)
     {
         var directory = Directory.CreateDirectory($"{cluster.Lan.Directory}/s3").FullName;

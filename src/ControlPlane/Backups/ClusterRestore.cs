@@ -204,7 +204,7 @@ public sealed class ClusterRestore(
         return operations.Aggregate(state, (next, operation) => next.Offline(operation, now));
     }
 
-    async Task RequireServersDownAsync(ClusterState state, CancellationToken token)
+    static async Task RequireServersDownAsync(ClusterState state, CancellationToken token)
     {
         var servers = ServerInfo.All(state);
         var outcomes = await Task.WhenAll(

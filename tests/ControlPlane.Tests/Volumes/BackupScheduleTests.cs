@@ -48,6 +48,7 @@ public sealed class BackupScheduleTests
         Finish(Phase.Failed);
         Assert.Equal(Midnight.AddHours(28), At(hours: 27).NextCheck);
         Assert.False(IsOverdue);
+        Assert.True(Schedule.Status.Conditions.IsTrue("Degraded"));
 
         for (var day = 2; day < 8; day++)
         {

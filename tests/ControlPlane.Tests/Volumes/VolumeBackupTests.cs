@@ -6,7 +6,7 @@ using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 
 /// <summary>With Debian's restic and a directory.</summary>
-public sealed class VolumeBackupTests
+public sealed partial class VolumeBackupTests
 {
     static readonly string Password = Convert.ToBase64String("correct horse\n"u8);
 
@@ -60,6 +60,11 @@ public sealed class VolumeBackupTests
         );
 
         Assert.Equal([manual.Snapshot, scheduled[0], scheduled[2]], left.Select(each => each.Id[..8]));
+
+        Assert.Equal(
+            "retention has removed its snapshot",
+            world.Status(new(VolumeBackup.KindName, "shop", "b1"))?.Message
+        );
 
         var wrong = BackupRepositories.Of(world.State, "shop", null);
         wrong.Password = "wrong";
