@@ -79,8 +79,13 @@ public sealed class ClusterRestore(
         CancellationToken token
     )
     {
-        var restored = await RegistryRestore.RunAsync(backup, store, registry, decryption, token, state =>
-            PrepareAsync(state, decryption, token)
+        var restored = await RegistryRestore.RunWithAsync(
+            backup,
+            store,
+            registry,
+            decryption,
+            state => PrepareAsync(state, decryption, token),
+            token
         );
         if (KeepsIdentity && _clusterKey is not null)
             ClusterIdentity.Install(

@@ -13,13 +13,22 @@ public static class RegistryRestore
     /// <returns>What was restored, and the names of those images.</returns>
     /// <exception cref="ImageException">The backup's archive or one of its blobs is damaged.</exception>
     /// <inheritdoc cref="OfflineStore.RestoreAsync(string, StoreOptions, CancellationToken)" path="/exception"/>
-    public static async Task<(StoreContent Content, IReadOnlyList<string> MissingImages)> RunAsync(
+    public static Task<(StoreContent Content, IReadOnlyList<string> MissingImages)> RunAsync(
         string backup,
         StoreOptions options,
         RegistryStorage storage,
         SnapshotDecryption decryption,
-        CancellationToken token,
-        Func<ClusterState, Task<ClusterState>>? prepare = null
+        CancellationToken token
+    ) => RunWithAsync(backup, options, storage, decryption, Task.FromResult, token);
+
+    /// <param name="prepare">Changes the state before anything is written.</param>
+    internal static async Task<(StoreContent Content, IReadOnlyList<string> MissingImages)> RunWithAsync(
+        string backup,
+        StoreOptions options,
+        RegistryStorage storage,
+        SnapshotDecryption decryption,
+        Func<ClusterState, Task<ClusterState>> prepare,
+        CancellationToken token
     )
     {
         using var archive =
@@ -42,7 +51,7 @@ public static class RegistryRestore
 
         async Task<ClusterState> PrepareAsync(ClusterState state)
         {
-            state = prepare is null ? state : await prepare(state);
+            state = await prepare(state);
             var index = new RegistryIndex(state);
             if (!index.Files().Any())
                 return state;

@@ -46,7 +46,7 @@ public sealed class FairnessTests
     }
 
     [Fact]
-    public async Task Listings_of_backups_that_hang_leave_room_for_another_namespace()
+    public async Task Listings_of_backups_that_hang_leave_room_for_another_namespace_and_location()
     {
         await using var store = await ScriptedLog.OpenStoreAsync();
         string[] objects =
@@ -56,6 +56,7 @@ public sealed class FairnessTests
             """{"apiVersion":"v1","kind":"Secret","metadata":{"name":"key","namespace":"shop","uid":"3"},"data":{"RESTIC_PASSWORD":"YQ=="}}""",
             """{"apiVersion":"storage.orchestrator/v1","kind":"BackupLocation","metadata":{"name":"default","uid":"4"},"spec":{"directory":"/unused","namespaces":["*"],"secretRef":{"namespace":"shop","name":"key"}}}""",
         ];
+        objects = [.. objects, objects[^1].Replace("default", "healthy").Replace("/unused", "/healthy")];
         Assert.IsType<Applied>(
             await store.WriteAsync(
                 new Command("1", default, "test")
@@ -68,13 +69,25 @@ public sealed class FairnessTests
             )
         );
         HangingNodes nodes = new();
-        VolumeDataService service = new(store, nodes);
+        VolumeDataService service = new(store, nodes, new TestTrust());
         using CancellationTokenSource cancel = new();
 
         List<Task> listings = [.. Enumerable.Repeat("busy", 8).Select(ListAsync)];
         await Eventually.HoldsAsync(() => nodes.Asked.Count >= 3, "listings that hang");
         listings.Add(ListAsync("shop"));
         await Eventually.HoldsAsync(() => nodes.Asked.Contains("shop"), "the other namespace's listing");
+        listings.Add(
+            service.ListBackups(
+                new()
+                {
+                    Namespace = "busy",
+                    Location = "healthy",
+                    Node = "healthy",
+                },
+                new DirectCall(cancel.Token)
+            )
+        );
+        await Eventually.HoldsAsync(() => nodes.Asked.Contains("healthy"), "the other location's listing");
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => Task.WhenAll(listings));

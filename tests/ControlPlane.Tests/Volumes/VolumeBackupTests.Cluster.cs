@@ -88,7 +88,7 @@ public sealed partial class VolumeBackupTests
         finally
         {
             await stop.CancelAsync();
-            await controller.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => controller);
         }
 
         VolumeRun Run(string id, string onLeader) =>
