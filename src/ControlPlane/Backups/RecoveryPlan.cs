@@ -39,7 +39,8 @@ sealed class RecoveryPlan(ClusterState state, IReadOnlyDictionary<string, bool> 
     public Recovery? Decide(Recovery recovery)
     {
         var pending = state.ReadAll<PendingVolume>(PendingVolume.Prefix).FindAll(each => !TryFinish(each));
-        if (!state.All<Node>(Node.KindName).Any(node => node.IsReady() && IsBack(state, node.Name)))
+        var nodes = state.All<Node>(Node.KindName).ToList();
+        if (nodes.Count + pending.Count > 0 && !nodes.Exists(node => node.IsReady() && IsBack(state, node.Name)))
             return recovery with { Activity = "restoring: waiting for a node to join" };
         recovery = recovery with { Deadline = recovery.Deadline ?? now.AddSeconds(recovery.WaitSeconds) };
 

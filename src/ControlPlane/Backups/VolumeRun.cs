@@ -32,6 +32,9 @@ sealed class VolumeRun(
     /// <summary>One volume that hangs must not keep the state from being saved.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromHours(12);
 
+    /// <summary>Long enough for a node or a pod to restart.</summary>
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(20);
+
     static readonly TimeSpan Recheck = TimeSpan.FromMinutes(1);
 
     readonly Dictionary<string, IReadOnlyList<BackupSnapshot>> _snapshots = [];
@@ -44,6 +47,8 @@ sealed class VolumeRun(
         var deadline = cluster.Clock.GetUtcNow() + Timeout;
         for (var round = 0; round < Rounds && cluster.Clock.GetUtcNow() < deadline; round++)
         {
+            if (claims.Exists(claim => BackupOf(claim)?.Status.Phase == VolumeOperationPhase.Failed))
+                await cluster.ChangeAsync(cluster.Current().Revision, _ => false, RetryDelay, token);
             claims =
             [
                 .. SavedVolume
