@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 figures=$(mktemp)
 trap 'rm -f "$figures"' EXIT
 dotnet build tests/Cluster -c Release -v quiet -nologo
-ORCH_FIGURES=$figures ORCH_PGBENCH_SCALE=${SCALE:-64} unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
+ORCH_CASES=0 ORCH_FIGURES=$figures ORCH_PGBENCH_SCALE=${SCALE:-64} unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
   dotnet test tests/Cluster -c Release --no-build --filter FullyQualifiedName~PostgreSQL_is_drained_under_load
 
 # A line is "NAME, UNIT|VALUE".

@@ -22,7 +22,7 @@ public sealed class DatabaseMoveTests
     static readonly string[] Options = ["--node-lease", "10", "--election-timeout", "2000"];
 
     [Fact]
-    public async Task PostgreSQL_is_drained_under_load_without_a_lost_row_and_restored_from_S3_after_its_node_is_destroyed()
+    public async Task PostgreSQL_is_drained_under_load_and_moved_under_faults_without_a_lost_row_and_restored_from_S3_after_its_node_is_destroyed()
     {
         await using var cluster = await TestCluster.StartAsync(hosts: 3, Options);
         var first = (await Postgres.StartAsync(cluster, Scale)).Host;
@@ -40,11 +40,17 @@ public sealed class DatabaseMoveTests
             Figures.Note("from eviction until the switch, s", await PauseSecondsAsync(cluster, "volumemoves"));
         }
 
-        var second = await HostAsync(cluster);
-        Assert.NotEqual(first, second);
+        Assert.NotEqual(first, await HostAsync(cluster));
         await cluster.OrchAsync("uncordon", first.Name);
+        await KillSourceTargetAndLeaderDuringMovesAsync(cluster);
+
+        var second = await HostAsync(cluster);
         await using var s3 = await S3Server.StartAsync(cluster);
-        await using var client = await PgbenchLoad.StartAsync(cluster, first, Rate);
+        await using var client = await PgbenchLoad.StartAsync(
+            cluster,
+            cluster.Hosts.First(host => host != second),
+            Rate
+        );
         var before = await client.QueryAsync("select count(*) from pgbench_history");
         await cluster.OrchAsync("volume", "backup", Claim, "--pre-hook", "psql -c checkpoint", "--max-pause", "60");
         Figures.Note("pause of a backup, s", await PauseSecondsAsync(cluster, "volumebackups"));
@@ -62,11 +68,8 @@ public sealed class DatabaseMoveTests
         Assert.All(cluster.Hosts, host => Assert.DoesNotContain(S3Server.Secrets, host.LogText().Contains));
     }
 
-    [Fact]
-    public async Task No_row_is_lost_when_the_source_the_target_or_the_leader_is_killed_during_a_move()
+    static async Task KillSourceTargetAndLeaderDuringMovesAsync(TestCluster cluster)
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, Options);
-        await Postgres.StartAsync(cluster, Scale);
         await using var load = await PgbenchLoad.StartAsync(cluster, cluster.Hosts[0], Rate);
         string[] victims = ["leader", "target", "source"],
             phases = ["copying ", "stopping", "copying the last"];

@@ -163,9 +163,9 @@ sealed partial class BackupRun(VolumeCluster cluster, StateBackups states, Backu
         _progress = progress;
     }
 
-    [LoggerMessage(7302, LogLevel.Information, "Saved cluster backup {Snapshot} to {Target}")]
+    [LoggerMessage(7602, LogLevel.Information, "Saved cluster backup {Snapshot} to {Target}")]
     private static partial void Saved(ILogger log, string snapshot, string target);
 
-    [LoggerMessage(7303, LogLevel.Error, "Cluster backup: {Problem}")]
+    [LoggerMessage(7603, LogLevel.Error, "Cluster backup: {Problem}")]
     private static partial void Failed(ILogger log, string problem);
 }

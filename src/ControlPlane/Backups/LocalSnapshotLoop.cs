@@ -30,9 +30,9 @@ sealed partial class LocalSnapshotLoop(ClusterStore store, TimeProvider clock, I
         }
     }
 
-    [LoggerMessage(7300, LogLevel.Information, "Saved a snapshot of the state as {Path}")]
+    [LoggerMessage(7600, LogLevel.Information, "Saved a snapshot of the state as {Path}")]
     partial void Saved(string path);
 
-    [LoggerMessage(7301, LogLevel.Warning, "Failed to save a local snapshot of the state; will retry: {Problem}")]
+    [LoggerMessage(7601, LogLevel.Warning, "Failed to save a local snapshot of the state; will retry: {Problem}")]
     partial void NotSaved(string problem);
 }

@@ -78,6 +78,6 @@ sealed partial class VolumeRecovery(VolumeCluster cluster, ILogger log)
         return probed;
     }
 
-    [LoggerMessage(7304, LogLevel.Information, "The cluster is {Activity}")]
+    [LoggerMessage(7604, LogLevel.Information, "The cluster is {Activity}")]
     private static partial void Progress(ILogger log, string activity);
 }

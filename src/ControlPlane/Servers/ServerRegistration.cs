@@ -99,10 +99,10 @@ sealed partial class ServerRegistration(
         }
     }
 
-    [LoggerMessage(7310, LogLevel.Information, "Saved the state from before the upgrade of version {Version} as {Path}")]
+    [LoggerMessage(7610, LogLevel.Information, "Saved the state from before the upgrade of version {Version} as {Path}")]
     partial void SavedBeforeUpgrade(string version, string path);
 
-    [LoggerMessage(7311, LogLevel.Error, "New features stay off until a snapshot from before the upgrade is saved; will retry: {Problem}")]
+    [LoggerMessage(7611, LogLevel.Error, "New features stay off until a snapshot from before the upgrade is saved; will retry: {Problem}")]
     partial void UpgradeWaits(string problem);
 
     Task<ApplyResult> WriteAsync(IReadOnlyList<Operation> operations, CancellationToken token) =>

@@ -19,7 +19,12 @@ sealed class RestoreDirectory : IDisposable
             PathOf(settings),
             new(DurableFile.CreatePrivateDirectory(StoreSettings.DirectoryOf(settings)))
         );
-        if (!Directory.Exists(Path) && HasWritten)
+
+        // A restore writes the members last, and no log. Any other store may have been moved back here.
+        var isLeftover =
+            Directory.Exists(Path)
+            && _store.EnumerateFileSystemInfos().All(each => each.Name is "lock" or "lock.pid" or "snapshots");
+        if (HasWritten && !isLeftover)
             throw new StartException(
                 $"{_store.FullName} already contains data; move it away, or choose another --data-dir"
             );
@@ -37,7 +42,7 @@ sealed class RestoreDirectory : IDisposable
     {
         if (Directory.Exists(PathOf(settings)))
             throw new StartException(
-                $"a restore into {settings.DataDirectory} did not finish; run `orchd server restore` again"
+                $"a restore into {settings.DataDirectory} did not finish; run `orchd server restore` again, or delete {PathOf(settings)} if you have put the earlier store back"
             );
     }
 

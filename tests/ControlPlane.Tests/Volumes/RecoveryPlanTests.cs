@@ -161,6 +161,19 @@ public sealed class RecoveryPlanTests
         Assert.Equal(["of-wal2 old2"], Targets);
     }
 
+    [Fact]
+    public void A_writable_host_path_is_named_as_not_backed_up()
+    {
+        Put(
+            "{'apiVersion':'v1','kind':'Pod','metadata':{'name':'web','namespace':'shop'},'spec':{'nodeName':'old1',"
+                + "'containers':[{'name':'web','image':'web','volumeMounts':[{'name':'a','mountPath':'/a'},{'name':'b','mountPath':'/b','readOnly':true}]}],"
+                + "'volumes':[{'name':'a','hostPath':{'path':'/srv/uploads'}},{'name':'b','hostPath':{'path':'/srv/config'}}]}}"
+        );
+        Write(ClaimReconciler.Phases(_state).Operations);
+
+        Assert.StartsWith("host path /srv/uploads on node old1", Assert.Single(SavedVolume.Excluded(_state)));
+    }
+
     Recovery? Step(int after = 0, Dictionary<string, bool>? probed = null)
     {
         _now = _now.AddSeconds(after);
