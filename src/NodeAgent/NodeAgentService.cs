@@ -97,7 +97,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
             new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
-        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places),
+        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, actions, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
             volumeCalls, builds, log);
         DriveInfo disk = new(data);

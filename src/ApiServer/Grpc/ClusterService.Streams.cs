@@ -19,6 +19,8 @@ public sealed partial class ClusterService
         await context.WriteResponseHeadersAsync([]);
         if (!await requestStream.MoveNext(token) || requestStream.Current.Start is not { } start)
             throw RpcErrors.Invalid("the first message must name the pod and the command");
+        if (start.Operation is not null) start.Command.Remove(ExecStart.OperationMarker);
+        if (start.Operation is not null && start.Attach) throw RpcErrors.Invalid("attach does not take an operation");
         if (start.Command.Count == 0 && !start.Attach) throw RpcErrors.Invalid("a command is required");
         if (start.Command.Count > 0 && start.Attach) throw RpcErrors.Invalid("attach does not take a command");
         context.User().Audit?.Annotate("orchestrator/command", string.Join(' ', start.Command));
@@ -27,8 +29,24 @@ public sealed partial class ClusterService
         start.Namespace = pod.Namespace;
         start.Container = ContainerOf(pod, start.Container);
         await AdmitAsync(context, ConnectRequest.Exec(start));
-        await using var call = await calls.StartAsync(node, new Call { Exec = start }, token);
+        if (start.Operation is not null) await AuthorizeOperationAsync(context, pod, start);
+        await using var call = await calls.StartAsync(node, new Call { Exec = start, OperationAuthorized = true }, token);
         await CarryAsync(call, requestStream, request => request.ToByteString(), data => responseStream.WriteAsync(ExecReply.Parser.ParseFrom(data), token), token);
+    }
+
+    /// <summary>Acting as root in a pod is for those who could create that pod with root as its user.</summary>
+    async Task AuthorizeOperationAsync(ServerCallContext context, Pod pod, ExecStart start)
+    {
+        start.Command.Insert(0, ExecStart.OperationMarker);
+        var audited = start.Operation.Clone();
+        audited.Process?.Environment.Clear();
+        context.User().Audit?.Annotate("orchestrator/operation", audited.ToString());
+        if (!start.NeedsRoot) return;
+        AuthorizeStream(context, "create", pod.Key with { Name = "" }, "");
+        var state = await RpcErrors.Translated(() => store.ReadAsync(context.CancellationToken));
+        var asRoot = pod with { Spec = pod.Spec with { SecurityContext = (pod.Spec.SecurityContext ?? new()) with { RunAsUser = 0 } } };
+        if (new PodSecurity.PodSecurityAdmission().RejectControllerPod(state, asRoot) is { } violation)
+            throw new RpcException(new Status(StatusCode.PermissionDenied, $"acting as another user in {pod.Key} {violation}"));
     }
 
     public override async Task Forward(IAsyncStreamReader<ForwardRequest> requestStream, IServerStreamWriter<ForwardReply> responseStream, ServerCallContext context)

@@ -9,7 +9,7 @@ static class PodFindings
 {
     public static Finding? Of(Diagnoser diagnoser, Pod pod)
     {
-        if (pod.Status.Phase == PodPhase.Succeeded)
+        if (pod.Status.Phase == PodPhase.Succeeded || pod.IsStoppedOnPurpose())
             return null;
         if (pod.Status.Phase == PodPhase.Failed)
             return Failed(pod);
@@ -102,7 +102,7 @@ static class PodFindings
             && (end.ExitCode != 0 || pod.Spec.RestartPolicy == RestartPolicy.Always);
         if (last is null || !(waiting?.Reason == "CrashLoopBackOff" || hasExited || restartsOften))
             return null;
-        var finding = Exited(pod, container, last, $"container {name} keeps crashing");
+        var finding = Exited(pod, container, last, $"container {name} {(pod.IsStopped() ? "has exited and is not restarted" : "keeps crashing")}");
         return finding with
         {
             Details = [$"restarts: {container.RestartCount}", .. finding.Details],

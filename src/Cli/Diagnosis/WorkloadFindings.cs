@@ -18,6 +18,8 @@ static class WorkloadFindings
             : $"{status.AvailableReplicas} of {desired} pods are available";
         var pods = sets.SelectMany(diagnoser.View.OwnedBy<Pod>);
         var failure = sets.Select(set => CreateFailure(set.Status.Conditions)).FirstOrDefault(each => each is not null);
+        if (!isRolling && pods.Count(pod => pod.IsStoppedOnPurpose()) is > 0 and var stopped && status.AvailableReplicas + stopped >= desired)
+            return null;
         if (progress is { Status: ConditionStatus.False })
             return WithPods(diagnoser, deployment, $"the rollout failed: {counts}", pods, true, failure) with
             {
@@ -79,8 +81,8 @@ static class WorkloadFindings
         IReadOnlyList<Condition> conditions
     )
     {
-        var isShort = ready < desired;
         var pods = diagnoser.View.OwnedBy<Pod>(owner).ToList();
+        var isShort = ready + pods.Count(pod => pod.IsStoppedOnPurpose()) < desired;
         var failure = CreateFailure(conditions)
             ?? (pods.Count < desired ? diagnoser.View.LastWarning(owner, "FailedCreate") : null);
         return Unless(

@@ -51,7 +51,8 @@ static class MountList
 
         JsonObject Bind(ContainerMount mount)
         {
-            List<string> options = ["rbind", PropagationOf(mount.Propagation), mount.ReadOnly ? "ro" : "rw"];
+            if (mount.IsTmpfs) return Mount(mount.Destination, "tmpfs", "tmpfs", ["nosuid", "nodev", mount.ReadOnly ? "ro" : "rw", .. mount.Options]);
+            List<string> options = ["rbind", PropagationOf(mount.Propagation), mount.ReadOnly ? "ro" : "rw", .. mount.Options];
             if (mount.IsRecursivelyReadOnly) options.Add("rro");
             // Neither is for a root of the pod's own: mapped, it would own what the node's root does.
             if (mapsIds || !allowsSetuid) options.Add("nosuid");

@@ -62,6 +62,11 @@ sealed record ContainerMount(string Source, string Destination, bool ReadOnly)
 
     /// <summary>Its files have the owners of the pod's user namespace already.</summary>
     public bool HasMappedOwners { get; init; }
+
+    public IReadOnlyList<string> Options { get; init; } = [];
+
+    /// <summary>A new tmpfs is mounted in place of the source.</summary>
+    public bool IsTmpfs { get; init; }
 }
 
 /// <summary>

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Session;
@@ -11,7 +12,7 @@ namespace Orchestrator.NodeAgent.Streams;
 /// A command that a user runs inside a running container, or the container's own process that a user attaches to. A command lasts no longer than somebody looks on: with a terminal that hangs up
 /// then, without one it is told SIGTERM.
 /// </summary>
-sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string directory)
+sealed class ContainerExec(OciRuntime runtime, PodPlaces places, PodActions actions, string directory)
 {
     /// <summary>After the command's end its streams are looked at this often with nothing to send, in case that something it left running still writes.</summary>
     const int SilentLooks = 10;
@@ -22,6 +23,13 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
     /// <exception cref="IOException">The runtime fails.</exception>
     public async Task ServeAsync(Asker asker, PodRunner runner, ExecStart start, CancellationToken cancel)
     {
+        if (start.Operation is { Process: null })
+        {
+            await new ContainerOperations(actions, runner, start, asker, cancel).ServeAsync();
+            return;
+        }
+
+        if (start.Operation is not null) start.Command.Remove(ExecStart.OperationMarker);
         using var command = await BeginAsync(runner, start, cancel);
         using SemaphoreSlim turn = new(1);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -67,7 +75,8 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
             throw new ArgumentException("a command is required");
         var container = AskedContainer.Of(runner.Pod, start.Container);
         var facts = runner.Facts.Of(container);
-        if (facts.Stage != ContainerStage.Running)
+        var starts = start.Attach && facts.Stage == ContainerStage.Created && runner.Pod.IsHeldBefore(ContainerControl.Start);
+        if (facts.Stage != ContainerStage.Running && !starts)
             throw new InvalidOperationException($"container {container} of pod {runner.Pod.Name} is not running: {AskedContainer.WhyNot(runner, container)}");
         var id = PodPlaces.IdOf(runner.Uid, container, facts.Instances - 1);
         if (start.Attach)
@@ -77,7 +86,19 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, string director
             AttachedContainer attached = new(await new ShimClient(places.RunOf(runner.Uid)).AttachAsync(id, once, cancel), once);
             if (start.Size is { Columns: > 0, Rows: > 0 } size)
                 attached.Resize(size);
+            if (starts)
+                runner.Happened(await actions.RunAsync(new PodStep.Start(container, facts.Instances - 1), runner.Pod, runner.Facts, runner.Happened, cancel));
             return attached;
+        }
+
+        if (start.Operation?.Process is { } asked && (!start.Tty || runtime.IsOther(id)))
+        {
+            if (start.Tty) throw new NotSupportedException("under another runtime class a command with options can't have a terminal");
+            var description = ProcessFile.Write(directory, places.BundleOf(runner.Uid, id), start);
+            var line = asked.Detach
+                ? ["sh", "-c", "exec \"$@\" <>/dev/null >&0 2>&0", "sh", .. runtime.Command(id, "exec", "--detach", "--process", description.Path, id)]
+                : runtime.Command(id, "exec", "--process", description.Path, id);
+            return new PipedCommand(Syscalls.ExternalProgram.Start(line), description);
         }
 
         return start.Tty

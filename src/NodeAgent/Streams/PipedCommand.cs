@@ -4,7 +4,7 @@ using Orchestrator.Contracts;
 namespace Orchestrator.NodeAgent.Streams;
 
 /// <summary>A command with three pipes, as a shell without a terminal would start it.</summary>
-sealed class PipedCommand(Process runtime) : OwnCommand(runtime)
+sealed class PipedCommand(Process runtime, ProcessFile? description = null) : OwnCommand(runtime)
 {
     readonly Process _runtime = runtime;
 
@@ -19,6 +19,12 @@ sealed class PipedCommand(Process runtime) : OwnCommand(runtime)
         {
             // It closed its input, which is its business.
         }
+    }
+
+    public override void Dispose()
+    {
+        description?.Dispose();
+        base.Dispose();
     }
 
     public override void EndInput() => _runtime.StandardInput.Close();

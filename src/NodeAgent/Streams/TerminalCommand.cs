@@ -25,7 +25,7 @@ sealed class TerminalCommand : OwnCommand
     {
         if (runtime.IsOther(id)) return StartInForeground(runtime, id, start);
         using ConsoleListener listener = new(directory);
-        using var description = TerminalProcess.Write(directory, bundle, start);
+        using var description = ProcessFile.Write(directory, bundle, start);
         var process = runtime.BeginExec(id, description.Path, listener.Path);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try

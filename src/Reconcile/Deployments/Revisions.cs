@@ -49,8 +49,12 @@ sealed record Revisions(ReplicaSet? Newest, ReplicaSet? Target, IReadOnlyList<Re
     {
         if (deployment.Spec.Paused || deployment.Status.Conditions.Find(DeploymentConditions.Progressing)?.Reason is null) return null;
         if (DeploymentObservation.DeadlineOf(deployment) is { } deadline && deadline <= now) return DeploymentConditions.DeadlineExceeded;
-        return state.ControlledBy<Pod>(Pod.KindName, newest).Any(Crashes) ? DeploymentConditions.PodsCrash : null;
+        return state.ControlledBy<Pod>(Pod.KindName, newest).Any(pod => Crashes(pod) || IsFailedTask(pod)) ? DeploymentConditions.PodsCrash : null;
     }
+
+    // Swarm takes the first task that ends during an update for its failure.
+    static bool IsFailedTask(Pod pod) => DockerRestart.Of(pod) is { KeepsFiles: false } && !pod.IsBeingDeleted() && !pod.IsStoppedOnPurpose()
+        && pod.Status.ContainerStatuses.Any(each => !each.Ready && (each.State.Terminated ?? each.LastState.Terminated) is not null);
 
     static bool Crashes(Pod pod) => !pod.IsBeingDeleted() && pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
         .Any(each => !each.Ready && each.RestartCount >= CrashRestarts && each.State.Running is null);

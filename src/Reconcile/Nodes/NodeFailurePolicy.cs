@@ -35,6 +35,8 @@ public sealed record NodeFailurePolicy(TimeSpan DefaultToleration)
         && (NodeHealth.IsSilent(node) || NodeHealth.IsStoppingPods(node))
         && (!node.Serves() || pod.Status is { Phase: PodPhase.Pending, StartTime: null })
         && AllowsExtraCopy(state, pod)
+        && !pod.IsStopRequested()
+        && !pod.IsStopped()
         && PodMobility.Obstacle(state, pod) is null;
 
     /// <summary>Whether a Recreate rollout has to wait for this pod of an old revision.</summary>

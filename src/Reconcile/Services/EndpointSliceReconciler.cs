@@ -118,7 +118,7 @@ public static class EndpointSliceReconciler
     static List<EndpointGroup> Wanted(ClusterState state, Service service, IpFamily family)
     {
         var chosen = state.In<Pod>(Pod.KindName, service.Namespace)
-            .Where(pod => !pod.IsTerminal() && service.Chooses(pod) && pod.Status.AddressOf(family) is { } address && EndpointAddresses.Parse(address) is not null) // a client may write any status
+            .Where(pod => !pod.IsTerminal() && !pod.IsStopped() && service.Chooses(pod) && pod.Status.AddressOf(family) is { } address && EndpointAddresses.Parse(address) is not null) // a client may write any status
             .Select(pod => (Pod: pod, Ports: PortsOf(service, pod)))
             .Where(each => each.Ports.Count > 0 || service.Spec.Ports.Count == 0)
             .ToList();
