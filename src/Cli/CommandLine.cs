@@ -79,7 +79,7 @@ static class CommandLine
     static async Task<int> ParsedAsync(string[] words)
     {
         var shared = new SharedOptions();
-        var parsed = Create(shared).Parse(ComposeLogs.Plain(DryRun.Plain(words)));
+        var parsed = Create(shared).Parse(DryRun.Plain(ComposeArguments.Plain(words)));
         Connection.KindDiscovery.Use(() => shared.Connect(parsed));
         if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
         if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpExamples().Invoke(parsed);

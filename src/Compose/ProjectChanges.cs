@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Model.Meta;
@@ -19,14 +20,14 @@ public sealed record ProjectChanges(
 {
     /// <summary>Never deletes a claim.</summary>
     /// <param name="changed">The ConfigMaps and Secrets that get other content.</param>
-    /// <param name="rerunJobs">Also those that have neither changed nor failed.</param>
+    /// <param name="reruns">Whether a Job is replaced although it has not changed.</param>
     public static ProjectChanges OfUp(
         Project project,
         ConvertedProject converted,
         IReadOnlyList<Resource> live,
         IReadOnlySet<ResourceKey> changed,
         bool removeOrphans,
-        bool rerunJobs
+        Func<Job, bool> reruns
     )
     {
         var wanted = converted.Objects.ToDictionary(each => each.Resource.Key, each => each.Resource);
@@ -36,26 +37,33 @@ public sealed record ProjectChanges(
             .. project.Selected.Select(ComposeNames.LabelValue),
             .. removeOrphans ? orphans : [],
         ];
-        var stale = live.Where(each => !wanted.ContainsKey(each.Key) && each is not PersistentVolumeClaim).ToList();
+        var stale = live.Where(each => !wanted.ContainsKey(each.Key) && each is not PersistentVolumeClaim && !IsState(project, each)).ToList();
         var changes = Of(stale, managed, wanted.Values.Concat(live.Where(each => !managed.Contains(ServiceOf(each)))));
         return changes with
         {
-            Before = [.. changes.Before, .. live.OfType<Job>().Where(IsReplaced)],
+            Before = [.. changes.Before, .. live.OfType<Job>().Where(IsReplaced), .. live.OfType<StatefulSet>().Where(HasOtherSlots)],
             Orphans = removeOrphans ? [] : orphans,
         };
 
+        // Its claim templates can't be changed. The claims stay.
+        bool HasOtherSlots(StatefulSet set) =>
+            wanted.GetValueOrDefault(set.Key) is StatefulSet next
+            && !next.Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name).SequenceEqual(set.Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name));
+
         bool IsReplaced(Job job) =>
             wanted.TryGetValue(job.Key, out var next)
-            && (rerunJobs || job.IsFailed() || HashOf(job) != HashOf(next) || Needs(next).Any(changed.Contains));
+            && (reruns(job) || HashOf(job) != HashOf(next) || Needs(next).Any(changed.Contains));
     }
 
     /// <param name="services">All of the file's if empty.</param>
+    /// <param name="trustsFile">False if the file may be another project's.</param>
     public static ProjectChanges OfDown(
         Project project,
         IReadOnlyList<string> services,
         IReadOnlyList<Resource> live,
         bool removeOrphans,
-        bool removeVolumes
+        bool removeVolumes,
+        bool trustsFile = true
     )
     {
         var orphans = OrphansOf(project, live);
@@ -65,16 +73,27 @@ public sealed record ProjectChanges(
                 : live.Select(ServiceOf).OfType<string>().Except(orphans);
         HashSet<string?> removed = [.. named, .. removeOrphans ? orphans : []];
         var staying = live.Where(each => !removed.Contains(ServiceOf(each))).ToList();
-        // With service names, only the volumes of those services.
         var own = live.Except(staying).SelectMany(Needs).ToHashSet();
-        var candidates = live.Where(each =>
-            each is not PersistentVolumeClaim || (removeVolumes && (services.Count == 0 || own.Contains(each.Key)))
-        );
-        var external = project.Root is null ? [] : ExternalKeys(project, live);
+        var scope = project.Root is null || live.Count == 0 ? null : new ProjectScope(project, new(live[0].Namespace));
+        var declared = trustsFile ? scope?.Root["volumes"].Entries.Select(scope.ObjectNameOf).ToHashSet() : null;
+        // What the project created once and now calls external is no longer its own.
+        var external = scope?.ExternalKeys() ?? [];
+        var candidates = live.Where(each => each is PersistentVolumeClaim claim
+            ? removeVolumes && IsDeleted(claim)
+            : !IsState(project, each) || (removeVolumes && services.Count == 0 && staying.All(other => PodSpecOf(other) is null)));
         return Of([.. candidates.Where(each => !external.Contains(each.Key))], removed, staying) with
         {
             Orphans = removeOrphans ? [] : orphans,
         };
+
+        // Docker deletes the volumes that the file declares and the anonymous ones of the containers that it removes.
+        bool IsDeleted(PersistentVolumeClaim claim) =>
+            !BindClaim.IsName(claim.Name)
+            && (
+                AnonymousVolumes.IsName(claim.Name) ? own.Contains(claim.Key) || (services.Count == 0 && AnonymousVolumes.GenerationOf(claim) == 0)
+                : ServiceOf(claim) is { } service ? declared is null || project.Defined?.Select(ComposeNames.LabelValue).Contains(service) == true
+                : declared?.Contains(claim.Name) != false && (services.Count == 0 || own.Contains(claim.Key))
+            );
     }
 
     /// <summary>Null for what several services may share.</summary>
@@ -82,14 +101,29 @@ public sealed record ProjectChanges(
         resource.Metadata.Labels.GetValueOrDefault(ComposeNames.ServiceLabel);
 
     /// <summary>Null if it is no workload.</summary>
-    public static PodSpec? PodSpecOf(Resource resource) =>
+    public static PodTemplate? TemplateOf(Resource resource) =>
         resource switch
         {
-            Deployment deployment => deployment.Spec.Template.Spec,
-            DaemonSet set => set.Spec.Template.Spec,
-            Job job => job.Spec.Template.Spec,
+            Deployment deployment => deployment.Spec.Template,
+            DaemonSet set => set.Spec.Template,
+            StatefulSet set => set.Spec.Template,
+            Job job => job.Spec.Template,
             _ => null,
         };
+
+    public static PodSpec? PodSpecOf(Resource resource) => TemplateOf(resource)?.Spec;
+
+    /// <summary>The manifest that was last applied.</summary>
+    public static JsonNode? AppliedOf(Resource resource) =>
+        resource.Metadata.Annotations.TryGetValue(Manifests.Merging.Apply.LastApplied, out var text) ? JsonNode.Parse(text) : null;
+
+    /// <summary>Whether it is the Job or pod of a <c>compose run</c>.</summary>
+    public static bool IsOneOff(Resource resource) => (TemplateOf(resource)?.Metadata ?? resource.Metadata).Labels.ContainsKey(ComposeNames.OneOffLabel);
+
+    public static bool IsAnonymousVolume(ResourceKey key) => key.Kind == PersistentVolumeClaim.KindName && AnonymousVolumes.IsName(key.Name);
+
+    /// <summary>For <c>rm</c>, which leaves named volumes alone.</summary>
+    public ProjectChanges WithoutNamedVolumes() => this with { After = [.. After.Where(each => each is not PersistentVolumeClaim || IsAnonymousVolume(each.Key))] };
 
     static ProjectChanges Of(List<Resource> candidates, HashSet<string?> services, IEnumerable<Resource> staying)
     {
@@ -100,16 +134,15 @@ public sealed record ProjectChanges(
         return new([.. doomed[true]], [.. doomed[false]], []);
     }
 
-    /// <summary>What the project created once and now calls external is no longer its own.</summary>
-    static HashSet<ResourceKey> ExternalKeys(Project project, IReadOnlyList<Resource> live) =>
-        live.Count == 0 ? [] : new ProjectScope(project, new(live[0].Namespace)).ExternalKeys();
+    static bool IsState(Project project, Resource resource) => resource.Name == ComposeNames.StateOf(project.Name ?? "");
 
     static List<string> OrphansOf(Project project, IReadOnlyList<Resource> live) =>
         project.Defined is null
             ? []
             :
             [
-                .. live.Select(ServiceOf)
+                .. live.Where(each => each is not PersistentVolumeClaim).Select(ServiceOf)
+                    .Except(live.Where(IsOneOff).Select(ServiceOf))
                     .OfType<string>()
                     .Except(project.Defined.Select(ComposeNames.LabelValue))
                     .Order(StringComparer.Ordinal),

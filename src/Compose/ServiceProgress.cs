@@ -12,6 +12,9 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
     /// <summary>Services often exit a few times until their database accepts connections.</summary>
     const int MaxRestarts = 5;
 
+    /// <summary>About as long under Docker's shorter back-off.</summary>
+    const int MaxDockerRestarts = 10;
+
     static readonly string[] StartErrors =
     [
         "ErrImagePull",
@@ -48,7 +51,7 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
         if (workload is Job job && job.IsFinished())
             return job.IsComplete()
                 ? Ready("completed", 0)
-                : Failing($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}", 0);
+                : Failing($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}", 0) with { IsStarted = own.Exists(pod => EndOf(pod) is { Reason: not "StartError" }) };
         if (workload is Deployment deployment && FailureOf(deployment) is { } failure)
             return failure;
         var (wanted, isCurrent) = RolloutOf(workload);
@@ -86,6 +89,10 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
                 status.ObservedGeneration >= workload.Metadata.Generation
                     && status.UpdatedNumberScheduled == status.DesiredNumberScheduled
             ),
+            StatefulSet { Spec.Replicas: var count, Status: var status } => (
+                count ?? 1,
+                status.ObservedGeneration >= workload.Metadata.Generation && status.UpdatedReplicas == count && status.Replicas == count
+            ),
             _ => (1, true),
         };
 
@@ -119,6 +126,10 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
 
         if (pod.Status.ContainerStatuses is not [var container, ..])
             return new("starting");
+        if (container.RestartCount < ContainerControl.MinRestartsOf(pod) && container.State.Waiting is null)
+            return new("starting");
+        if (pod.IsHeldBefore(ContainerControl.Start) && container is { ContainerId: not null, State.Waiting: not null })
+            return Ready("created", 0);
         if (container.State.Waiting is { } waiting && StartErrors.Contains(waiting.Reason))
             return Failing($"can't start: {waiting.Message ?? waiting.Reason}", 15);
         if (pod.Status.Phase == PodPhase.Succeeded)
@@ -129,10 +140,12 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
             return new(container.State.Waiting?.Message is [_, ..] message ? $"starting: {message}" : "starting");
         if (end.Reason == "StartError")
             return Failing($"can't start: {end.Message}", 0);
+        if (pod.IsStopped())
+            return end.ExitCode == 0 && service.UnhealthyAfter is null ? Ready("completed", 0) : Failing($"exited{ExitOf(pod)}", 0) with { IsStarted = true };
         var hint = end.ExitCode == 0 ? ", and is restarted unless it has restart: \"no\"" : "";
         return new($"exited{ExitOf(pod)}{hint}", true)
         {
-            FailsAfter = container.RestartCount >= MaxRestarts ? TimeSpan.Zero : null,
+            FailsAfter = container.RestartCount >= (DockerRestart.Of(pod) is null ? MaxRestarts : MaxDockerRestarts) ? TimeSpan.Zero : null,
         };
     }
 

@@ -13,8 +13,9 @@ static class ContainerStreams
 {
     const int PieceBytes = 32 * 1024, StandardInput = 0;
 
+    /// <param name="asDocker">A failure is told by the exit code alone.</param>
     /// <returns>The process's exit code; 128 and the signal's number for a death by signal.</returns>
-    public static async Task<int> RunAsync(ClusterConnection cluster, ExecStart start, CancellationToken token)
+    public static async Task<int> RunAsync(ClusterConnection cluster, ExecStart start, CancellationToken token, bool asDocker = false)
     {
         using var call = await cluster.OpenAsync(client => client.Exec(cancellationToken: token));
         if (start.Tty && RawTerminal.Size is var (columns, rows)) start.Size = new TerminalSize { Columns = columns, Rows = rows };
@@ -28,7 +29,7 @@ static class ContainerStreams
             exit = await ShowAsync(call.ResponseStream, token);
         }
 
-        if (exit != 0) await Console.Error.WriteLineAsync($"command terminated with exit code {exit}");
+        if (exit != 0 && !asDocker) await Console.Error.WriteLineAsync($"command terminated with exit code {exit}");
         return exit;
 
         // Not waited for: a read of standard input ends when there is some, which may be never.

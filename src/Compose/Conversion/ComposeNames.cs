@@ -15,6 +15,15 @@ public static partial class ComposeNames
     /// <summary>On a Job, whose spec can't be changed: tells whether it has to be replaced.</summary>
     public const string SpecHashAnnotation = "compose.orchestrator/spec-hash";
 
+    /// <summary>On the pods of <c>compose run</c>: the service that they were made from.</summary>
+    public const string OneOffLabel = "compose.orchestrator/one-off";
+
+    /// <summary>On the claim of a volume with a <c>name</c> of its own, which other projects may share.</summary>
+    public const string FixedNameAnnotation = "compose.orchestrator/volume-name";
+
+    /// <summary>The ConfigMap in which <c>up</c> and <c>pull</c> remember things. Only <c>down -v</c> deletes it.</summary>
+    public static string StateOf(string project) => $"{ObjectName(project)}.compose.state";
+
     /// <summary>Leaves room for suffixes within the 63 characters of a DNS label.</summary>
     const int MaxName = 48;
 

@@ -12,7 +12,13 @@ public sealed record ConvertedProject(
     IReadOnlyList<ManifestObject> Objects,
     IReadOnlyList<ConvertedService> Services,
     IReadOnlyList<(ResourceKey Key, Place Place)> External
-);
+)
+{
+    /// <summary>Null for a job without replicas.</summary>
+    public ManifestObject? WorkloadOf(ConvertedService service) => Objects.FirstOrDefault(each => service.Workloads.Contains(each.Resource.Key));
+
+    public System.Text.Json.Nodes.JsonNode? PodSpecOf(ConvertedService service) => WorkloadOf(service)?.Written["spec"]?["template"]?["spec"];
+}
 
 /// <param name="Workloads">One, but for a global job, which has a Job for each node.</param>
 public sealed record ConvertedService(string Name, string Image, IReadOnlyList<ResourceKey> Workloads)
@@ -29,6 +35,29 @@ public sealed record ConvertedService(string Name, string Image, IReadOnlyList<R
 
     /// <summary>The services after whose update it is restarted.</summary>
     public IReadOnlyList<string> RestartsWith { get; init; } = [];
+
+    /// <summary>A job of Swarm runs once for each change, and any other at each <c>up</c>.</summary>
+    public bool IsSwarmJob { get; init; }
+
+    public string? PullPolicy { get; init; }
+
+    /// <summary>Equal for services that have to share a node.</summary>
+    public string Group { get; init; } = Name;
+
+    public bool HasBinds { get; init; }
+
+    /// <summary>Whether it has data on the node of the project's directory.</summary>
+    public bool HasDataAtHome { get; init; }
+
+    public IReadOnlyList<SyncedMount> Synced { get; init; } = [];
+
+    /// <summary>The paths of this machine that it has copies of.</summary>
+    public IReadOnlyList<string> Copied { get; init; } = [];
+
+    /// <summary>Where the data of each mount is, in words.</summary>
+    public IReadOnlyList<string> Locations { get; init; } = [];
+
+    public IReadOnlyList<WatchRule> Watched { get; init; } = [];
 }
 
 /// <summary>A service's <c>build</c>, with absolute paths.</summary>
@@ -72,6 +101,9 @@ public sealed record ConversionTarget(string Namespace)
     /// <summary>Null if the manifests are only printed.</summary>
     public ClusterFacts? Cluster { get; init; }
 
+    /// <summary>Only the images are wanted, among them those that printed manifests name.</summary>
+    public bool IsForBuild { get; init; }
+
     /// <summary>The image that each service runs in place of its own, once that is built.</summary>
     public IReadOnlyDictionary<string, string> Images { get; init; } = new Dictionary<string, string>();
 
@@ -82,4 +114,19 @@ public sealed record ConversionTarget(string Namespace)
 /// <param name="Nodes">Empty if the user may not list them.</param>
 /// <param name="Claims">The names of the project's claims.</param>
 /// <param name="MayUseNodeAddresses">Whether the user may give a Service external IPs.</param>
-public sealed record ClusterFacts(IReadOnlyList<Node> Nodes, IReadOnlyList<string> Claims, bool MayUseNodeAddresses);
+public sealed record ClusterFacts(IReadOnlyList<Node> Nodes, IReadOnlyList<string> Claims, bool MayUseNodeAddresses)
+{
+    /// <summary>The project's objects and pods.</summary>
+    public IReadOnlyList<Resource> Live { get; init; } = [];
+
+    /// <summary>Null unless a node has the project's directory and the user may mount it.</summary>
+    public ProjectHome? Home { get; init; }
+
+    /// <summary>The services that keep the pod template of release 0.2.</summary>
+    public IReadOnlyCollection<string> Legacy { get; init; } = [];
+
+    public bool RenewsAnonymousVolumes { get; init; }
+
+    /// <summary>An agent of release 0.2 or before ignores the annotations of later templates.</summary>
+    public bool HasOlderNodes => Nodes.Any(node => node.Status.NodeInfo?.AgentVersion is ['0', '.', '1' or '2', '.', ..]);
+}

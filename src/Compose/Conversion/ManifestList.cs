@@ -67,7 +67,7 @@ sealed class ManifestList(string project, string @namespace)
     static string ApiVersionOf(string kind) =>
         kind switch
         {
-            "Deployment" or "DaemonSet" => "apps/v1",
+            "Deployment" or "DaemonSet" or "StatefulSet" => "apps/v1",
             "Job" => "batch/v1",
             "NetworkPolicy" => "networking.k8s.io/v1",
             _ => "v1",

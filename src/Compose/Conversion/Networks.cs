@@ -19,8 +19,8 @@ static class Networks
         }
 
         // With a VPN container's network, it would otherwise connect to the internet directly.
-        if (mode.Text is not (null or "none" or "bridge" or "default"))
-            mode.Error("only host, none and bridge are supported: a service can't use another one's network");
+        if (mode.Text is not (null or "none" or "bridge" or "default") && pod.Service.NetworkOwner is null)
+            mode.Error("only host, none, bridge and service:NAME are supported");
         var networks = pod.Source["networks"].Entries.Select(each => pod.Project.Root["networks"][each.Name]).ToList();
         foreach (var network in networks)
         {
@@ -35,7 +35,7 @@ static class Networks
             && !IsShared(only)
             && !only["internal"].IsTrue;
         var isInternal =
-            mode.Text == "none" || (networks.Count > 0 && networks.TrueForAll(each => each["internal"].IsTrue));
+            mode.Text == "none" || pod.Service.NetworkOwner is not null || (networks.Count > 0 && networks.TrueForAll(each => each["internal"].IsTrue));
         var ports = isInternal ? [] : published.DistinctBy(each => (each.Target, each.Protocol));
         if (isInternal && mode.Text is null && published.Count > 0)
             pod.Source["ports"].Warn("has no effect on other machines: all networks of the service are internal");

@@ -10,6 +10,7 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
     readonly List<JsonNode?> _volumes = [];
     readonly List<JsonNode?> _mounts = [];
     readonly Dictionary<string, string> _volumeNames = [];
+    readonly List<(string Volume, string Option)> _options = [];
 
     public ProjectScope Project => project;
 
@@ -30,8 +31,27 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
     /// <summary>Mounted project files that go into an image.</summary>
     public List<MountedFile> ImageFiles { get; } = [];
 
-    /// <summary>Whether it mounts a claim, which two revisions must not write to at once.</summary>
-    public bool HasClaim { get; set; }
+    /// <summary>Whether it mounts data, which two revisions must not write to at once.</summary>
+    public bool HasData { get; set; }
+
+    public bool MountsClaim => _volumes.Exists(each => each?["persistentVolumeClaim"] is not null);
+
+    public bool HasBinds { get; set; }
+
+    /// <summary>Whether it mounts from the project's directory on a node.</summary>
+    public bool IsAtHome { get; set; }
+
+    public bool HasDataAtHome { get; set; }
+
+    public List<SyncedMount> Synced { get; } = [];
+
+    public List<string> Copied { get; } = [];
+
+    public List<string> Locations { get; } = [];
+
+    public SortedSet<string> SlotVolumes { get; } = new(StringComparer.Ordinal);
+
+    public JsonNode PodAffinity => Affinity["podAffinity"] ??= new JsonObject();
 
     /// <summary>Keeps <c>$(NAME)</c> and <c>$$</c> from being expanded by the node.</summary>
     public static string Literal(string text) =>
@@ -68,13 +88,31 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
         return name;
     }
 
-    /// <summary>Whether a path is in one of its volumes, or has one inside it.</summary>
-    public bool IsMounted(string path) =>
-        _mounts
-            .Select(each => $"{each?["mountPath"]}")
-            .Any(each => ProjectFiles.IsBelow(path, each) || ProjectFiles.IsBelow(each, path));
+    public bool IsInVolume(string path) => _mounts.Exists(each => ProjectFiles.IsBelow(path, $"{each?["mountPath"]}"));
 
-    public void SetPropagation(string propagation) => _mounts[^1]!["mountPropagation"] = propagation; // just mounted
+    public void SetOnLastMount(string field, string value) => _mounts[^1]![field] = value; // just mounted
+
+    /// <summary>Mount options for the volume that was mounted last.</summary>
+    public void AddOptions(IEnumerable<string> options)
+    {
+        _options.AddRange(options.Select(option => ($"{_mounts.LastOrDefault()?["name"]}", option)));
+        var volumes = _options.Distinct().GroupBy(each => each.Volume, each => each.Option);
+        if (_options.Count > 0)
+            Annotations[VolumeOptions.Annotation] = string.Join(',', volumes.Select(same => $"{same.Key}={string.Join('+', same)}"));
+    }
+
+    /// <summary>Mounts one of <see cref="SlotVolumes"/>, which a StatefulSet adds to the pod.</summary>
+    public void MountSlot(Setting origin, string target, string volume, bool readOnly, string? subPath)
+    {
+        SlotVolumes.Add(_volumeNames[volume] = volume);
+        Mount(origin, target, default, readOnly, subPath, shared: volume);
+    }
+
+    public void Locate(string target, string where) => Locations.Add($"{target} is {where}");
+
+    public void PreferNodeOf(JsonObject selector) =>
+        (PodAffinity["preferredDuringSchedulingIgnoredDuringExecution"] ??= new JsonArray()).AsArray()
+            .Add((JsonNode?)Json.Object(("weight", 100), ("podAffinityTerm", Placement.Term(selector))));
 
     /// <summary>Has the node fill a volume from the image while it is empty.</summary>
     public void Fill(string volume) => Append(ContainerAnnotations.FillVolumes, volume);

@@ -31,6 +31,7 @@ static partial class ProcessSettings
             ("args", clears ? null : Literals(command)),
             ("workingDir", source["working_dir"].Text),
             ("stdin", Json.Flag(source["stdin_open"].IsTrue)),
+            ("stdinOnce", Json.Flag(pod.Service.IsOneOff && source["stdin_open"].IsTrue)),
             ("tty", Json.Flag(source["tty"].IsTrue)),
             ("lifecycle", Json.Object(("postStart", Hook(source["post_start"])), ("preStop", Hook(source["pre_stop"]))))
         );
@@ -64,7 +65,7 @@ static partial class ProcessSettings
             if (variable.Node.Text() is not { } value)
                 continue;
             if (SwarmTemplate().IsMatch(value))
-                variable.Warn("Swarm's templates are not expanded");
+                variable.Warn("Swarm's templates are not expanded; derive the value from $HOSTNAME");
             if (variable.Node?.Tag == Schema.EnvFileTag && VariableName().IsMatch(variable.Name))
                 secret[variable.Name] = System.Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
             else
@@ -101,8 +102,12 @@ static partial class ProcessSettings
             ("timeoutSeconds", timeout),
             ("failureThreshold", retries)
         );
-        var seconds =
-            (check["start_period"].Seconds ?? image?.StartPeriod ?? 0) + ((double)retries * interval) + timeout;
+        var startPeriod = check["start_period"].Seconds ?? image?.StartPeriod ?? 0;
+        // Swarm replaces an unhealthy task. Docker's first check comes after one interval.
+        if (pod.Service.IsSwarm)
+            pod.Container["livenessProbe"] = pod.Container["readinessProbe"]?.DeepClone().AsObject()
+                .Set(("initialDelaySeconds", Math.Max(startPeriod, interval)));
+        var seconds = startPeriod + ((double)retries * interval) + timeout;
         return TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
 
         static int? Positive(int? value) => value > 0 ? value : null;

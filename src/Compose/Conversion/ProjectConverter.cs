@@ -11,14 +11,13 @@ public static class ProjectConverter
         ("logging", "the nodes keep and rotate the logs"),
         ("ulimits", "a container has the limits of the node's daemon"),
         ("pids_limit pids", "a container may have 4,096 processes"),
-        ("develop", "run `orch compose up` after a change"),
         (
             "ipam ipv4_address ipv6_address link_local_ips mac_address enable_ipv4 enable_ipv6",
             "the cluster gives out the addresses"
         ),
         ("cpu_shares cpu_count cpu_percent cpuset cpu_rt_period cpu_rt_runtime", "use cpus, or deploy.resources"),
         ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "use mem_limit, or deploy.resources"),
-        ("delay window max_attempts", "restarts follow the cluster's back-off"),
+        ("window max_attempts", "attempts are not counted within a window; remove window to limit them in all"),
         ("rollback_config", "a rollback follows update_config"),
         ("external_links", "a service of another project is found as SERVICE.PROJECT"),
         ("cache_from cache_to", "each node has its own build cache"),
@@ -37,7 +36,9 @@ public static class ProjectConverter
     ];
 
     /// <summary>Also for a project with errors, to report the rest of them. Then the result must not be applied.</summary>
-    public static ConvertedProject Convert(Project project, ConversionTarget target)
+    public static ConvertedProject Convert(Project project, ConversionTarget target) => Convert(project, target, isPreview: false);
+
+    static ConvertedProject Convert(Project project, ConversionTarget target, bool isPreview)
     {
         ProjectScope scope = new(project, target);
         List<PublishedPort> ports = [];
@@ -49,8 +50,11 @@ public static class ProjectConverter
         )
             Report(key);
         // After another error the objects are incomplete, and their problems would only repeat it.
-        return new(project.Diagnostics.HasErrors ? [] : scope.Manifests.Checked(), services, scope.Manifests.External);
+        return new(project.Diagnostics.HasErrors && !isPreview ? [] : scope.Manifests.Checked(), services, scope.Manifests.External);
     }
+
+    /// <summary>Converts without reporting anything, for a target that is not final.</summary>
+    public static ConvertedProject Preview(Project project, ConversionTarget target) => project.Diagnostics.Muted(() => Convert(project, target, isPreview: true));
 
     static ConvertedService Convert(PodDraft pod, List<PublishedPort> allPorts)
     {
@@ -70,11 +74,26 @@ public static class ProjectConverter
         UserLabels.Sort(source["labels"], pod.Labels, pod.Annotations);
         UserLabels.Sort(source["annotations"], pod.Annotations, pod.Annotations);
         var (image, build, files) = Builds.Convert(pod);
-        return new(pod.Service.Name, image, Workloads.Convert(pod, Placement.Convert(pod), ports.TakesNodePorts))
+        var isEligible = Placement.Convert(pod);
+        Colocation.Convert(pod, isEligible);
+        if (pod.Service.IsLegacy)
+            source.Warn("keeps the mounts, image and restarts of release 0.2 until " + (pod.Project.Target.Cluster?.HasOlderNodes == true
+                ? "every node is upgraded"
+                : "it changes; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"));
+        return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
         {
             Build = build,
             Files = files,
             MustComplete = pod.Service.MustComplete,
+            IsSwarmJob = pod.Service.IsJobMode,
+            PullPolicy = source["pull_policy"].Text,
+            Group = pod.Project.Binds.GroupOf(pod.Service.Name),
+            HasBinds = pod.HasBinds || pod.Project.Binds.IsAtHome(pod.Service),
+            HasDataAtHome = pod.HasDataAtHome,
+            Synced = pod.Synced,
+            Copied = pod.Copied,
+            Locations = pod.Locations,
+            Watched = [.. source["develop"]["watch"].Items.Select(rule => WatchRule.Read(pod.Project, rule)).OfType<WatchRule>()],
             UnhealthyAfter = unhealthyAfter,
             RestartsWith =
             [

@@ -44,10 +44,6 @@ static class ProjectCopies
             return;
         }
 
-        if (!readOnly && entry.Kind == FileKind.Directory)
-            mount.Warn(
-                $"the container gets a copy of {shown}, and what it writes there ends with it; add :ro, or keep data in a named volume"
-            );
         if (found.RemoveAll(each => each.Entry.Kind == FileKind.Special) > 0)
             mount.Warn($"the sockets, pipes and devices in {shown} are not copied");
         if (bytes <= MaxInlineBytes && pod.Project.InlineBytes + bytes <= MaxProjectInlineBytes && FitsObject(found))
@@ -62,9 +58,13 @@ static class ProjectCopies
         pod.ImageFiles.AddRange(found.Select(each => each with { Path = Path.Join(volume, each.Path) }));
         if (pod.Project.Target.Cluster is null)
             mount.Warn(
-                $"{shown} fits no ConfigMap, so it goes into an image; run `orch compose build` before you apply these manifests"
+                $"{shown} fits no ConfigMap, so it goes into an image; {(pod.Project.Binds.IsWritten(path) ? "add :ro and " : "")}run `orch compose build` before you apply these manifests"
             );
     }
+
+    public static bool IsTooLarge(IFileReader reader, string path, FileEntry entry) =>
+        Walk(reader, new("", path, entry)).Take(MaxFiles + 1).ToList() is var found
+        && (found.Count > MaxFiles || found.Sum(each => each.Entry.Length) > MaxBytes);
 
     /// <summary>Follows no link, and leaves out Git's own data.</summary>
     static IEnumerable<MountedFile> Walk(IFileReader reader, MountedFile top)

@@ -42,7 +42,7 @@ static class ServiceNames
         {
             var spec = Json.Object(
                 ("clusterIP", "None"),
-                ("publishNotReadyAddresses", true),
+                ("publishNotReadyAddresses", !service.IsSwarm),
                 ("selector", Json.Map(project.LabelsOf(service)))
             );
             return project.Manifests.Add(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Compose.Conversion;
@@ -19,13 +20,30 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
 
     public string ObjectName => ComposeNames.ObjectName(Name);
 
+    /// <summary>It keeps the pod template of release 0.2.</summary>
+    public bool IsLegacy { get; init; }
+
+    public bool IsInStack { get; init; }
+
+    public bool IsOneOff { get; init; }
+
+    /// <summary>Each replica has a volume of its own.</summary>
+    public bool HasSlots { get; init; }
+
+    /// <summary>Whether it restarts and is health-checked as under Swarm. <c>restart</c> is a key that only Compose reads.</summary>
+    public bool IsSwarm =>
+        !IsLegacy
+        && (Deploy["restart_policy"].Exists || Deploy["update_config"].Exists || (source["restart"].Text is null && (IsInStack || Deploy["replicas"].Exists)));
+
+    public string? NetworkOwner => source.Node.Get("network_mode").Text()?.Split(':') is ["service", var name] ? name : null;
+
     public bool IsGlobal => Deploy["mode"].Text is "global" or "global-job";
 
     public bool IsJobMode => Deploy["mode"].Text is "replicated-job" or "global-job";
 
     public int Replicas => (int)(((long?[])[Deploy["replicas"].Integer, source["scale"].Integer]).Max() ?? 1);
 
-    public bool MustComplete => IsJobMode || awaited.Contains(Completed);
+    public bool MustComplete => IsJobMode || IsOneOff || awaited.Contains(Completed);
 
     /// <summary>Swarm's policy wins over Compose's, as in Compose.</summary>
     public Setting RestartSetting =>
@@ -56,19 +74,18 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
     public bool HasHealthCheck =>
         !source["healthcheck"]["disable"].IsTrue && source["healthcheck"]["test"].Texts is [not "NONE", ..];
 
-    /// <summary>
-    /// Most files name no restart policy for their servers, so only what is known to end becomes a Job: a migration that
-    /// was restarted whenever it exits would run again and again.
-    /// </summary>
+    /// <summary>Most files name no restart policy for their servers, so only what is known to end becomes a Job.</summary>
     public string Kind =>
         MustComplete || (Restart is Conversion.Restart.Never or Conversion.Restart.OnFailure && !IsServer)
             ? Job.KindName
         : IsGlobal ? DaemonSet.KindName
+        : HasSlots ? StatefulSet.KindName
         : Deployment.KindName;
 
     bool IsServer =>
         IsGlobal
         || HasHealthCheck
+        || (!IsLegacy && Restart is Conversion.Restart.OnFailure && (IsSwarm || Replicas != 1))
         || awaited.Contains(Healthy)
         || source["ports"].Items.Count + source["expose"].Items.Count > 0
         || Deploy["update_config"].Exists;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Loading;
-using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Compose.Conversion;
@@ -27,68 +26,52 @@ static class Volumes
         {
             if (from.Text?.StartsWith("container:", StringComparison.Ordinal) != false)
                 from.Error("only the volumes of a service can be mounted");
-            else
-                from.Warn("shares the volumes that the Compose file gives that service, and not those of its image");
         }
 
         foreach (var tmpfs in pod.Source["tmpfs"].Items)
-            Tmpfs(pod, tmpfs);
-        foreach (var path in pod.Project.ImageOf(pod.Service)?.Volumes.Where(path => !pod.IsMounted(path)) ?? [])
-            pod.Source.Warn(
-                $"the image's volume {path} loses its data at each update; mount a named volume there to keep it"
-            );
-        if (pod.HasClaim && SharesVolumes(pod))
+        {
+            var parts = (tmpfs.Text ?? "/").Split(':', 2);
+            MountOptions.Tmpfs(pod, tmpfs, parts[0], parts.ElementAtOrDefault(1)?.Split(',') ?? [], readOnly: false);
+        }
+
+        foreach (var from in pod.Source["volumes_from"].Items)
+        {
+            if (from.Text?.Split(':') is not [var name, .. var mode] || !pod.Project.Services.TryGetValue(name, out var owner))
+                continue;
+            AnonymousVolumes.OfImage(pod, owner, readOnly: mode is ["ro"]);
+            if (pod.Project.IsFinal && pod.Project.ImageOf(owner) is null)
+                from.Warn("shares the volumes that the Compose file gives that service, and not those of its image");
+        }
+
+        AnonymousVolumes.OfImage(pod, pod.Service, readOnly: false);
+        if (pod.MountsClaim && SharesVolumes(pod))
         {
             // A claim stays on the node of its first pod, and a service with two of them needs both on one node.
             pod.Labels[SharesVolumesLabel] = "true";
-            var term = Placement.Term(Json.Selector(pod.Project.ProjectLabel, new(SharesVolumesLabel, "true")));
-            pod.Affinity["podAffinity"] = Json.Object(
-                (
-                    "preferredDuringSchedulingIgnoredDuringExecution",
-                    Json.List(Json.Object(("weight", 100), ("podAffinityTerm", term)))
-                )
-            );
+            pod.PreferNodeOf(Json.Selector(pod.Project.ProjectLabel, new(SharesVolumesLabel, "true")));
         }
     }
 
-    /// <summary>Mounts a claim of the project, which is created if need be.</summary>
+    public static JsonObject? ClaimSpec() =>
+        Json.Object(("accessModes", Json.Strings("ReadWriteOnce")), ("resources", Json.Object(("requests", Json.Object(("storage", ClaimRequest))))));
+
     /// <param name="identity">What the claim stands for.</param>
-    public static string Claim(
-        PodDraft pod,
-        Setting mount,
-        string name,
-        Setting origin,
-        string identity,
-        bool readOnly,
-        string? subPath = null
-    )
+    public static void AddClaim(PodDraft pod, string name, Setting origin, string identity, (string Key, string Value)? annotation) =>
+        pod.Project.Manifests.Add(PersistentVolumeClaim.KindName, name, origin, null, Json.Object(("spec", ClaimSpec())), identity)
+            .Set(("annotations", annotation is var (key, value) ? Json.Object((key, value)) : null));
+
+    /// <returns>The pod's volume.</returns>
+    public static string MountClaim(PodDraft pod, Setting origin, string target, string name, bool readOnly, string? subPath)
     {
-        var spec = Json.Object(
-            ("accessModes", Json.Strings("ReadWriteOnce")),
-            ("resources", Json.Object(("requests", Json.Object(("storage", ClaimRequest)))))
-        );
-        pod.Project.Manifests.Add(
-            PersistentVolumeClaim.KindName,
-            name,
-            origin,
-            null,
-            Json.Object(("spec", spec)),
-            identity
-        );
-        return MountClaim(pod, mount, name, readOnly, subPath);
+        pod.HasData = true;
+        return pod.Mount(origin, target, ("persistentVolumeClaim", new() { ["claimName"] = name }), readOnly, subPath, shared: name);
     }
 
-    static string MountClaim(PodDraft pod, Setting mount, string name, bool readOnly, string? subPath)
+    public static void OnEveryNode(PodDraft pod, Setting mount, string name, bool readOnly, string? subPath)
     {
-        pod.HasClaim = true;
-        return pod.Mount(
-            mount,
-            TargetOf(mount),
-            ("persistentVolumeClaim", new() { ["claimName"] = name }),
-            readOnly,
-            subPath,
-            shared: name
-        );
+        var path = $"{NodeDirectory}/{pod.Project.Target.Namespace}/{name}";
+        mount.Warn($"each node has its own copy in {path}, which starts empty and which down -v does not remove");
+        pod.Mount(mount, TargetOf(mount), ("hostPath", new JsonObject { ["path"] = path, ["type"] = "DirectoryOrCreate" }), readOnly, subPath);
     }
 
     public static string TargetOf(Setting mount) => mount["target"].Text ?? "/";
@@ -118,7 +101,7 @@ static class Volumes
     static bool SharesVolumes(PodDraft pod)
     {
         var own = SourcesOf(pod.Service).ToHashSet();
-        return pod.Project.Services.Values.Any(other => other != pod.Service && SourcesOf(other).Any(own.Contains));
+        return pod.Project.Services.Values.Any(other => other != pod.Service && !other.IsOneOff && SourcesOf(other).Any(own.Contains));
 
         IEnumerable<string> SourcesOf(ServiceShape service) =>
             MountsOf(pod.Project, service, readOnly: false)
@@ -136,17 +119,14 @@ static class Volumes
                 BindMounts.Convert(pod, mount, mount["source"], readOnly);
                 break;
             case "tmpfs":
-                pod.Mount(
-                    mount,
-                    TargetOf(mount),
-                    ResourceSettings.MemoryVolume(mount["tmpfs"]["size"].Integer),
-                    readOnly
-                );
+                var (size, mode) = (mount["tmpfs"]["size"].Integer, mount["tmpfs"]["mode"].Integer);
+                string[] options = [size > 0 ? $"size={size}" : "", mode is > 0 and var bits ? $"mode={System.Convert.ToString(bits, 8)}" : ""];
+                MountOptions.Tmpfs(pod, mount, TargetOf(mount), options, readOnly);
                 break;
             case "volume":
                 var volume = mount["source"].Text is { } key
                     ? Named(pod, mount, pod.Project.Root["volumes"][key], readOnly)
-                    : Anonymous(pod, owner, mount, readOnly);
+                    : AnonymousVolumes.Mount(pod, owner, mount, TargetOf(mount), readOnly);
                 if (!mount["volume"]["nocopy"].IsTrue && volume is not null)
                     pod.Fill(volume);
                 break;
@@ -155,19 +135,6 @@ static class Volumes
                 break;
         }
     }
-
-    /// <summary>It outlives an update, as in Compose. Replicas have one each, which ends with their pod.</summary>
-    static string Anonymous(PodDraft pod, ServiceShape owner, Setting mount, bool readOnly) =>
-        owner.IsGlobal || owner.Replicas > 1
-            ? pod.Mount(mount, TargetOf(mount), ("emptyDir", []), readOnly)
-            : Claim(
-                pod,
-                mount,
-                $"{owner.ObjectName}.{ComposeNames.ObjectName(TargetOf(mount))}",
-                mount,
-                mount.Path,
-                readOnly
-            );
 
     /// <returns>The pod's volume, if it can be filled from the image.</returns>
     static string? Named(PodDraft pod, Setting mount, Setting volume, bool readOnly)
@@ -182,7 +149,8 @@ static class Volumes
         if (volume["external"].IsTrue)
         {
             pod.Project.Manifests.Require(PersistentVolumeClaim.KindName, name, volume);
-            return MountClaim(pod, mount, name, readOnly, subPath);
+            pod.Locate(TargetOf(mount), $"in the external claim {name}");
+            return MountClaim(pod, mount, TargetOf(mount), name, readOnly, subPath);
         }
 
         var isLocal = volume["driver"].Text is null or "local";
@@ -190,13 +158,20 @@ static class Volumes
         if (isLocal && options["device"].Text is not null && (flags.Contains("bind") || flags.Contains("rbind")))
         {
             BindMounts.Convert(pod, mount, options["device"], readOnly || flags.Contains("ro"), subPath);
+            MountOptions.Add(pod, options, flags, _ => false);
             return null;
         }
 
         if (isLocal && options["type"].Text == "tmpfs")
         {
-            options.Warn("each pod has this tmpfs to itself, and its options have no effect");
-            pod.Mount(mount, TargetOf(mount), ResourceSettings.MemoryVolume(null), readOnly, subPath);
+            options.Warn("each container has this tmpfs to itself; use a plain volume to share files");
+            MountOptions.Tmpfs(pod, mount, TargetOf(mount), pod.Service.IsLegacy ? [] : ["exec", .. flags], readOnly);
+            return null;
+        }
+
+        if (isLocal && options["type"].Text is "nfs" or "nfs4")
+        {
+            MountOptions.Nfs(pod, mount, options, readOnly, subPath);
             return null;
         }
 
@@ -206,41 +181,30 @@ static class Volumes
                 $"volume drivers are not supported; create a PersistentVolumeClaim {name} and set external: true"
             );
         if (!pod.Service.IsGlobal)
-            return Claim(pod, mount, name, volume, $"volume {volume["name"].Text}", readOnly, subPath);
-        var path = $"{NodeDirectory}/{pod.Project.Target.Namespace}/{name}";
-        mount.Warn($"each node has its own copy in {path}, which starts empty and which down -v does not remove");
-        pod.Mount(
-            mount,
-            TargetOf(mount),
-            ("hostPath", new JsonObject { ["path"] = path, ["type"] = "DirectoryOrCreate" }),
-            readOnly,
-            subPath
-        );
+            return InClaim(pod, mount, volume, readOnly, subPath);
+        OnEveryNode(pod, mount, name, readOnly, subPath);
         return null;
     }
 
-    static void Tmpfs(PodDraft pod, Setting tmpfs)
+    static string InClaim(PodDraft pod, Setting mount, Setting volume, bool readOnly, string? subPath)
     {
-        var parts = (tmpfs.Text ?? "/").Split(':', 2);
-        var options = parts.Skip(1).SelectMany(list => list.Split(',', StringSplitOptions.RemoveEmptyEntries)).ToList();
-        var size = options.Find(each => each.StartsWith("size=", StringComparison.Ordinal));
-        var bytes = size is null ? null : Units.Bytes(size["size=".Length..]);
-        string?[] honoured =
-        [
-            "rw",
-            "ro",
-            "exec",
-            "nosuid",
-            "nodev",
-            "mode=1777",
-            "mode=777",
-            "mode=0777",
-            bytes is null ? null : size,
-        ];
-        if (options.Contains("noexec"))
-            tmpfs.Error("noexec is not supported; remove it to mount the tmpfs without");
-        else if (options.Except(honoured).ToList() is [_, ..] others)
-            tmpfs.Warn($"{string.Join(',', others)} has no effect: every user of the container may write to it");
-        pod.Mount(tmpfs, parts[0], ResourceSettings.MemoryVolume(bytes), options.Contains("ro"));
+        var (name, full, target) = (pod.Project.ObjectNameOf(volume), volume["name"].Text ?? "", TargetOf(mount));
+        if (pod.Project.IsPerSlot(full))
+        {
+            if (pod.Service.Kind != Model.Workloads.StatefulSet.KindName)
+                mount.Error("only a replicated service that keeps running can have a volume for each slot");
+            name = ComposeNames.ObjectName(volume.Name);
+            pod.MountSlot(mount, target, name, readOnly, subPath);
+            pod.Locate(target, $"in the claims {name}-{pod.Service.ObjectName}-SLOT");
+            return name;
+        }
+
+        if (full.Contains("{{", StringComparison.Ordinal))
+            volume["name"].Warn($"all its users share the claim {name}; for one per replica, choose a new name with {{{{.Task.Slot}}}}");
+        var isFixed = full != $"{pod.Project.Name}_{volume.Name}";
+        AddClaim(pod, name, volume, $"volume {full}", isFixed ? (ComposeNames.FixedNameAnnotation, full) : null);
+        var isNew = !isFixed && pod.Project.Target.Cluster?.Claims.Contains(name) == false;
+        pod.Locate(target, $"in the claim {name}{(isNew ? ", which is new; `orch compose cp` brings in data of a Docker volume" : "")}");
+        return MountClaim(pod, mount, target, name, readOnly, subPath);
     }
 }

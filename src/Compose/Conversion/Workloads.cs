@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -12,30 +13,36 @@ static class Workloads
     /// <summary>For <c>on-failure</c> without a count.</summary>
     const int EndlessRetries = 1_000_000;
 
+    /// <summary>Swarm's default.</summary>
+    const int SwarmDelaySeconds = 5;
+
     /// <param name="isEligible">Whether the placement allows a node.</param>
     /// <param name="takesNodePorts">Whether a second pod on a node would not start.</param>
     public static IReadOnlyList<ResourceKey> Convert(PodDraft pod, Func<Node, bool> isEligible, bool takesNodePorts)
     {
         var service = pod.Service;
-        if (Awaited(pod.Project, service, []).Distinct().Order(StringComparer.Ordinal).ToList() is [_, ..] awaited)
+        // `run` has waited already.
+        if (!service.IsOneOff && Awaited(pod.Project, service, []).Distinct().Order(StringComparer.Ordinal).ToList() is [_, ..] awaited)
             pod.Annotations[Dependencies.Annotation] = string.Join(", ", awaited);
         if (service.RestartSetting.Text is not null && service.Restart is null)
             service.RestartSetting.Error(
                 "expected no, always, on-failure[:COUNT] or unless-stopped; in restart_policy: none, on-failure or any"
             );
         service.Source["restart"].Accept();
+        if (!service.IsLegacy)
+            pod.Annotations[DockerRestart.Annotation] = $"{RestartOf(service)}";
+        if (service.IsOneOff)
+            pod.Labels[ComposeNames.OneOffLabel] = ComposeNames.LabelValue(pod.Project.Project.OneOff?.Service ?? "");
+        if (service.IsOneOff && pod.Source["attach"].IsTrue)
+            pod.Annotations[ContainerControl.HoldBefore] = ContainerControl.Start;
         if (service.Kind == Job.KindName)
             return Jobs(pod, isEligible);
-        if (service.Restart is Restart.Never || service.Attempts is not null)
-            service.RestartSetting.Warn(
-                "has no effect: a global service, or one with ports or a health check, is restarted whenever it exits"
-            );
         var update = service.Deploy["update_config"];
         var isDeployment = service.Kind == Deployment.KindName;
         var spec = Json.Object(
-            ("replicas", isDeployment ? service.Replicas : null),
+            ("replicas", service.IsGlobal ? null : service.Replicas),
             ("selector", Json.Selector(pod.Project.LabelsOf(service))),
-            (isDeployment ? "strategy" : "updateStrategy", Strategy(pod, update, takesNodePorts)),
+            (isDeployment ? "strategy" : "updateStrategy", service.Kind == StatefulSet.KindName ? null : Strategy(pod, update, takesNodePorts)),
             // The next batch starts once the last one has been ready for so long.
             (
                 "minReadySeconds",
@@ -43,6 +50,8 @@ static class Workloads
             ),
             ("template", pod.Template())
         );
+        if (service.Kind == StatefulSet.KindName)
+            AddSlots(pod, spec);
         var rollsBack = update["failure_action"].Text == "rollback";
         if (update["failure_action"].Text == "continue" || (rollsBack && !isDeployment))
             update["failure_action"].Warn("has no effect: the update pauses at pods that don't get ready");
@@ -56,6 +65,30 @@ static class Workloads
         return [new(service.Kind, pod.Project.Target.Namespace, service.ObjectName)];
     }
 
+    static DockerRestart RestartOf(ServiceShape service)
+    {
+        var settings = service.Deploy["restart_policy"];
+        var isJob = service.Kind == Job.KindName;
+        var policy = (service.Restart ?? (service.IsJobMode || (service.IsSwarm && !isJob) ? Restart.Always : Restart.Never)) switch
+        {
+            Restart.Never => RestartPolicy.Never,
+            Restart.OnFailure => RestartPolicy.OnFailure,
+            Restart.Always => isJob ? RestartPolicy.OnFailure : RestartPolicy.Always,
+        };
+        // Attempts within a window say nothing about a whole lifetime.
+        var attempts = !isJob && settings.Node.Get("window") is not null ? null : (int?)settings["max_attempts"].Integer ?? service.Attempts;
+        return new(policy, attempts > 0 ? attempts : null, service.IsSwarm ? settings["delay"].Seconds ?? SwarmDelaySeconds : null);
+    }
+
+    static void AddSlots(PodDraft pod, JsonObject? spec) =>
+        spec?.Set(
+            ("serviceName", pod.Service.ObjectName),
+            ("podManagementPolicy", "Parallel"),
+            ("ordinals", Json.Object(("start", 1))),
+            ("volumeClaimTemplates", Json.List(pod.SlotVolumes.Select(name => Json.Object(
+                ("metadata", Json.Object(("name", name), ("labels", Json.Map(pod.Project.LabelsOf(pod.Service))))),
+                ("spec", Volumes.ClaimSpec()))))));
+
     static JsonObject? Strategy(PodDraft pod, Setting update, bool takesNodePorts)
     {
         var startsFirst = update["order"].Text == "start-first";
@@ -63,8 +96,10 @@ static class Workloads
             update["order"].Warn("has no effect: the old pod has to free its node's port first");
         startsFirst &= !takesNodePorts;
         var batch = update["parallelism"].Integer is { } count ? (count == 0 ? "100%" : (JsonNode)count) : 1;
+        // A rolling update would wait for such a replica without end.
+        var mayStayExited = !pod.Service.IsLegacy && RestartOf(pod.Service).Policy == RestartPolicy.Never;
         // Only Recreate waits until the old pod has stopped.
-        var isSingle = pod.Service.Replicas <= 1 || (pod.HasClaim && !update.Exists);
+        var isSingle = pod.Service.Replicas <= 1 || ((pod.HasData || mayStayExited) && !update.Exists);
         return pod.Service.Kind == Deployment.KindName && isSingle && !startsFirst
             ? Json.Object(("type", "Recreate"))
             : Json.Object(
@@ -87,6 +122,9 @@ static class Workloads
             service.Restart is Restart.Never || (service.Restart is null && !service.IsJobMode)
                 ? 0
                 : (int?)service.Deploy["restart_policy"]["max_attempts"].Integer ?? service.Attempts ?? EndlessRetries;
+        // The node counts the attempts, where a Job would cut the last one short.
+        if (!service.IsLegacy && pod.Project.Target.Cluster is not null && retries != EndlessRetries)
+            retries = 0;
         pod.Spec["restartPolicy"] = retries == 0 ? "Never" : "OnFailure";
         if (!service.IsGlobal)
             return service.Replicas == 0 ? [] : [Add(service.ObjectName, service.Replicas)];
@@ -159,7 +197,11 @@ static class Workloads
                 dependency.Warn(
                     $"waits only until {other.Name} runs: it has no healthcheck, and none of its image is known"
                 );
-            if (other.Kind != Job.KindName)
+            if (condition == ServiceShape.Started && !service.IsLegacy)
+            {
+                yield return $"service/{other.ObjectName}";
+            }
+            else if (other.Kind != Job.KindName)
             {
                 // The Service has a pod as soon as that has an address, healthy or not.
                 yield return $"{(condition == ServiceShape.Started && other.HasHealthCheck ? "service" : other.Kind.ToLowerInvariant())}/{other.ObjectName}";

@@ -26,9 +26,15 @@ public sealed class Project
 
     internal ProjectFiles Files { get; init; } = null!; // the loader sets it
 
-    internal string Directory { get; init; } = "/";
+    public string Directory { get; internal init; } = "/";
+
+    public OneOff? OneOff { get; internal init; }
 
     internal IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>What a service depends on, whether that has to be healthy or complete, and whether it restarts the service.</summary>
+    public IEnumerable<(string Name, bool MustBeReady, bool Restarts)> DependenciesOf(string service) =>
+        Root.Get("services").Get(service).Get("depends_on").Entries().Select(each => (each.Key, each.Value.Get("condition").Text() != "service_started" && each.Value.Get("required").Text() != "false", each.Value.Get("restart").Text() == "true"));
 
     /// <summary>The selected services and the resources, as <c>docker compose config</c> prints them.</summary>
     public JsonNode? ToJson() =>

@@ -69,7 +69,14 @@ public sealed class ProjectLoader
         var parsed = paths.ConvertAll(path => _loader.Parse(path, ReadNamed(path)));
         var name = NameOf(parsed, variables, directory);
         variables["COMPOSE_PROJECT_NAME"] = name ?? "";
-        var project = Defaults.OfProject(_loader.Load(parsed, directory, variables), name ?? "", variables);
+        var merged = CommandLineServices.Scaled(_loader.Load(parsed, directory, variables), _options.Replicas);
+        if (_options.OneOff is { } run)
+        {
+            var settings = _loader.Parse(Absolute("command line"), $"{{\"services\": {{\"{run.Name}\": {run.Settings}}}}}");
+            merged = Merging.Finish(Merging.Merge(CommandLineServices.WithCopy(merged, run), _loader.Load([settings], _options.WorkingDirectory, variables)));
+        }
+
+        var project = Defaults.OfProject(merged, name ?? "", variables);
         var (enabled, selected) = Select(project, variables);
         project = project.Change("services", all =>
             all.Map(
@@ -92,6 +99,7 @@ public sealed class ProjectLoader
             Root = project,
             Files = _files,
             Directory = directory,
+            OneOff = _options.OneOff,
             Variables = variables,
         };
     }

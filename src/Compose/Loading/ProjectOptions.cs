@@ -25,6 +25,11 @@ public sealed record ProjectOptions(string WorkingDirectory, IReadOnlyDictionary
     /// <summary>Only these services and what they depend on, whatever their profiles.</summary>
     public IReadOnlyList<string> Services { get; init; } = [];
 
+    /// <summary>In place of the file's.</summary>
+    public IReadOnlyDictionary<string, int> Replicas { get; init; } = new Dictionary<string, int>();
+
+    public OneOff? OneOff { get; init; }
+
     /// <summary>Leaves out what <see cref="Services"/> depend on.</summary>
     public bool WithoutDependencies { get; init; }
 }

@@ -11,6 +11,9 @@ static class Schema
     /// <summary>On the source of a bind mount that was written as an absolute path.</summary>
     public const string AbsoluteTag = "!absolute";
 
+    /// <summary>On one that starts with <c>~</c>.</summary>
+    public const string HomeTag = "!home";
+
     /// <summary>On the value of a variable that comes from an <c>env_file</c>.</summary>
     public const string EnvFileTag = "!env_file";
 

@@ -5,8 +5,8 @@ namespace Orchestrator.Compose.Syntax;
 /// <summary>Collects errors and warnings. One that an anchor repeats in several services is reported once.</summary>
 public sealed class Diagnostics
 {
-    readonly Dictionary<(Place, string), Problem> _errors = [];
-    readonly Dictionary<(Place, string), Problem> _warnings = [];
+    Dictionary<(Place, string), Problem> _errors = [];
+    Dictionary<(Place, string), Problem> _warnings = [];
 
     public IReadOnlyList<Problem> Errors => [.. InputLimits.Reported(Sorted(_errors.Values))];
 
@@ -29,6 +29,16 @@ public sealed class Diagnostics
     /// <summary>Whether a key, or one inside it, was rejected. What follows from its absence is not reported.</summary>
     internal bool HasErrorAt(string path) =>
         IsFull || _errors.Values.Any(each => $"{each.Path}.".StartsWith($"{path}.", StringComparison.Ordinal));
+
+    /// <summary>Forgets what is reported meanwhile.</summary>
+    internal T Muted<T>(Func<T> work)
+    {
+        var before = (_errors, _warnings);
+        (_errors, _warnings) = (new(_errors), []);
+        var result = work();
+        (_errors, _warnings) = before;
+        return result;
+    }
 
     static List<Problem> Sorted(IEnumerable<Problem> problems) =>
         [

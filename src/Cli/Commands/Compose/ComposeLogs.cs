@@ -25,7 +25,7 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
         Option<bool> timestamps = new("--timestamps", "-t") { Description = "show timestamps" };
         Option<bool> bare = new("--no-log-prefix") { Description = "without the service's name before each line" };
         Option<bool> plain = new("--no-color") { Hidden = true }; // there is none anyway
-        Option<string> tail = new("--tail") { Description = "the last so many lines of each pod, or all" };
+        Option<string> tail = new("--tail") { Description = "the last so many lines of each pod, or all; also -n" };
         Option<string> since = new("--since")
         {
             Description = "only lines newer than a duration, such as 30s, 5m or 1h30m",
@@ -66,29 +66,6 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
             }
         );
         return command;
-    }
-
-    /// <summary>After <c>compose logs</c>, <c>-f</c> means <c>--follow</c> as in Compose, unless it names a YAML file.</summary>
-    public static string[] Plain(string[] words)
-    {
-        if (
-            Array.IndexOf(words, "compose") is not (>= 0 and var compose)
-            || words.AsSpan(0, compose).ContainsAny("logs", "--")
-        )
-            return words;
-        var verb = Array.IndexOf(words, "logs", compose);
-        return
-        [
-            .. words.Select(
-                (word, i) =>
-                    verb > 0
-                    && i > verb
-                    && word == "-f"
-                    && Path.GetExtension(words.ElementAtOrDefault(i + 1)) is not (".yaml" or ".yml")
-                        ? "--follow"
-                        : word
-            ),
-        ];
     }
 
     public async Task<int> ShowAsync(CancellationToken token)
@@ -132,6 +109,14 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
         }
 
         return 0;
+    }
+
+    /// <summary>Ends when the containers that run now have exited.</summary>
+    public async Task FollowCurrentAsync(CancellationToken token)
+    {
+        await using LogOutput output = new(withPrefix);
+        var pods = (await objects.PodsAsync(token)).FindAll(pod => ProjectObjects.IsOf(pod, services) && RunOf(pod) is not null);
+        await Task.WhenAll(pods.Select(pod => CopyAsync(output, pod, token)));
     }
 
     /// <summary>Identifies the container's latest run; null before its first.</summary>

@@ -35,11 +35,29 @@ sealed class ComposeOptions(SharedOptions shared)
         Description = "let the project read this path outside its directory; may be repeated",
     };
     readonly HashSet<Problem> _reported = [];
+    string? _standardInput;
 
     public SharedOptions Shared => shared;
 
     public static Argument<string[]> Services() =>
         new("service") { Description = "only these services", Arity = ArgumentArity.ZeroOrMore };
+
+    public static Option<int?> Index() => new("--index") { Description = "which replica, from 1" };
+
+    /// <summary>Completes a command that acts on the deployed services that it names, or else on all.</summary>
+    public Command OnServices(Command command, Func<ParseResult, ServiceControl, string[], CancellationToken, Task> act)
+    {
+        var services = Services();
+        command.Add(services);
+        command.SetAction(async (parsed, token) =>
+            {
+                var project = Load(parsed);
+                using var objects = Connect(parsed, project);
+                await act(parsed, new(objects, project), CheckServices(parsed, project, parsed.GetValue(services)), token);
+                return 0;
+            });
+        return command;
+    }
 
     public void AddTo(Command compose)
     {
@@ -50,7 +68,7 @@ sealed class ComposeOptions(SharedOptions shared)
         }
     }
 
-    public Project Load(ParseResult parsed, string[]? services = null, bool withoutDependencies = false)
+    public Project Load(ParseResult parsed, string[]? services = null, bool withoutDependencies = false, Func<ProjectOptions, ProjectOptions>? change = null)
     {
         var environment = Environment
             .GetEnvironmentVariables()
@@ -60,7 +78,7 @@ sealed class ComposeOptions(SharedOptions shared)
         ProjectOptions options = new(Environment.CurrentDirectory, environment)
         {
             Files = files,
-            StandardInput = files.Contains("-") ? Console.In.ReadToEnd() : null,
+            StandardInput = files.Contains("-") ? _standardInput ??= Console.In.ReadToEnd() : null,
             Name = parsed.GetValue(_name),
             ProjectDirectory = parsed.GetValue(_directory),
             Profiles = parsed.GetValue(_profiles) ?? [],
@@ -69,7 +87,7 @@ sealed class ComposeOptions(SharedOptions shared)
             Services = services ?? [],
             WithoutDependencies = withoutDependencies,
         };
-        return ProjectLoader.Load(options, new LocalFiles());
+        return ProjectLoader.Load(change?.Invoke(options) ?? options, new LocalFiles());
     }
 
     /// <summary>The project's namespace, and whether it is named after the project rather than chosen by the user.</summary>
@@ -87,7 +105,7 @@ sealed class ComposeOptions(SharedOptions shared)
     public ProjectObjects Connect(ParseResult parsed, Project project)
     {
         if (project.Name is { } name)
-            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name);
+            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name) { CreatesNamespace = NamespaceOf(parsed, project).IsOwn };
         Report(project);
         throw new CliException("the project's name is not known; give it with -p");
     }

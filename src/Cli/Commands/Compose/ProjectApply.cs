@@ -70,11 +70,11 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
     /// <returns>False if only the nodes' addresses are denied, which is not reported.</returns>
     public async Task<bool> DryRunAsync(ConvertedProject converted, CancellationToken token)
     {
-        // A Job can't be changed, so its successor is tried under another name.
+        // A Job or a claim template can't be changed, so the successor is tried under another name.
         List<ManifestObject> tried =
         [
             .. _namespace,
-            .. converted.Objects.Select(each => each.Resource is Job ? Renamed(each) : each),
+            .. converted.Objects.Select(each => each.Resource is Job or StatefulSet ? Renamed(each) : each),
         ];
         var (reply, problems) = await SendAsync(tried, dryRun: true, token);
         if (problems.Any(each => each.Path.StartsWith(ExternalIpsPath, StringComparison.Ordinal)))
@@ -91,11 +91,11 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
     public async Task<HashSet<ResourceKey>?> ApplyAsync(
         ConvertedProject converted,
         bool removeOrphans,
-        bool rerunJobs,
+        Func<Job, bool> reruns,
         CancellationToken token
     )
     {
-        var changes = ProjectChanges.OfUp(project, converted, live, _changed, removeOrphans, rerunJobs);
+        var changes = ProjectChanges.OfUp(project, converted, live, _changed, removeOrphans, reruns);
         if (changes.Orphans.Count > 0)
             await Console.Error.WriteLineAsync(
                 $"warning: the services {string.Join(", ", changes.Orphans)} are no longer in the file; remove them with --remove-orphans"
@@ -135,7 +135,7 @@ sealed class ProjectApply(ProjectObjects objects, Project project, IReadOnlyList
     static ManifestObject Renamed(ManifestObject job)
     {
         var json = job.Written.DeepClone().AsObject();
-        json.At("metadata")["name"] = $"{job.Resource.Name}.dry-run";
+        json.At("metadata")["name"] = $"{job.Resource.Name}{(job.Resource is Job ? ".dry-run" : "--x")}";
         return job with { Written = json };
     }
 

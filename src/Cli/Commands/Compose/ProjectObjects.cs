@@ -20,7 +20,7 @@ namespace Orchestrator.Cli.Commands.Compose;
 sealed class ProjectObjects(ClusterConnection cluster, string project, string @namespace) : IDisposable
 {
     public static IReadOnlyList<string> WorkloadKinds { get; } =
-    [Deployment.KindName, DaemonSet.KindName, Job.KindName];
+    [Deployment.KindName, DaemonSet.KindName, StatefulSet.KindName, Job.KindName];
 
     static readonly string[] Kinds =
     [
@@ -31,6 +31,11 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
         NetworkPolicy.KindName,
         PersistentVolumeClaim.KindName,
     ];
+
+    public static TimeSpan PollInterval { get; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Whether the namespace is named after the project, and is created if it is missing.</summary>
+    public bool CreatesNamespace { get; init; }
 
     public ClusterConnection Cluster => cluster;
 
@@ -53,8 +58,8 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
     }
 
     /// <param name="services">All if empty.</param>
-    public static bool IsOf(Pod pod, IReadOnlyList<string> services) =>
-        services.Count == 0 || services.Select(ComposeNames.LabelValue).Contains(ProjectChanges.ServiceOf(pod));
+    public static bool IsOf(Resource resource, IReadOnlyList<string> services) =>
+        services.Count == 0 || services.Select(ComposeNames.LabelValue).Contains(ProjectChanges.ServiceOf(resource));
 
     public static string NameOf(ResourceKey key) => KnownKinds.NameOf(key.Kind, key.Name);
 
@@ -115,36 +120,45 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
         List<ResourceMessage> leaving = [];
         foreach (var resource in doomed)
         {
-            DeleteRequest request = new()
-            {
-                Kind = resource.Key.Kind,
-                Namespace = resource.Namespace,
-                Name = resource.Name,
-                Uid = resource.Metadata.Uid,
-                PropagationPolicy = WorkloadKinds.Contains(resource.Key.Kind) ? "Foreground" : "",
-                RequestId = Guid.NewGuid().ToString("N"),
-            };
-            try
-            {
-                if (
-                    (
-                        await cluster.AskAsync(client =>
-                            client.DeleteAsync(request, cancellationToken: token).ResponseAsync
-                        )
-                    ).Resource is
-                    { } left
-                )
-                    leaving.Add(left);
-                Console.WriteLine($"{NameOf(resource.Key)} deleted");
-            }
-            catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound)
-            {
-                // It is gone, as it should be.
-            }
+            if (await BeginDeleteAsync(resource.Key, resource.Metadata.Uid, token) is { } left)
+                leaving.Add(left);
+            Console.WriteLine($"{NameOf(resource.Key)} deleted");
         }
 
         foreach (var left in leaving)
             await PendingDeletion.WaitAsync(cluster, left, token);
+    }
+
+    /// <returns>Null if it is gone.</returns>
+    public async Task<ResourceMessage?> BeginDeleteAsync(ResourceKey key, string? uid, CancellationToken token)
+    {
+        DeleteRequest request = new()
+        {
+            Kind = key.Kind,
+            Namespace = key.Namespace,
+            Name = key.Name,
+            Uid = uid,
+            PropagationPolicy = WorkloadKinds.Contains(key.Kind) ? "Foreground" : "",
+            RequestId = Guid.NewGuid().ToString("N"),
+        };
+        try
+        {
+            return (await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).ResponseAsync)).Resource;
+        }
+        catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>For what is needed before or beside the project's own transaction.</summary>
+    public async Task ApplyAsync(IEnumerable<JsonObject> manifests, CancellationToken token)
+    {
+        if (CreatesNamespace && await FindAsync(new(Model.Meta.Namespace.KindName, "", @namespace), token) is null)
+            manifests = manifests.Prepend(NamespaceManifest(project, @namespace).Written);
+        ApplyRequest request = new() { RequestId = Guid.NewGuid().ToString("N") };
+        request.Objects.AddRange(manifests.Select(each => Google.Protobuf.ByteString.CopyFromUtf8(each.ToJsonString())));
+        await cluster.AskAsync(client => client.ApplyAsync(request, cancellationToken: token).ResponseAsync);
     }
 
     /// <summary>Applies a merge patch.</summary>

@@ -20,7 +20,10 @@ static class PsCommand
     public static Command Create(ComposeOptions options)
     {
         var services = ComposeOptions.Services();
-        Option<bool> all = new("--all", "-a") { Description = "also pods that are being removed" };
+        Option<bool> all = new("--all", "-a") { Description = "also stopped pods, and those that are being removed" };
+        Option<bool> names = new("--services") { Description = "only the names of the services" };
+        Option<string[]> status = new("--status") { Description = "only pods in this state; may be repeated" };
+        status.AcceptOnlyFromAmong("created", "running", "restarting", "exited", "removing");
         Option<bool> quiet = new("--quiet", "-q") { Description = "only the names of the pods" };
         Option<string> format = new("--format") { Description = "table (the default), or json for one object a line" };
         format.AcceptOnlyFromAmong("table", "json");
@@ -29,6 +32,8 @@ static class PsCommand
             services,
             all,
             quiet,
+            names,
+            status,
             format,
         };
         command.SetAction(
@@ -39,10 +44,13 @@ static class PsCommand
                 var named = options.CheckServices(parsed, project, parsed.GetValue(services));
                 var published = await ServicesAsync(objects, token);
                 var rows = (await objects.PodsAsync(token))
-                    .Where(pod => ProjectObjects.IsOf(pod, named) && (parsed.GetValue(all) || !pod.IsBeingDeleted()))
+                    .Where(pod => ProjectObjects.IsOf(pod, named))
+.Where(pod => parsed.GetValue(status) is [_, ..] states ? states.Contains(StateOf(pod)) : parsed.GetValue(all) || !(pod.IsBeingDeleted() || pod.IsStopped()))
                     .Select(pod => Row(pod, published[ProjectChanges.ServiceOf(pod)]))
                     .ToList();
-                if (parsed.GetValue(quiet))
+                if (parsed.GetValue(names))
+                    rows.Select(row => row[1]).Distinct().ToList().ForEach(Console.WriteLine);
+                else if (parsed.GetValue(quiet))
                     rows.ForEach(row => Console.WriteLine(row[0]));
                 else if (parsed.GetValue(format) == "json")
                     rows.ForEach(row =>
@@ -59,6 +67,18 @@ static class PsCommand
         );
         return command;
     }
+
+    /// <summary>In Docker's words.</summary>
+    public static string StateOf(Pod pod) =>
+        pod.IsBeingDeleted() ? "removing"
+        : ServiceControl.IsRunning(pod) ? "running"
+        : ServiceControl.HasExited(pod) ? "exited"
+        : pod.Status.Phase == PodPhase.Running ? "restarting"
+        : "created";
+
+    /// <summary>Each as <c>ADDRESS:PORT->TARGET/PROTOCOL</c>.</summary>
+    public static async Task<IEnumerable<string>> PortsAsync(ProjectObjects objects, Pod pod, CancellationToken token) =>
+        Ports(pod, (await ServicesAsync(objects, token))[ProjectChanges.ServiceOf(pod)]);
 
     /// <summary>Tells where each of the services is published.</summary>
     public static async Task PrintAddressesAsync(
@@ -86,6 +106,8 @@ static class PsCommand
     static string[] Row(Pod pod, IEnumerable<Service> services)
     {
         var (container, status) = (pod.Spec.Containers[0], PodColumns.StatusOf(pod));
+        if (pod.IsStopped() && pod.Status.ContainerStatuses is [{ State.Terminated: { } end }, ..])
+            status = $"Exited ({end.ExitCode})";
         if (status == "Running" && container.ReadinessProbe is not null)
             status += pod.IsReady() ? " (healthy)" : " (not healthy)";
         return

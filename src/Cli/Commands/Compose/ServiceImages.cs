@@ -1,18 +1,20 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Grpc.Core;
 using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Files;
+using Orchestrator.Compose.Loading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Oci;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
 /// <summary>Builds a project's images into the cluster's registry: <c>orch compose build</c>, and a step of <c>up</c>.</summary>
-sealed class ServiceImages(ClusterConnection cluster)
+sealed partial class ServiceImages(ClusterConnection cluster)
 {
     public bool NoCache { get; init; }
 
@@ -35,7 +37,7 @@ sealed class ServiceImages(ClusterConnection cluster)
                 var project = options.Load(parsed, parsed.GetValue(services), withoutDependencies: true);
                 var converted = ProjectConverter.Convert(
                     project,
-                    new(options.NamespaceOf(parsed, project).Name) { Cluster = new([], [], false) }
+                    new(options.NamespaceOf(parsed, project).Name) { Cluster = new([], [], false), IsForBuild = true }
                 );
                 if (!options.Report(project))
                     return 1;
@@ -45,7 +47,7 @@ sealed class ServiceImages(ClusterConnection cluster)
                     NoCache = parsed.GetValue(noCache),
                     Pull = parsed.GetValue(pull),
                 };
-                foreach (var (service, image) in await images.BuildAsync(converted.Services, token))
+                foreach (var (service, image) in await images.BuildAsync(project, converted.Services, token))
                     Console.WriteLine($"{service}: {image}");
                 return 0;
             }
@@ -66,14 +68,14 @@ sealed class ServiceImages(ClusterConnection cluster)
         ).ToDictionary();
 
     /// <summary>Reads the images that are in the cluster's registry. Of others only the nodes know more.</summary>
-    public static async Task<Dictionary<string, ImageSettings>> InspectAsync(
+    public static async Task<Dictionary<string, PulledImage>> InspectAsync(
         ClusterConnection cluster,
         IReadOnlyList<ConvertedService> services,
         Dictionary<string, string> built,
         CancellationToken token
     )
     {
-        Dictionary<string, ImageSettings> found = [];
+        Dictionary<string, PulledImage> found = [];
         foreach (
             var same in services.GroupBy(each => built.GetValueOrDefault(each.Name, each.Image), each => each.Name)
         )
@@ -92,7 +94,7 @@ sealed class ServiceImages(ClusterConnection cluster)
                     continue;
                 var settings = ImageSettings.Read(await image.ReadAsync(config.Digest, token));
                 foreach (var service in same)
-                    found[service] = settings;
+                    found[service] = new(image.Summary.Digest, IsPinned: true, settings);
             }
             catch (RpcException elsewhere)
                 when (elsewhere.StatusCode
@@ -101,7 +103,7 @@ sealed class ServiceImages(ClusterConnection cluster)
                             or StatusCode.Unimplemented
                 )
             {
-                // The converter warns where a service needs what only its image knows.
+                // A node has to pull it.
             }
             catch (JsonException malformed)
             {
@@ -114,13 +116,14 @@ sealed class ServiceImages(ClusterConnection cluster)
 
     /// <returns>Each service's image by its digest, so that a rebuild rolls out and a rollback goes back.</returns>
     public async Task<Dictionary<string, string>> BuildAsync(
+        Project project,
         IReadOnlyList<ConvertedService> services,
         CancellationToken token
     )
     {
         Dictionary<string, string> images = [];
-        // One after the other and in the file's order, because a Dockerfile may start from an earlier service's image.
-        foreach (var service in services.Where(each => each.Build is not null))
+        var waves = ServiceOrder.Waves(services, each => each.Name, each => project.DependenciesOf(each.Name).Select(other => other.Name).Concat(BasesOf(each, services)));
+        foreach (var service in waves.SelectMany(wave => wave).Where(each => each.Build is not null))
             images[service.Name] = await BuildAsync(service.Name, OptionsOf(service.Build!), token);
         foreach (var service in services)
         {
@@ -141,6 +144,19 @@ sealed class ServiceImages(ClusterConnection cluster)
 
         return images;
     }
+
+    /// <summary>The other services whose images its Dockerfile, arguments or contexts name.</summary>
+    static IEnumerable<string> BasesOf(ConvertedService service, IReadOnlyList<ConvertedService> all)
+    {
+        if (service.Build is not { } build)
+            return [];
+        var text = build.DockerfileText ?? (build.Dockerfile is null ? "" : File.ReadAllText(build.Dockerfile));
+        var named = BaseImage().Matches(text).Select(match => match.Groups[1].Value).Concat(build.Args.Values).SelectMany(name => new[] { name, $"{name}:latest" }).ToHashSet();
+        return all.Where(other => other.Name != service.Name && other.Build?.Tags.Any(tag => named.Contains(tag) || named.Contains($"{tag}:latest")) == true).Select(other => other.Name);
+    }
+
+    [GeneratedRegex(@"(?:^\s*FROM\s+(?:--\S+\s+)*|from=|^\s*ARG\s+\w+=)([^\s,]+)", RegexOptions.Multiline | RegexOptions.IgnoreCase)]
+    private static partial Regex BaseImage();
 
     BuildOptions OptionsOf(ImageBuild build) =>
         new()

@@ -1,12 +1,10 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Model.Pods;
-using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
-/// <summary><c>orch compose up</c>: checks, builds, applies and waits.</summary>
+/// <summary><c>orch compose up</c>: its options, and what it does once the services run.</summary>
 sealed class UpCommand(ComposeOptions options)
 {
     readonly Argument<string[]> _services = ComposeOptions.Services();
@@ -36,6 +34,18 @@ sealed class UpCommand(ComposeOptions options)
     {
         Description = "remove services that are no longer in the file",
     };
+    readonly Option<bool> _renew = new("--renew-anon-volumes", "-V") { Description = "start with new anonymous volumes; the old ones are kept" };
+    readonly Option<bool> _copy = new("--copy-files") { Description = "copy mounted files into the cluster even if a node has the project's directory" };
+    readonly Option<bool> _overwrite = new("--overwrite") { Description = "where files are copied: let a change or deletion here win over what a service wrote" };
+    readonly Option<bool> _watch = new("--watch", "-w") { Description = "then go on as `watch` does" };
+    readonly Option<bool> _abort = new("--abort-on-container-exit") { Description = "follow the logs, and stop all services when one exits" };
+    readonly Option<string> _exitCodeFrom = new("--exit-code-from") { Description = "the same when this service exits, and exit with its code" };
+    readonly Option<string[]> _scale = new("--scale") { Description = "SERVICE=REPLICAS, in place of the file's; may be repeated" };
+    readonly Option<bool> _quiet = new("--quiet-pull", "--no-color") { Hidden = true }; // both are so anyway
+    readonly Option<string> _pull = PullOption();
+
+    public static Option<string> PullOption() =>
+        new Option<string>("--pull") { Description = "in place of each service's pull_policy" }.AcceptOnlyFromAmong("always", "missing", "never");
 
     public static Command Create(ComposeOptions options)
     {
@@ -51,6 +61,15 @@ sealed class UpCommand(ComposeOptions options)
             up._noDeps,
             up._recreate,
             up._orphans,
+            up._renew,
+            up._copy,
+            up._overwrite,
+            up._watch,
+            up._abort,
+            up._exitCodeFrom,
+            up._scale,
+            up._quiet,
+            up._pull,
         };
         command.SetAction(up.RunAsync);
         return command;
@@ -62,8 +81,9 @@ sealed class UpCommand(ComposeOptions options)
             throw new CliException("give either --build or --no-build");
         var timeout =
             parsed.GetValue(_timeout) is { } text && Spans.Read(text) is { Ticks: > 0 } span ? span : (TimeSpan?)null;
-        var project = options.Load(parsed, parsed.GetValue(_services), parsed.GetValue(_noDeps));
-        var (@namespace, isOwn) = options.NamespaceOf(parsed, project);
+        var replicas = LifecycleCommands.ParseReplicas(parsed.GetValue(_scale));
+        var project = options.Load(parsed, parsed.GetValue(_services), parsed.GetValue(_noDeps), each => each with { Replicas = replicas });
+        var (@namespace, _) = options.NamespaceOf(parsed, project);
         if (project.Diagnostics.HasErrors)
         {
             ProjectConverter.Convert(project, new(@namespace)); // for the rest of the errors
@@ -71,38 +91,29 @@ sealed class UpCommand(ComposeOptions options)
         }
 
         using var objects = options.Connect(parsed, project);
-        var live = await objects.AllAsync(token);
-        ClusterFacts facts = new(
-            await objects.NodesAsync(token),
-            [.. live.OfType<PersistentVolumeClaim>().Select(each => each.Name)],
-            MayUseNodeAddresses: true
-        );
-        ConversionTarget target = new(@namespace) { Cluster = facts };
-        var converted = ProjectConverter.Convert(project, target);
-        ProjectApply apply = new(objects, project, live);
-        await apply.CheckNamesAsync(converted, isOwn, token);
-        if (!project.Diagnostics.HasErrors && !await apply.DryRunAsync(converted, token))
+        var decisive = parsed.GetValue(_exitCodeFrom);
+        if (replicas.Keys.Append(decisive).OfType<string>().Except(project.Selected).FirstOrDefault() is { } unknown)
+            throw new CliException($"there is no service {unknown} among those that are started");
+        UpSettings settings = new()
         {
-            target = target with { Cluster = facts with { MayUseNodeAddresses = false } };
-            await apply.DryRunAsync(converted = ProjectConverter.Convert(project, target), token);
-        }
-
-        if (!options.Report(project))
+            Build = parsed.GetValue(_noBuild) ? BuildChoice.Never : BuildChoice.Always,
+            Pull = parsed.GetValue(_pull),
+            Recreate = parsed.GetValue(_recreate),
+            RenewAnonymousVolumes = parsed.GetValue(_renew),
+            RemoveOrphans = parsed.GetValue(_orphans),
+            IgnoreDependencies = parsed.GetValue(_noDeps),
+            CopyFiles = parsed.GetValue(_copy),
+            Overwrite = parsed.GetValue(_overwrite),
+            Healthy = parsed.GetValue(_wait) ? project.Selected : [],
+            Timeout = timeout,
+        };
+        if (await new ProjectUp(options, objects, project, settings).RunAsync(token) is not { } converted)
             return 1;
-        var images = parsed.GetValue(_noBuild)
-            ? ServiceImages.Running(converted, live)
-            : await new ServiceImages(objects.Cluster).BuildAsync(converted.Services, token);
-        var settings = await ServiceImages.InspectAsync(objects.Cluster, converted.Services, images, token);
-        converted = ProjectConverter.Convert(project, target with { Images = images, ImageSettings = settings });
-        var before = await objects.ListAsync([.. ProjectObjects.WorkloadKinds, Pod.KindName], token);
-        var renewed = project.Diagnostics.HasErrors
-            ? null
-            : await apply.ApplyAsync(converted, parsed.GetValue(_orphans), parsed.GetValue(_recreate), token);
-        if (!options.Report(project) || renewed is null)
-            return 1;
-        ServiceWait wait = new(objects, converted.Services, before, renewed, timeout);
-        await wait.RunAsync(parsed.GetValue(_recreate), parsed.GetValue(_wait), token);
         await PsCommand.PrintAddressesAsync(objects, project.Selected, token);
+        if (parsed.GetValue(_watch))
+            return await new ComposeWatch(options, new(objects, project), name => options.Load(parsed, [name], true, each => each with { Replicas = replicas })).RunAsync(converted, token);
+        if (decisive is not null || parsed.GetValue(_abort))
+            return await UntilExitAsync(new(objects, project), decisive is null ? [.. converted.Services.Where(each => !each.MustComplete).Select(each => each.Name)] : [decisive], token);
         if (parsed.GetValue(_detach) || parsed.GetValue(_wait) || Console.IsOutputRedirected)
             return 0;
         await Console.Error.WriteLineAsync(
@@ -111,5 +122,23 @@ sealed class UpCommand(ComposeOptions options)
         return await new ComposeLogs(objects, project.Selected, new() { Follow = true }, withPrefix: true).ShowAsync(
             token
         );
+    }
+
+    static async Task<int> UntilExitAsync(ServiceControl control, string[] services, CancellationToken token)
+    {
+        var all = control.Project.Selected;
+        var logs = new ComposeLogs(control.Objects, all, new() { Follow = true }, withPrefix: true).FollowCurrentAsync(token);
+        while (true)
+        {
+            var containers = (await control.PodsAsync(services, token)).SelectMany(pod => pod.Status.ContainerStatuses);
+            if (containers.Select(each => each.State.Running is null ? each.State.Terminated ?? each.LastState.Terminated : null).FirstOrDefault(end => end is not null) is { } exit)
+            {
+                await control.StopAsync(await control.PodsAsync(all, token), null, token);
+                await logs;
+                return exit.ExitCode;
+            }
+
+            await Task.Delay(ProjectObjects.PollInterval * 3, token);
+        }
     }
 }

@@ -12,6 +12,12 @@ readonly partial struct BuildFileStatus
     const int TypeMask = 0xF000;
     const long NanosecondsPerSecond = 1_000_000_000;
 
+    [FieldOffset(20)]
+    public readonly uint Uid;
+
+    [FieldOffset(24)]
+    public readonly uint Gid;
+
     [FieldOffset(28)]
     public readonly ushort Mode;
 
