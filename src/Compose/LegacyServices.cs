@@ -26,7 +26,9 @@ public static class LegacyServices
         if (legacy.Count == 0)
             return legacy;
         var converted = ProjectConverter.Preview(project, target with { Cluster = cluster with { Legacy = legacy } });
-        legacy.ExceptWith(converted.Services.Where(each => recreate || !each.Workloads.All(IsUnchanged)).Select(each => each.Name));
+        legacy.ExceptWith(
+            converted.Services.Where(each => recreate || !each.Workloads.All(IsUnchanged)).Select(each => each.Name)
+        );
         return legacy;
 
         bool IsUnchanged(ResourceKey key) =>
@@ -36,7 +38,8 @@ public static class LegacyServices
     }
 
     /// <summary>Null if it is no workload.</summary>
-    static bool? IsCurrent(Resource resource) => ProjectChanges.TemplateOf(resource)?.Metadata.Annotations.ContainsKey(DockerRestart.Annotation);
+    static bool? IsCurrent(Resource resource) =>
+        ProjectChanges.TemplateOf(resource)?.Metadata.Annotations.ContainsKey(DockerRestart.Annotation);
 
     // The digest of a built image is not known before the build.
     static JsonNode? Template(JsonNode? workload)

@@ -37,18 +37,28 @@ public sealed record ProjectChanges(
             .. project.Selected.Select(ComposeNames.LabelValue),
             .. removeOrphans ? orphans : [],
         ];
-        var stale = live.Where(each => !wanted.ContainsKey(each.Key) && each is not PersistentVolumeClaim && !IsState(project, each)).ToList();
+        var stale = live.Where(each =>
+                !wanted.ContainsKey(each.Key) && each is not PersistentVolumeClaim && !IsState(project, each)
+            )
+            .ToList();
         var changes = Of(stale, managed, wanted.Values.Concat(live.Where(each => !managed.Contains(ServiceOf(each)))));
         return changes with
         {
-            Before = [.. changes.Before, .. live.OfType<Job>().Where(IsReplaced), .. live.OfType<StatefulSet>().Where(HasOtherSlots)],
+            Before =
+            [
+                .. changes.Before,
+                .. live.OfType<Job>().Where(IsReplaced),
+                .. live.OfType<StatefulSet>().Where(HasOtherSlots),
+            ],
             Orphans = removeOrphans ? [] : orphans,
         };
 
         // Its claim templates can't be changed. The claims stay.
         bool HasOtherSlots(StatefulSet set) =>
             wanted.GetValueOrDefault(set.Key) is StatefulSet next
-            && !next.Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name).SequenceEqual(set.Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name));
+            && !next
+                .Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name)
+                .SequenceEqual(set.Spec.VolumeClaimTemplates.Select(each => each.Metadata.Name));
 
         bool IsReplaced(Job job) =>
             wanted.TryGetValue(job.Key, out var next)
@@ -78,9 +88,12 @@ public sealed record ProjectChanges(
         var declared = trustsFile ? scope?.Root["volumes"].Entries.Select(scope.ObjectNameOf).ToHashSet() : null;
         // What the project created once and now calls external is no longer its own.
         var external = scope?.ExternalKeys() ?? [];
-        var candidates = live.Where(each => each is PersistentVolumeClaim claim
-            ? removeVolumes && IsDeleted(claim)
-            : !IsState(project, each) || (removeVolumes && services.Count == 0 && staying.All(other => PodSpecOf(other) is null)));
+        var candidates = live.Where(each =>
+            each is PersistentVolumeClaim claim
+                ? removeVolumes && IsDeleted(claim)
+                : !IsState(project, each)
+                    || (removeVolumes && services.Count == 0 && staying.All(other => PodSpecOf(other) is null))
+        );
         return Of([.. candidates.Where(each => !external.Contains(each.Key))], removed, staying) with
         {
             Orphans = removeOrphans ? [] : orphans,
@@ -90,8 +103,10 @@ public sealed record ProjectChanges(
         bool IsDeleted(PersistentVolumeClaim claim) =>
             !BindClaim.IsName(claim.Name)
             && (
-                AnonymousVolumes.IsName(claim.Name) ? own.Contains(claim.Key) || (services.Count == 0 && AnonymousVolumes.GenerationOf(claim) == 0)
-                : ServiceOf(claim) is { } service ? declared is null || project.Defined?.Select(ComposeNames.LabelValue).Contains(service) == true
+                AnonymousVolumes.IsName(claim.Name)
+                    ? own.Contains(claim.Key) || (services.Count == 0 && AnonymousVolumes.GenerationOf(claim) == 0)
+                : ServiceOf(claim) is { } service
+                    ? declared is null || project.Defined?.Select(ComposeNames.LabelValue).Contains(service) == true
                 : declared?.Contains(claim.Name) != false && (services.Count == 0 || own.Contains(claim.Key))
             );
     }
@@ -115,15 +130,23 @@ public sealed record ProjectChanges(
 
     /// <summary>The manifest that was last applied.</summary>
     public static JsonNode? AppliedOf(Resource resource) =>
-        resource.Metadata.Annotations.TryGetValue(Manifests.Merging.Apply.LastApplied, out var text) ? JsonNode.Parse(text) : null;
+        resource.Metadata.Annotations.TryGetValue(Manifests.Merging.Apply.LastApplied, out var text)
+            ? JsonNode.Parse(text)
+            : null;
 
     /// <summary>Whether it is the Job or pod of a <c>compose run</c>.</summary>
-    public static bool IsOneOff(Resource resource) => (TemplateOf(resource)?.Metadata ?? resource.Metadata).Labels.ContainsKey(ComposeNames.OneOffLabel);
+    public static bool IsOneOff(Resource resource) =>
+        (TemplateOf(resource)?.Metadata ?? resource.Metadata).Labels.ContainsKey(ComposeNames.OneOffLabel);
 
-    public static bool IsAnonymousVolume(ResourceKey key) => key.Kind == PersistentVolumeClaim.KindName && AnonymousVolumes.IsName(key.Name);
+    public static bool IsAnonymousVolume(ResourceKey key) =>
+        key.Kind == PersistentVolumeClaim.KindName && AnonymousVolumes.IsName(key.Name);
 
     /// <summary>For <c>rm</c>, which leaves named volumes alone.</summary>
-    public ProjectChanges WithoutNamedVolumes() => this with { After = [.. After.Where(each => each is not PersistentVolumeClaim || IsAnonymousVolume(each.Key))] };
+    public ProjectChanges WithoutNamedVolumes() =>
+        this with
+        {
+            After = [.. After.Where(each => each is not PersistentVolumeClaim || IsAnonymousVolume(each.Key))],
+        };
 
     static ProjectChanges Of(List<Resource> candidates, HashSet<string?> services, IEnumerable<Resource> staying)
     {
@@ -134,14 +157,16 @@ public sealed record ProjectChanges(
         return new([.. doomed[true]], [.. doomed[false]], []);
     }
 
-    static bool IsState(Project project, Resource resource) => resource.Name == ComposeNames.StateOf(project.Name ?? "");
+    static bool IsState(Project project, Resource resource) =>
+        resource.Name == ComposeNames.StateOf(project.Name ?? "");
 
     static List<string> OrphansOf(Project project, IReadOnlyList<Resource> live) =>
         project.Defined is null
             ? []
             :
             [
-                .. live.Where(each => each is not PersistentVolumeClaim).Select(ServiceOf)
+                .. live.Where(each => each is not PersistentVolumeClaim)
+                    .Select(ServiceOf)
                     .Except(live.Where(IsOneOff).Select(ServiceOf))
                     .OfType<string>()
                     .Except(project.Defined.Select(ComposeNames.LabelValue))

@@ -4,7 +4,11 @@ namespace Orchestrator.Compose;
 public static class ServiceOrder
 {
     /// <summary>Each wave depends only on earlier ones. What is left in a cycle comes last.</summary>
-    public static List<List<T>> Waves<T>(IEnumerable<T> items, Func<T, string> nameOf, Func<T, IEnumerable<string>> dependenciesOf)
+    public static List<List<T>> Waves<T>(
+        IEnumerable<T> items,
+        Func<T, string> nameOf,
+        Func<T, IEnumerable<string>> dependenciesOf
+    )
     {
         List<List<T>> waves = [];
         for (var left = items.ToList(); left.Count > 0; )

@@ -51,7 +51,10 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
         if (workload is Job job && job.IsFinished())
             return job.IsComplete()
                 ? Ready("completed", 0)
-                : Failing($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}", 0) with { IsStarted = own.Exists(pod => EndOf(pod) is { Reason: not "StartError" }) };
+                : Failing($"failed{own.Select(ExitOf).LastOrDefault(each => each.Length > 0)}", 0) with
+                {
+                    IsStarted = own.Exists(pod => EndOf(pod) is { Reason: not "StartError" }),
+                };
         if (workload is Deployment deployment && FailureOf(deployment) is { } failure)
             return failure;
         var (wanted, isCurrent) = RolloutOf(workload);
@@ -91,7 +94,9 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
             ),
             StatefulSet { Spec.Replicas: var count, Status: var status } => (
                 count ?? 1,
-                status.ObservedGeneration >= workload.Metadata.Generation && status.UpdatedReplicas == count && status.Replicas == count
+                status.ObservedGeneration >= workload.Metadata.Generation
+                    && status.UpdatedReplicas == count
+                    && status.Replicas == count
             ),
             _ => (1, true),
         };
@@ -135,28 +140,38 @@ public sealed record ServiceProgress(string Text, bool IsStarted = false)
         if (pod.Status.Phase == PodPhase.Succeeded)
             return Ready("completed", 0);
         if (container.State.Running is not null)
-            return OfRunning(service, container);
+            return OfRunning(service, pod, container);
         if (EndOf(pod) is not { } end)
             return new(container.State.Waiting?.Message is [_, ..] message ? $"starting: {message}" : "starting");
         if (end.Reason == "StartError")
             return Failing($"can't start: {end.Message}", 0);
         if (pod.IsStopped())
-            return end.ExitCode == 0 && service.UnhealthyAfter is null ? Ready("completed", 0) : Failing($"exited{ExitOf(pod)}", 0) with { IsStarted = true };
+            return end.ExitCode == 0 && service.UnhealthyAfter is null
+                ? Ready("completed", 0)
+                : Failing($"exited{ExitOf(pod)}", 0) with
+                {
+                    IsStarted = true,
+                };
         var hint = end.ExitCode == 0 ? ", and is restarted unless it has restart: \"no\"" : "";
         return new($"exited{ExitOf(pod)}{hint}", true)
         {
-            FailsAfter = container.RestartCount >= (DockerRestart.Of(pod) is null ? MaxRestarts : MaxDockerRestarts) ? TimeSpan.Zero : null,
+            FailsAfter =
+                container.RestartCount >= (DockerRestart.Of(pod) is null ? MaxRestarts : MaxDockerRestarts)
+                    ? TimeSpan.Zero
+                    : null,
         };
     }
 
-    static ServiceProgress OfRunning(ConvertedService service, ContainerStatus container)
+    static ServiceProgress OfRunning(ConvertedService service, Pod pod, ContainerStatus container)
     {
         if (service.MustComplete)
             return new("running", true);
         if (service.UnhealthyAfter is { } patience)
             return container.Ready ? Ready("healthy", 0) : new("running, not healthy", true) { FailsAfter = patience };
         // A program that fails at its start has been running for a moment too.
-        return container.RestartCount == 0 ? Ready("running", 1) : Ready("running again", 3);
+        return container.RestartCount == ContainerControl.MinRestartsOf(pod)
+            ? Ready("running", 1)
+            : Ready("running again", 3);
     }
 
     static TerminatedState? EndOf(Pod pod) =>

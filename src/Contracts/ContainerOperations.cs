@@ -12,7 +12,10 @@ public sealed partial class ExecStart
 public sealed partial class ContainerFile
 {
     /// <summary>The type bits of a mode (inode(7)).</summary>
-    public const uint TypeMask = 0xF000, DirectoryType = 0x4000, FileType = 0x8000, LinkType = 0xA000;
+    public const uint TypeMask = 0xF000,
+        DirectoryType = 0x4000,
+        FileType = 0x8000,
+        LinkType = 0xA000;
 
     /// <summary>The most content in one message.</summary>
     public const int ChunkBytes = 64 << 10;

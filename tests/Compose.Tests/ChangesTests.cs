@@ -142,13 +142,8 @@ public sealed class ChangesTests : IDisposable
         _project.Write("compose.yaml", Shop.Replace(old, @new, StringComparison.Ordinal));
         var result = _project.Convert(_project.Options with { Services = services ?? [] });
         Assert.Empty(result.Errors);
-        return ProjectChanges.OfUp(
-            result.Project,
-            result.Converted,
-            _live,
-            changed ?? [],
-            removeOrphans,
-            rerunJobs: false
+        return ProjectChanges.OfUp(result.Project, result.Converted, _live, changed ?? [], removeOrphans, reruns: _ =>
+            false
         );
     }
 

@@ -13,6 +13,9 @@ static class ContainerStreams
 {
     const int PieceBytes = 32 * 1024, StandardInput = 0;
 
+    /// <summary>The exit codes of the runtime and of Docker for a command that can't be started.</summary>
+    const int RuntimeFailure = 255, CannotExecute = 126;
+
     /// <param name="asDocker">A failure is told by the exit code alone.</param>
     /// <returns>The process's exit code; 128 and the signal's number for a death by signal.</returns>
     public static async Task<int> RunAsync(ClusterConnection cluster, ExecStart start, CancellationToken token, bool asDocker = false)
@@ -26,7 +29,7 @@ static class ContainerStreams
         using (start.Tty ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, changed => { _ = ResizeAsync(); }) : null)
         {
             _ = TypeAsync();
-            exit = await ShowAsync(call.ResponseStream, token);
+            exit = await ShowAsync(call.ResponseStream, asDocker, token);
         }
 
         if (exit != 0 && !asDocker) await Console.Error.WriteLineAsync($"command terminated with exit code {exit}");
@@ -81,13 +84,15 @@ static class ContainerStreams
         }
     }
 
-    static async Task<int> ShowAsync(IAsyncStreamReader<ExecReply> replies, CancellationToken token)
+    static async Task<int> ShowAsync(IAsyncStreamReader<ExecReply> replies, bool asDocker, CancellationToken token)
     {
         await using var output = Console.OpenStandardOutput();
         await using var errors = Console.OpenStandardError();
+        var hasNotStarted = false;
         await foreach (var reply in replies.ReadAllAsync(token))
         {
-            if (reply.PartCase == ExecReply.PartOneofCase.ExitCode) return reply.ExitCode;
+            if (reply.PartCase == ExecReply.PartOneofCase.ExitCode) return asDocker && hasNotStarted && reply.ExitCode == RuntimeFailure ? CannotExecute : reply.ExitCode;
+            hasNotStarted |= reply.Stderr.Span.StartsWith("orun: exec failed: "u8);
             var (to, data) = reply.PartCase == ExecReply.PartOneofCase.Stderr ? (errors, reply.Stderr) : (output, reply.Stdout);
             if (to == output) Readers.ThrowIfGone(); // as a program of this machine: it ends when it writes to nobody, and not before
             await to.WriteAsync(data.Memory, token);

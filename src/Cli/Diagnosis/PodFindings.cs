@@ -102,7 +102,12 @@ static class PodFindings
             && (end.ExitCode != 0 || pod.Spec.RestartPolicy == RestartPolicy.Always);
         if (last is null || !(waiting?.Reason == "CrashLoopBackOff" || hasExited || restartsOften))
             return null;
-        var finding = Exited(pod, container, last, $"container {name} {(pod.IsStopped() ? "has exited and is not restarted" : "keeps crashing")}");
+        var finding = Exited(
+            pod,
+            container,
+            last,
+            $"container {name} {(pod.IsStopped() ? "has exited and is not restarted" : "keeps crashing")}"
+        );
         return finding with
         {
             Details = [$"restarts: {container.RestartCount}", .. finding.Details],

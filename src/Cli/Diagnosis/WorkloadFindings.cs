@@ -18,7 +18,11 @@ static class WorkloadFindings
             : $"{status.AvailableReplicas} of {desired} pods are available";
         var pods = sets.SelectMany(diagnoser.View.OwnedBy<Pod>);
         var failure = sets.Select(set => CreateFailure(set.Status.Conditions)).FirstOrDefault(each => each is not null);
-        if (!isRolling && pods.Count(pod => pod.IsStoppedOnPurpose()) is > 0 and var stopped && status.AvailableReplicas + stopped >= desired)
+        if (
+            !isRolling
+            && pods.Count(pod => pod.IsStoppedOnPurpose()) is > 0 and var stopped
+            && status.AvailableReplicas + stopped >= desired
+        )
             return null;
         if (progress is { Status: ConditionStatus.False })
             return WithPods(diagnoser, deployment, $"the rollout failed: {counts}", pods, true, failure) with

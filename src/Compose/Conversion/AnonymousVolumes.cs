@@ -12,17 +12,25 @@ static class AnonymousVolumes
     public const string GenerationAnnotation = "compose.orchestrator/generation";
 
     /// <summary>Named volumes have no dot in their claim's name.</summary>
-    public static bool IsName(string claim) => claim.Contains('.', StringComparison.Ordinal) && !BindClaim.IsName(claim);
+    public static bool IsName(string claim) =>
+        claim.Contains('.', StringComparison.Ordinal) && !BindClaim.IsName(claim);
 
     /// <summary>Call it after the file's mounts, which take the place of the image's.</summary>
     public static void OfImage(PodDraft pod, ServiceShape owner, bool readOnly)
     {
-        var declared = pod.Project.ImageOf(owner)?.Volumes.Select(path => Path.GetFullPath(path, "/").TrimEnd('/')) ?? [];
-        foreach (var path in declared.Where(path => path.Split('/') is [_, not ("proc" or "sys" or "dev"), ..] && !pod.IsInVolume(path)))
+        var declared = pod.Project.ImageOf(owner)?.Volumes.Select(path => Path.GetFullPath(path, "/").TrimEnd('/'))
+            ?? [];
+        foreach (
+            var path in declared.Where(path =>
+                path.Split('/') is [_, not ("proc" or "sys" or "dev"), ..] && !pod.IsInVolume(path)
+            )
+        )
         {
             // A Swarm task starts with a new one too.
             if (pod.Service.IsLegacy || owner.IsSwarm || owner.Replicas > 1)
-                pod.Source.Warn($"the image's volume {path} loses its data at each update; mount a named volume there to keep it");
+                pod.Source.Warn(
+                    $"the image's volume {path} loses its data at each update; mount a named volume there to keep it"
+                );
             else
                 pod.Fill(Mount(pod, owner, pod.Source, path, readOnly));
         }
@@ -33,13 +41,18 @@ static class AnonymousVolumes
     {
         if (owner.IsGlobal || owner.Replicas > 1)
         {
-            origin.Warn("each replica has its own, which ends with its pod; to keep it, use a volume whose name has {{.Task.Slot}}");
+            origin.Warn(
+                "each replica has its own, which ends with its pod; to keep it, use a volume whose name has {{.Task.Slot}}"
+            );
             return pod.Mount(origin, target, ("emptyDir", []), readOnly);
         }
 
         var first = $"{owner.ObjectName}.{ComposeNames.ObjectName(target)}";
         var cluster = pod.Project.Target.Cluster;
-        var newest = cluster?.Live.OfType<PersistentVolumeClaim>().Where(each => each.Name == NameOf(GenerationOf(each))).MaxBy(GenerationOf);
+        var newest = cluster
+            ?.Live.OfType<PersistentVolumeClaim>()
+            .Where(each => each.Name == NameOf(GenerationOf(each)))
+            .MaxBy(GenerationOf);
         var generation = newest is null ? 0 : GenerationOf(newest);
         var isRenewed = cluster?.RenewsAnonymousVolumes == true && pod.Project.Project.Selected.Contains(owner.Name);
         if (newest is null)
@@ -47,8 +60,17 @@ static class AnonymousVolumes
         else if (isRenewed || (generation > 0 && !pod.Project.IsDeployed(owner)))
             generation = Math.Max(generation, 1) + 1;
         var name = NameOf(generation);
-        Volumes.AddClaim(pod, name, origin, $"{owner.Name} {target}", generation > 0 ? (GenerationAnnotation, $"{generation}") : null);
-        pod.Locate(target, $"in the claim {name}{(newest is null || newest.Name == name ? "" : $"; its earlier data stays in {newest.Name}")}");
+        Volumes.AddClaim(
+            pod,
+            name,
+            origin,
+            $"{owner.Name} {target}",
+            generation > 0 ? (GenerationAnnotation, $"{generation}") : null
+        );
+        pod.Locate(
+            target,
+            $"in the claim {name}{(newest is null || newest.Name == name ? "" : $"; its earlier data stays in {newest.Name}")}"
+        );
         return Volumes.MountClaim(pod, origin, target, name, readOnly, null);
 
         string NameOf(int number) => number > 1 ? $"{first}.{number}" : first;

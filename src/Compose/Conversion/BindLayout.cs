@@ -10,7 +10,11 @@ sealed class BindLayout
 {
     readonly ProjectScope _project;
     readonly List<BindUse> _uses = [];
-    readonly HashSet<string> _mounted, _written, _aboveWritten, _inHome, _groupsAtHome;
+    readonly HashSet<string> _mounted,
+        _written,
+        _aboveWritten,
+        _inHome,
+        _groupsAtHome;
     readonly Dictionary<string, BindClaim> _claims = [];
     readonly Dictionary<string, string> _groups = [];
 
@@ -35,7 +39,8 @@ sealed class BindLayout
     public bool IsSingleNode => Home is not null && _project.Target.Cluster?.Nodes.Count == 1;
 
     /// <summary>Every node has its own, so they tie a service to none.</summary>
-    public static bool IsOnEveryNode(string path) => path is "/etc/localtime" or "/etc/timezone" || Path.GetFileName(path) == "docker.sock";
+    public static bool IsOnEveryNode(string path) =>
+        path is "/etc/localtime" or "/etc/timezone" || Path.GetFileName(path) == "docker.sock";
 
     /// <summary>Whether a service can write to the path, or to something in it.</summary>
     public bool IsWritten(string path) => _aboveWritten.Contains(path) || Ancestors(path).Any(_written.Contains);
@@ -52,10 +57,13 @@ sealed class BindLayout
     }
 
     /// <summary>The innermost existing claim that holds a path. Data stays where it is, whatever the file says later.</summary>
-    public BindClaim? ClaimOf(string path) => Ancestors(path).Select(_claims.GetValueOrDefault).FirstOrDefault(each => each is not null);
+    public BindClaim? ClaimOf(string path) =>
+        Ancestors(path).Select(_claims.GetValueOrDefault).FirstOrDefault(each => each is not null);
 
     public IEnumerable<BindClaim> ClaimsBelow(string path) =>
-        _claims.Values.Where(each => each.Path != path && ProjectFiles.IsBelow(each.Path, path)).OrderBy(each => each.Path, StringComparer.Ordinal);
+        _claims
+            .Values.Where(each => each.Path != path && ProjectFiles.IsBelow(each.Path, path))
+            .OrderBy(each => each.Path, StringComparer.Ordinal);
 
     /// <summary>One claim for a path and all that overlap it.</summary>
     public BindClaim NewClaim(string path) => ClaimAt(IsWritten(path) ? RootOf(path) : path);
@@ -80,7 +88,8 @@ sealed class BindLayout
 
     string Relative(string path) => Path.GetRelativePath(_project.Project.Directory, path);
 
-    string KeyOf(string path) => _inHome.Contains(path) ? $"~/{Path.GetRelativePath(Absolute("~"), path)}" : Relative(path);
+    string KeyOf(string path) =>
+        _inHome.Contains(path) ? $"~/{Path.GetRelativePath(Absolute("~"), path)}" : Relative(path);
 
     string Absolute(string path) => _project.Files.Absolute(path, _project.Project.Directory);
 
@@ -101,10 +110,19 @@ sealed class BindLayout
             from claim in cluster.Live.OfType<PersistentVolumeClaim>()
             let key = claim.Metadata.Annotations.GetValueOrDefault(BindClaim.PathAnnotation)
             where key is not null
-            select new BindClaim(Absolute(key), key, IsBare: claim.Name.StartsWith(BindClaim.BarePrefix, StringComparison.Ordinal));
+            select new BindClaim(
+                Absolute(key),
+                key,
+                IsBare: claim.Name.StartsWith(BindClaim.BarePrefix, StringComparison.Ordinal)
+            );
         // Release 0.2 recorded no path, so its claims are found by name.
         var guessed = _mounted.SelectMany(Ancestors).Distinct().Select(BareClaim);
-        foreach (var claim in recorded.Concat(guessed).Where(each => cluster.Claims.Contains(each.Name)).OrderBy(each => !each.IsBare))
+        foreach (
+            var claim in recorded
+                .Concat(guessed)
+                .Where(each => cluster.Claims.Contains(each.Name))
+                .OrderBy(each => !each.IsBare)
+        )
             _claims.TryAdd(claim.Path, claim);
     }
 
@@ -112,7 +130,14 @@ sealed class BindLayout
     void Read(ServiceShape service)
     {
         var source = service.Source.Node;
-        foreach (var other in source.Get("volumes_from").Items().Select(each => each.Text()?.Split(':')[0]).Append(service.NetworkOwner).OfType<string>())
+        foreach (
+            var other in source
+                .Get("volumes_from")
+                .Items()
+                .Select(each => each.Text()?.Split(':')[0])
+                .Append(service.NetworkOwner)
+                .OfType<string>()
+        )
             Join(service.Name, other);
         foreach (var mount in source.Get("volumes").Items())
         {
@@ -125,9 +150,12 @@ sealed class BindLayout
                 _project.Files.Guard(mount.Place, service.Source.Path, () =>
                 {
                     var path = Absolute(Path.Join(text, isBind ? null : mount.Get("volume").Get("subpath").Text()));
-                    var isOfNode = (from?.Tag == Schema.AbsoluteTag || device is ['/', ..]) && !_project.Files.IsInProject(path);
+                    var isOfNode =
+                        (from?.Tag == Schema.AbsoluteTag || device is ['/', ..]) && !_project.Files.IsInProject(path);
                     var isReadOnly = mount.Get("read_only").Text() == "true" || flags.Contains("ro");
-                    _uses.Add(new(service, path, isReadOnly, isOfNode, from?.Tag == Schema.HomeTag || device is ['~', ..]));
+                    _uses.Add(
+                        new(service, path, isReadOnly, isOfNode, from?.Tag == Schema.HomeTag || device is ['~', ..])
+                    );
                 });
             else if (volume is not null && options is null)
                 Join(service.Name, $"volume {volume.Get("name").Text()}");

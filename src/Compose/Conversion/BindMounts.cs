@@ -53,14 +53,19 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
         var (isWritten, claim) = (Layout.IsWritten(path), Layout.ClaimOf(path));
         if (claim is not null && (isWritten || claim.IsBare || IsEmpty(path) || IsLarge()))
             InClaim(claim, path, _target);
-        else if (Layout.Home is { } home && (isWritten || (home.IsHere && (Layout.IsSingleNode || Layout.IsAtHome(pod.Service) || IsLarge()))))
+        else if (
+            Layout.Home is { } home
+            && (isWritten || (home.IsHere && (Layout.IsSingleNode || Layout.IsAtHome(pod.Service) || IsLarge())))
+        )
             AtHome(home, isWritten);
         else if (isWritten || IsLarge())
             InClaim(Layout.NewClaim(path), path, _target);
         else
         {
             if (claim is not null)
-                mount.Warn($"shows the project's files; what was written to {Shown} earlier stays in the claim {claim.Name}");
+                mount.Warn(
+                    $"shows the project's files; what was written to {Shown} earlier stays in the claim {claim.Name}"
+                );
             Copy(isReadOnly: true);
             return;
         }
@@ -93,12 +98,30 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
         pod.Locate(target, $"in the claim {claim.Name}, not in {Files.Display(source)}; `orch compose cp` fetches it");
         if (!readOnly && pod.Service.Replicas > 1)
             mount.Warn($"all replicas run on one node to share {Shown}; add :ro if they only read it");
-        if (claim.IsBare && (pod.Service.IsLegacy || pod.Project.Target.Cluster is null || !Files.IsInProject(claim.Path) || IsEmpty(claim.Path)))
+        if (
+            claim.IsBare
+            && (
+                pod.Service.IsLegacy
+                || pod.Project.Target.Cluster is null
+                || !Files.IsInProject(claim.Path)
+                || IsEmpty(claim.Path)
+            )
+        )
             return;
-        if (Files.Stat(claim.Path) is { } entry && Files.Check(claim.Path, mount.Place, mount.Path) && entry.Kind == FileKind.Special)
+        if (
+            Files.Stat(claim.Path) is { } entry
+            && Files.Check(claim.Path, mount.Place, mount.Path)
+            && entry.Kind == FileKind.Special
+        )
             mount.Error($"{Shown} is a socket, pipe or device, which can't be copied to the cluster");
         Volumes.AddClaim(pod, claim.IndexClaim, mount, claim.Key, (BindClaim.PathAnnotation, claim.Key));
-        pod.Synced.Add(new(claim, readOnly, [.. Layout.ClaimsBelow(claim.Path).Select(each => Path.GetRelativePath(claim.Path, each.Path))]));
+        pod.Synced.Add(
+            new(
+                claim,
+                readOnly,
+                [.. Layout.ClaimsBelow(claim.Path).Select(each => Path.GetRelativePath(claim.Path, each.Path))]
+            )
+        );
     }
 
     // What a service writes to may be a whole database, which belongs in no image.
@@ -118,7 +141,9 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
         }
 
         if (!readOnly)
-            mount.Warn($"is read-only, because the nodes of a global service can't share {Shown}; add :ro, or use a named or NFS volume");
+            mount.Warn(
+                $"is read-only, because the nodes of a global service can't share {Shown}; add :ro, or use a named or NFS volume"
+            );
         Copy(isReadOnly: true);
     }
 
@@ -131,14 +156,20 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
             if (!readOnly)
                 mount.Warn(
                     $"the container gets a copy of {Shown}, and what it writes there ends with it; add :ro, or "
-                        + (pod.Service.IsLegacy ? "recreate the service" : "deploy with `orch compose up`"));
+                        + (pod.Service.IsLegacy ? "recreate the service" : "deploy with `orch compose up`")
+                );
             Copy(readOnly);
             return;
         }
 
-        var state = Files.Stat(path) is null ? "does not exist" : IsEmpty(path) ? "is empty" : "is not copied";
+        var state =
+            Files.Stat(path) is null ? "does not exist"
+            : IsEmpty(path) ? "is empty"
+            : "is not copied";
         claim ??= Layout.BareClaim(path);
-        var instead = pod.Service.IsGlobal ? "a directory that ends with its pod" : $"the volume {claim.Name} in the cluster";
+        var instead = pod.Service.IsGlobal
+            ? "a directory that ends with its pod"
+            : $"the volume {claim.Name} in the cluster";
         mount.Warn($"{Shown} {state}, so the service gets {instead}");
         if (pod.Service.IsGlobal)
             pod.Mount(mount, _target, ("emptyDir", []), readOnly);
@@ -156,11 +187,18 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
         pod.Locate(_target, $"a copy of {Shown}, which `up` and `watch` renew");
     }
 
-    bool IsLarge() => Files.IsInProject(path) && Files.Stat(path) is { } entry && ProjectCopies.IsTooLarge(Files.Reader, Files.Reader.RealPath(path), entry);
+    bool IsLarge() =>
+        Files.IsInProject(path)
+        && Files.Stat(path) is { } entry
+        && ProjectCopies.IsTooLarge(Files.Reader, Files.Reader.RealPath(path), entry);
 
     bool IsEmpty(string directory) =>
         Files.Stat(directory) is not { } entry
-        || (entry.Kind == FileKind.Directory && Files.IsInProject(directory) && Files.Reader.List(directory).All(SyncedMount.Placeholders.Contains));
+        || (
+            entry.Kind == FileKind.Directory
+            && Files.IsInProject(directory)
+            && Files.Reader.List(directory).All(SyncedMount.Placeholders.Contains)
+        );
 
     void OfNode()
     {
@@ -176,7 +214,9 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
             pod.Locate(_target, $"{path} on node {Layout.Home?.Node}");
         }
         else if (!BindLayout.IsOnEveryNode(path))
-            mount.Warn($"{path} is outside the project, so it is that path of whichever node runs the service; choose one with deploy.placement");
+            mount.Warn(
+                $"{path} is outside the project, so it is that path of whichever node runs the service; choose one with deploy.placement"
+            );
         HostPath(path);
     }
 

@@ -12,7 +12,8 @@ static partial class Builds
     public static (string Image, ImageBuild? Build, FilesImage? Files) Convert(PodDraft pod)
     {
         var (source, project) = (pod.Source, pod.Project);
-        var own = $"{ComposeNames.ObjectName(project.Name)}-{(pod.Service.IsOneOff ? ComposeNames.ObjectName(project.Project.OneOff?.Service ?? "") : pod.Service.ObjectName)}";
+        var own =
+            $"{ComposeNames.ObjectName(project.Name)}-{(pod.Service.IsOneOff ? ComposeNames.ObjectName(project.Project.OneOff?.Service ?? "") : pod.Service.ObjectName)}";
         var image = source["image"].Text ?? own;
         if (image.Length > MaxNameLength || !ImageName().IsMatch(image))
             source["image"]

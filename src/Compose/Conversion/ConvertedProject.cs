@@ -15,9 +15,11 @@ public sealed record ConvertedProject(
 )
 {
     /// <summary>Null for a job without replicas.</summary>
-    public ManifestObject? WorkloadOf(ConvertedService service) => Objects.FirstOrDefault(each => service.Workloads.Contains(each.Resource.Key));
+    public ManifestObject? WorkloadOf(ConvertedService service) =>
+        Objects.FirstOrDefault(each => service.Workloads.Contains(each.Resource.Key));
 
-    public System.Text.Json.Nodes.JsonNode? PodSpecOf(ConvertedService service) => WorkloadOf(service)?.Written["spec"]?["template"]?["spec"];
+    public System.Text.Json.Nodes.JsonNode? PodSpecOf(ConvertedService service) =>
+        WorkloadOf(service)?.Written["spec"]?["template"]?["spec"];
 }
 
 /// <param name="Workloads">One, but for a global job, which has a Job for each node.</param>
@@ -128,5 +130,6 @@ public sealed record ClusterFacts(IReadOnlyList<Node> Nodes, IReadOnlyList<strin
     public bool RenewsAnonymousVolumes { get; init; }
 
     /// <summary>An agent of release 0.2 or before ignores the annotations of later templates.</summary>
-    public bool HasOlderNodes => Nodes.Any(node => node.Status.NodeInfo?.AgentVersion is ['0', '.', '1' or '2', '.', ..]);
+    public bool HasOlderNodes =>
+        Nodes.Any(node => node.Status.NodeInfo?.AgentVersion is ['0', '.', '1' or '2', '.', ..]);
 }

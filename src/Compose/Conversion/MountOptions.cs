@@ -26,20 +26,34 @@ static class MountOptions
         var options = (driverOptions["o"].Text ?? "").Split(',').ToList();
         var address = options.Find(each => each.StartsWith("addr=", StringComparison.Ordinal));
         var device = (driverOptions["device"].Text ?? "").Split(":/", 2);
-        if (device is not [_, var export] || (address?["addr=".Length..] ?? device[0]).Trim('[', ']') is not [_, ..] server)
+        if (
+            device is not [_, var export]
+            || (address?["addr=".Length..] ?? device[0]).Trim('[', ']') is not [_, ..] server
+        )
         {
             driverOptions.Error("an NFS volume needs o: addr=SERVER and device: :/PATH");
             return;
         }
 
-        if (driverOptions["type"].Text == "nfs4" && !options.Exists(each => each.Contains("vers=", StringComparison.Ordinal)))
+        if (
+            driverOptions["type"].Text == "nfs4"
+            && !options.Exists(each => each.Contains("vers=", StringComparison.Ordinal))
+        )
             options.Add("nfsvers=4");
         readOnly |= options.Contains("ro");
-        var source = new JsonObject().Set(("server", server), ("path", $"/{export}"), ("readOnly", Json.Flag(readOnly)));
+        var source = new JsonObject().Set(
+            ("server", server),
+            ("path", $"/{export}"),
+            ("readOnly", Json.Flag(readOnly))
+        );
         pod.Mount(mount, Volumes.TargetOf(mount), ("nfs", source), readOnly, subPath);
         pod.Locate(Volumes.TargetOf(mount), $"on the NFS share {server}:/{export}");
-        if (options.Find(each => each.Split('=') is ["sec" or "xprtsec" or "port", not ("sys" or "2049")]) is { } needed)
-            driverOptions.Error($"{needed} needs a PersistentVolume with mountOptions; create it and its claim, and set external: true");
+        if (
+            options.Find(each => each.Split('=') is ["sec" or "xprtsec" or "port", not ("sys" or "2049")]) is { } needed
+        )
+            driverOptions.Error(
+                $"{needed} needs a PersistentVolume with mountOptions; create it and its claim, and set external: true"
+            );
         else
             Add(pod, driverOptions, options.Where(each => each != address), VolumeOptions.IsForNfs);
     }
@@ -47,7 +61,9 @@ static class MountOptions
     /// <summary>For the volume that was mounted last.</summary>
     public static void Add(PodDraft pod, Setting origin, IEnumerable<string> options, Func<string, bool> isOwn)
     {
-        var isKept = options.Except(Implied).ToLookup(each => !pod.Service.IsLegacy && (VolumeOptions.IsFlag(each) || isOwn(each)));
+        var isKept = options
+            .Except(Implied)
+            .ToLookup(each => !pod.Service.IsLegacy && (VolumeOptions.IsFlag(each) || isOwn(each)));
         pod.AddOptions(isKept[true]);
         if (isKept[false].Contains("noexec"))
             origin.Error("noexec needs nodes of release 0.3 and `up --force-recreate`");

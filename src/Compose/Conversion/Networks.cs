@@ -35,7 +35,9 @@ static class Networks
             && !IsShared(only)
             && !only["internal"].IsTrue;
         var isInternal =
-            mode.Text == "none" || pod.Service.NetworkOwner is not null || (networks.Count > 0 && networks.TrueForAll(each => each["internal"].IsTrue));
+            mode.Text == "none"
+            || pod.Service.NetworkOwner is not null
+            || (networks.Count > 0 && networks.TrueForAll(each => each["internal"].IsTrue));
         var ports = isInternal ? [] : published.DistinctBy(each => (each.Target, each.Protocol));
         if (isInternal && mode.Text is null && published.Count > 0)
             pod.Source["ports"].Warn("has no effect on other machines: all networks of the service are internal");

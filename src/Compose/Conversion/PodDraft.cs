@@ -93,13 +93,8 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
     public void SetOnLastMount(string field, string value) => _mounts[^1]![field] = value; // just mounted
 
     /// <summary>Mount options for the volume that was mounted last.</summary>
-    public void AddOptions(IEnumerable<string> options)
-    {
+    public void AddOptions(IEnumerable<string> options) =>
         _options.AddRange(options.Select(option => ($"{_mounts.LastOrDefault()?["name"]}", option)));
-        var volumes = _options.Distinct().GroupBy(each => each.Volume, each => each.Option);
-        if (_options.Count > 0)
-            Annotations[VolumeOptions.Annotation] = string.Join(',', volumes.Select(same => $"{same.Key}={string.Join('+', same)}"));
-    }
 
     /// <summary>Mounts one of <see cref="SlotVolumes"/>, which a StatefulSet adds to the pod.</summary>
     public void MountSlot(Setting origin, string target, string volume, bool readOnly, string? subPath)
@@ -111,7 +106,8 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
     public void Locate(string target, string where) => Locations.Add($"{target} is {where}");
 
     public void PreferNodeOf(JsonObject selector) =>
-        (PodAffinity["preferredDuringSchedulingIgnoredDuringExecution"] ??= new JsonArray()).AsArray()
+        (PodAffinity["preferredDuringSchedulingIgnoredDuringExecution"] ??= new JsonArray())
+            .AsArray()
             .Add((JsonNode?)Json.Object(("weight", 100), ("podAffinityTerm", Placement.Term(selector))));
 
     /// <summary>Has the node fill a volume from the image while it is empty.</summary>
@@ -123,6 +119,12 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
 
     public JsonObject Template()
     {
+        var options = _options.Distinct().GroupBy(each => each.Volume, each => each.Option);
+        if (_options.Count > 0)
+            Annotations[VolumeOptions.Annotation] = string.Join(
+                ',',
+                options.Select(same => $"{same.Key}={string.Join('+', same)}")
+            );
         var container = Container
             .DeepClone()
             .AsObject()

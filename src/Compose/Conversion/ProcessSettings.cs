@@ -59,20 +59,23 @@ static partial class ProcessSettings
         var environment = pod.Source["environment"];
         List<JsonNode?> inline = [];
         JsonObject secret = [];
+        SwarmTemplates templates = new(pod);
         // Sorted, so that reordering them restarts nothing. Compose's variables don't refer to each other.
         foreach (var variable in environment.Entries.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
             if (variable.Node.Text() is not { } value)
                 continue;
-            if (SwarmTemplate().IsMatch(value))
-                variable.Warn("Swarm's templates are not expanded; derive the value from $HOSTNAME");
-            if (variable.Node?.Tag == Schema.EnvFileTag && VariableName().IsMatch(variable.Name))
+            if (
+                variable.Node?.Tag == Schema.EnvFileTag
+                && VariableName().IsMatch(variable.Name)
+                && (pod.Service.IsLegacy || !SwarmTemplates.IsIn(value))
+            )
                 secret[variable.Name] = System.Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
             else
-                inline.Add(Json.Object(("name", variable.Name), ("value", PodDraft.Literal(value))));
+                inline.Add(Json.Object(("name", variable.Name), ("value", templates.Expand(variable, value))));
         }
 
-        pod.Container.Set(("env", Json.List(inline)));
+        pod.Container.Set(("env", Json.List(templates.Variables.Concat(inline))));
         if (secret.Count == 0)
             return;
         var name = $"{pod.Service.ObjectName}.env";
@@ -105,7 +108,9 @@ static partial class ProcessSettings
         var startPeriod = check["start_period"].Seconds ?? image?.StartPeriod ?? 0;
         // Swarm replaces an unhealthy task. Docker's first check comes after one interval.
         if (pod.Service.IsSwarm)
-            pod.Container["livenessProbe"] = pod.Container["readinessProbe"]?.DeepClone().AsObject()
+            pod.Container["livenessProbe"] = pod.Container["readinessProbe"]
+                ?.DeepClone()
+                .AsObject()
                 .Set(("initialDelaySeconds", Math.Max(startPeriod, interval)));
         var seconds = startPeriod + ((double)retries * interval) + timeout;
         return TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
@@ -136,9 +141,6 @@ static partial class ProcessSettings
         RegexOptions.IgnoreCase
     )]
     private static partial Regex Signal();
-
-    [GeneratedRegex(@"\{\{\s*\.(Service|Node|Task)\.")]
-    private static partial Regex SwarmTemplate();
 
     [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]{0,252}\z")]
     private static partial Regex VariableName();

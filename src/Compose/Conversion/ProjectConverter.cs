@@ -36,7 +36,8 @@ public static class ProjectConverter
     ];
 
     /// <summary>Also for a project with errors, to report the rest of them. Then the result must not be applied.</summary>
-    public static ConvertedProject Convert(Project project, ConversionTarget target) => Convert(project, target, isPreview: false);
+    public static ConvertedProject Convert(Project project, ConversionTarget target) =>
+        Convert(project, target, isPreview: false);
 
     static ConvertedProject Convert(Project project, ConversionTarget target, bool isPreview)
     {
@@ -50,11 +51,16 @@ public static class ProjectConverter
         )
             Report(key);
         // After another error the objects are incomplete, and their problems would only repeat it.
-        return new(project.Diagnostics.HasErrors && !isPreview ? [] : scope.Manifests.Checked(), services, scope.Manifests.External);
+        return new(
+            project.Diagnostics.HasErrors && !isPreview ? [] : scope.Manifests.Checked(),
+            services,
+            scope.Manifests.External
+        );
     }
 
     /// <summary>Converts without reporting anything, for a target that is not final.</summary>
-    public static ConvertedProject Preview(Project project, ConversionTarget target) => project.Diagnostics.Muted(() => Convert(project, target, isPreview: true));
+    public static ConvertedProject Preview(Project project, ConversionTarget target) =>
+        project.Diagnostics.Muted(() => Convert(project, target, isPreview: true));
 
     static ConvertedService Convert(PodDraft pod, List<PublishedPort> allPorts)
     {
@@ -77,9 +83,14 @@ public static class ProjectConverter
         var isEligible = Placement.Convert(pod);
         Colocation.Convert(pod, isEligible);
         if (pod.Service.IsLegacy)
-            source.Warn("keeps the mounts, image and restarts of release 0.2 until " + (pod.Project.Target.Cluster?.HasOlderNodes == true
-                ? "every node is upgraded"
-                : "it changes; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"));
+            source.Warn(
+                "keeps the mounts, image and restarts of release 0.2 until "
+                    + (
+                        pod.Project.Target.Cluster?.HasOlderNodes == true
+                            ? "every node is upgraded"
+                            : "it changes; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"
+                    )
+            );
         return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
         {
             Build = build,
@@ -93,7 +104,13 @@ public static class ProjectConverter
             Synced = pod.Synced,
             Copied = pod.Copied,
             Locations = pod.Locations,
-            Watched = [.. source["develop"]["watch"].Items.Select(rule => WatchRule.Read(pod.Project, rule)).OfType<WatchRule>()],
+            Watched =
+            [
+                .. source["develop"]
+                    ["watch"]
+                    .Items.Select(rule => WatchRule.Read(pod.Project, rule))
+                    .OfType<WatchRule>(),
+            ],
             UnhealthyAfter = unhealthyAfter,
             RestartsWith =
             [

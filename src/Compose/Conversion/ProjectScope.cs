@@ -10,7 +10,15 @@ namespace Orchestrator.Compose.Conversion;
 sealed class ProjectScope
 {
     /// <summary>Compose ignores these keys of <c>deploy</c>, so a file that has one is a stack.</summary>
-    static readonly string[] SwarmKeys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"];
+    static readonly string[] SwarmKeys =
+    [
+        "mode",
+        "placement",
+        "update_config",
+        "rollback_config",
+        "endpoint_mode",
+        "labels",
+    ];
 
     public ProjectScope(Project project, ConversionTarget target)
     {
@@ -21,16 +29,31 @@ sealed class ProjectScope
         var all = Root["services"].Entries;
         var awaited = all.SelectMany(each => each["depends_on"].Entries)
             .ToLookup(each => each.Name, each => each["condition"].Text);
-        var isStack = all.Any(each => SwarmKeys.Any(key => each.Node.Get("deploy").Get(key) is not null))
+        var isStack =
+            all.Any(each => SwarmKeys.Any(key => each.Node.Get("deploy").Get(key) is not null))
             || Root.Node.Get("networks").Entries().Any(each => each.Value.Get("driver").Text() == "overlay");
-        var perSlot = Root.Node.Get("volumes").Entries().Where(each => IsPerSlot(each.Value.Get("name").Text())).Select(each => each.Key).ToHashSet();
-        Services = all.ToDictionary(each => each.Name, each => new ServiceShape(each, [.. awaited[each.Name]])
-        {
-            IsInStack = isStack,
-            IsLegacy = target.Cluster?.Legacy.Contains(each.Name) == true,
-            IsOneOff = project.OneOff?.Name == each.Name,
-            HasSlots = each.Node.Get("volumes").Items().Any(mount => perSlot.Contains(mount.Get("source").Text() ?? "")),
-        });
+        var perSlot = Root
+            .Node.Get("volumes")
+            .Entries()
+            .Where(each => IsPerSlot(each.Value.Get("name").Text()))
+            .Select(each => each.Key)
+            .ToHashSet();
+        Services = all.ToDictionary(
+            each => each.Name,
+            each => new ServiceShape(each, [.. awaited[each.Name]])
+            {
+                IsInStack = isStack,
+                IsLegacy = target.Cluster?.Legacy.Contains(each.Name) == true,
+                IsOneOff = project.OneOff?.Name == each.Name,
+                HasSlots =
+                    each.Node.Get("volumes").Items().Any(mount => perSlot.Contains(mount.Get("source").Text() ?? ""))
+                    || each.Node.Get("environment")
+                        .Entries()
+                        .Any(variable =>
+                            variable.Value.Text()?.Contains(".Task.Slot", StringComparison.Ordinal) == true
+                        ),
+            }
+        );
         NetworkUsers = Services.Values.Where(each => !each.IsOneOff).ToLookup(each => each.NetworkOwner);
         Links = all.SelectMany(each => each["links"].Texts)
             .Select(link => link.Split(':'))
@@ -73,20 +96,34 @@ sealed class ProjectScope
     public ServiceShape? NetworkOwnerOf(ServiceShape service)
     {
         var owner = service;
-        for (HashSet<string> seen = []; owner.NetworkOwner is { } name && seen.Add(name) && Services.TryGetValue(name, out var next); )
+        for (
+            HashSet<string> seen = [];
+            owner.NetworkOwner is { } name && seen.Add(name) && Services.TryGetValue(name, out var next);
+
+        )
             owner = next;
         return owner == service ? null : owner;
     }
 
     /// <summary>Whether a volume's name asks for one per replica. Release 0.2 made one for all, which stays in use.</summary>
     public bool IsPerSlot(string? name) =>
-        name?.Contains(".Task.", StringComparison.Ordinal) == true && Target.Cluster?.Claims.Contains(ComposeNames.ObjectName(name)) != true;
+        name?.Contains(".Task.", StringComparison.Ordinal) == true
+        && Target.Cluster?.Claims.Contains(ComposeNames.ObjectName(name)) != true;
 
-    public bool IsDeployed(ServiceShape service) => LiveOf(service).Any(each => each.Kind == Model.Services.Service.KindName);
+    public bool IsDeployed(ServiceShape service) =>
+        LiveOf(service).Any(each => each.Kind == Model.Services.Service.KindName);
 
     public bool RunsAwayFromHome(ServiceShape service) =>
-        LiveOf(service).OfType<Pod>().Any(pod => !pod.IsTerminal() && Target.Cluster is { Home: { } home } cluster
-            && cluster.Nodes.Any(node => node.Name == pod.Spec.NodeName && node.Metadata.Labels.GetValueOrDefault(Placement.Hostname) != home.Node));
+        LiveOf(service)
+            .OfType<Pod>()
+            .Any(pod =>
+                !pod.IsTerminal()
+                && Target.Cluster is { Home: { } home } cluster
+                && cluster.Nodes.Any(node =>
+                    node.Name == pod.Spec.NodeName
+                    && node.Metadata.Labels.GetValueOrDefault(Placement.Hostname) != home.Node
+                )
+            );
 
     IEnumerable<Resource> LiveOf(ServiceShape service) =>
         Target.Cluster?.Live.Where(each => LabelsOf(service).All(each.Metadata.Labels.Contains)) ?? [];

@@ -27,15 +27,20 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
 
     public bool IsOneOff { get; init; }
 
-    /// <summary>Each replica has a volume of its own.</summary>
+    /// <summary>Each replica needs its number, for a volume or a variable.</summary>
     public bool HasSlots { get; init; }
 
     /// <summary>Whether it restarts and is health-checked as under Swarm. <c>restart</c> is a key that only Compose reads.</summary>
     public bool IsSwarm =>
         !IsLegacy
-        && (Deploy["restart_policy"].Exists || Deploy["update_config"].Exists || (source["restart"].Text is null && (IsInStack || Deploy["replicas"].Exists)));
+        && (
+            Deploy["restart_policy"].Exists
+            || Deploy["update_config"].Exists
+            || (source["restart"].Text is null && (IsInStack || Deploy["replicas"].Exists))
+        );
 
-    public string? NetworkOwner => source.Node.Get("network_mode").Text()?.Split(':') is ["service", var name] ? name : null;
+    public string? NetworkOwner =>
+        source.Node.Get("network_mode").Text()?.Split(':') is ["service", var name] ? name : null;
 
     public bool IsGlobal => Deploy["mode"].Text is "global" or "global-job";
 
@@ -79,7 +84,7 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
         MustComplete || (Restart is Conversion.Restart.Never or Conversion.Restart.OnFailure && !IsServer)
             ? Job.KindName
         : IsGlobal ? DaemonSet.KindName
-        : HasSlots ? StatefulSet.KindName
+        : HasSlots && !IsLegacy ? StatefulSet.KindName
         : Deployment.KindName;
 
     bool IsServer =>

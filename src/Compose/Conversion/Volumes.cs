@@ -36,7 +36,10 @@ static class Volumes
 
         foreach (var from in pod.Source["volumes_from"].Items)
         {
-            if (from.Text?.Split(':') is not [var name, .. var mode] || !pod.Project.Services.TryGetValue(name, out var owner))
+            if (
+                from.Text?.Split(':') is not [var name, .. var mode]
+                || !pod.Project.Services.TryGetValue(name, out var owner)
+            )
                 continue;
             AnonymousVolumes.OfImage(pod, owner, readOnly: mode is ["ro"]);
             if (pod.Project.IsFinal && pod.Project.ImageOf(owner) is null)
@@ -53,25 +56,62 @@ static class Volumes
     }
 
     public static JsonObject? ClaimSpec() =>
-        Json.Object(("accessModes", Json.Strings("ReadWriteOnce")), ("resources", Json.Object(("requests", Json.Object(("storage", ClaimRequest))))));
+        Json.Object(
+            ("accessModes", Json.Strings("ReadWriteOnce")),
+            ("resources", Json.Object(("requests", Json.Object(("storage", ClaimRequest)))))
+        );
 
     /// <param name="identity">What the claim stands for.</param>
-    public static void AddClaim(PodDraft pod, string name, Setting origin, string identity, (string Key, string Value)? annotation) =>
-        pod.Project.Manifests.Add(PersistentVolumeClaim.KindName, name, origin, null, Json.Object(("spec", ClaimSpec())), identity)
+    public static void AddClaim(
+        PodDraft pod,
+        string name,
+        Setting origin,
+        string identity,
+        (string Key, string Value)? annotation
+    ) =>
+        pod
+            .Project.Manifests.Add(
+                PersistentVolumeClaim.KindName,
+                name,
+                origin,
+                null,
+                Json.Object(("spec", ClaimSpec())),
+                identity
+            )
             .Set(("annotations", annotation is var (key, value) ? Json.Object((key, value)) : null));
 
     /// <returns>The pod's volume.</returns>
-    public static string MountClaim(PodDraft pod, Setting origin, string target, string name, bool readOnly, string? subPath)
+    public static string MountClaim(
+        PodDraft pod,
+        Setting origin,
+        string target,
+        string name,
+        bool readOnly,
+        string? subPath
+    )
     {
         pod.HasData = true;
-        return pod.Mount(origin, target, ("persistentVolumeClaim", new() { ["claimName"] = name }), readOnly, subPath, shared: name);
+        return pod.Mount(
+            origin,
+            target,
+            ("persistentVolumeClaim", new() { ["claimName"] = name }),
+            readOnly,
+            subPath,
+            shared: name
+        );
     }
 
     public static void OnEveryNode(PodDraft pod, Setting mount, string name, bool readOnly, string? subPath)
     {
         var path = $"{NodeDirectory}/{pod.Project.Target.Namespace}/{name}";
         mount.Warn($"each node has its own copy in {path}, which starts empty and which down -v does not remove");
-        pod.Mount(mount, TargetOf(mount), ("hostPath", new JsonObject { ["path"] = path, ["type"] = "DirectoryOrCreate" }), readOnly, subPath);
+        pod.Mount(
+            mount,
+            TargetOf(mount),
+            ("hostPath", new JsonObject { ["path"] = path, ["type"] = "DirectoryOrCreate" }),
+            readOnly,
+            subPath
+        );
     }
 
     public static string TargetOf(Setting mount) => mount["target"].Text ?? "/";
@@ -101,7 +141,9 @@ static class Volumes
     static bool SharesVolumes(PodDraft pod)
     {
         var own = SourcesOf(pod.Service).ToHashSet();
-        return pod.Project.Services.Values.Any(other => other != pod.Service && !other.IsOneOff && SourcesOf(other).Any(own.Contains));
+        return pod.Project.Services.Values.Any(other =>
+            other != pod.Service && !other.IsOneOff && SourcesOf(other).Any(own.Contains)
+        );
 
         IEnumerable<string> SourcesOf(ServiceShape service) =>
             MountsOf(pod.Project, service, readOnly: false)
@@ -120,7 +162,11 @@ static class Volumes
                 break;
             case "tmpfs":
                 var (size, mode) = (mount["tmpfs"]["size"].Integer, mount["tmpfs"]["mode"].Integer);
-                string[] options = [size > 0 ? $"size={size}" : "", mode is > 0 and var bits ? $"mode={System.Convert.ToString(bits, 8)}" : ""];
+                string[] options =
+                [
+                    size > 0 ? $"size={size}" : "",
+                    mode is > 0 and var bits ? $"mode={System.Convert.ToString(bits, 8)}" : "",
+                ];
                 MountOptions.Tmpfs(pod, mount, TargetOf(mount), options, readOnly);
                 break;
             case "volume":
@@ -200,11 +246,17 @@ static class Volumes
         }
 
         if (full.Contains("{{", StringComparison.Ordinal))
-            volume["name"].Warn($"all its users share the claim {name}; for one per replica, choose a new name with {{{{.Task.Slot}}}}");
+            volume["name"]
+                .Warn(
+                    $"all its users share the claim {name}; for one per replica, choose a new name with {{{{.Task.Slot}}}}"
+                );
         var isFixed = full != $"{pod.Project.Name}_{volume.Name}";
         AddClaim(pod, name, volume, $"volume {full}", isFixed ? (ComposeNames.FixedNameAnnotation, full) : null);
         var isNew = !isFixed && pod.Project.Target.Cluster?.Claims.Contains(name) == false;
-        pod.Locate(target, $"in the claim {name}{(isNew ? ", which is new; `orch compose cp` brings in data of a Docker volume" : "")}");
+        pod.Locate(
+            target,
+            $"in the claim {name}{(isNew ? ", which is new; `orch compose cp` brings in data of a Docker volume" : "")}"
+        );
         return MountClaim(pod, mount, target, name, readOnly, subPath);
     }
 }

@@ -35,7 +35,8 @@ public sealed record WatchRule(string Path, IReadOnlyList<string> Actions, strin
         var isAllowed = false;
         project.Files.Guard(rule.Place, rule.Path, () => isAllowed = project.Files.IsInProject(path));
         var problem =
-            action is not ("sync" or "rebuild" or "restart" or "sync+restart" or "sync+exec") ? "its action must be sync, rebuild, restart, sync+restart or sync+exec"
+            action is not ("sync" or "rebuild" or "restart" or "sync+restart" or "sync+exec")
+                ? "its action must be sync, rebuild, restart, sync+restart or sync+exec"
             : rule["path"].Text is null ? "it needs a path"
             : read is { Actions: ["sync", ..], Target: "" } ? "it needs a target"
             : read is { Actions: [_, "exec"], Command: [] } ? "it needs exec.command"

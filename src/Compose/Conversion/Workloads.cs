@@ -22,7 +22,10 @@ static class Workloads
     {
         var service = pod.Service;
         // `run` has waited already.
-        if (!service.IsOneOff && Awaited(pod.Project, service, []).Distinct().Order(StringComparer.Ordinal).ToList() is [_, ..] awaited)
+        if (
+            !service.IsOneOff
+            && Awaited(pod.Project, service, []).Distinct().Order(StringComparer.Ordinal).ToList() is [_, ..] awaited
+        )
             pod.Annotations[Dependencies.Annotation] = string.Join(", ", awaited);
         if (service.RestartSetting.Text is not null && service.Restart is null)
             service.RestartSetting.Error(
@@ -38,11 +41,24 @@ static class Workloads
         if (service.Kind == Job.KindName)
             return Jobs(pod, isEligible);
         var update = service.Deploy["update_config"];
+        if (service is { IsSwarm: true, IsInStack: false } && !service.Deploy["restart_policy"].Exists)
+            service
+                .Deploy["replicas"]
+                .Warn(
+                    "the service restarts as under Swarm; set restart for Compose's behaviour, or deploy.restart_policy to confirm"
+                );
+        if (update.Exists && !service.Deploy["endpoint_mode"].Exists)
+            update.Warn(
+                "the service has no virtual IP, so clients must resolve its name again after an update; endpoint_mode: dnsrr confirms that"
+            );
         var isDeployment = service.Kind == Deployment.KindName;
         var spec = Json.Object(
             ("replicas", service.IsGlobal ? null : service.Replicas),
             ("selector", Json.Selector(pod.Project.LabelsOf(service))),
-            (isDeployment ? "strategy" : "updateStrategy", service.Kind == StatefulSet.KindName ? null : Strategy(pod, update, takesNodePorts)),
+            (
+                isDeployment ? "strategy" : "updateStrategy",
+                service.Kind == StatefulSet.KindName ? null : Strategy(pod, update, takesNodePorts)
+            ),
             // The next batch starts once the last one has been ready for so long.
             (
                 "minReadySeconds",
@@ -69,15 +85,24 @@ static class Workloads
     {
         var settings = service.Deploy["restart_policy"];
         var isJob = service.Kind == Job.KindName;
-        var policy = (service.Restart ?? (service.IsJobMode || (service.IsSwarm && !isJob) ? Restart.Always : Restart.Never)) switch
+        var policy = (
+            service.Restart ?? (service.IsJobMode || (service.IsSwarm && !isJob) ? Restart.Always : Restart.Never)
+        ) switch
         {
             Restart.Never => RestartPolicy.Never,
             Restart.OnFailure => RestartPolicy.OnFailure,
             Restart.Always => isJob ? RestartPolicy.OnFailure : RestartPolicy.Always,
         };
         // Attempts within a window say nothing about a whole lifetime.
-        var attempts = !isJob && settings.Node.Get("window") is not null ? null : (int?)settings["max_attempts"].Integer ?? service.Attempts;
-        return new(policy, attempts > 0 ? attempts : null, service.IsSwarm ? settings["delay"].Seconds ?? SwarmDelaySeconds : null);
+        var attempts =
+            !isJob && settings.Node.Get("window") is not null
+                ? null
+                : (int?)settings["max_attempts"].Integer ?? service.Attempts;
+        return new(
+            policy,
+            attempts > 0 ? attempts : null,
+            service.IsSwarm ? settings["delay"].Seconds ?? SwarmDelaySeconds : null
+        );
     }
 
     static void AddSlots(PodDraft pod, JsonObject? spec) =>
@@ -85,9 +110,21 @@ static class Workloads
             ("serviceName", pod.Service.ObjectName),
             ("podManagementPolicy", "Parallel"),
             ("ordinals", Json.Object(("start", 1))),
-            ("volumeClaimTemplates", Json.List(pod.SlotVolumes.Select(name => Json.Object(
-                ("metadata", Json.Object(("name", name), ("labels", Json.Map(pod.Project.LabelsOf(pod.Service))))),
-                ("spec", Volumes.ClaimSpec()))))));
+            (
+                "volumeClaimTemplates",
+                Json.List(
+                    pod.SlotVolumes.Select(name =>
+                        Json.Object(
+                            (
+                                "metadata",
+                                Json.Object(("name", name), ("labels", Json.Map(pod.Project.LabelsOf(pod.Service))))
+                            ),
+                            ("spec", Volumes.ClaimSpec())
+                        )
+                    )
+                )
+            )
+        );
 
     static JsonObject? Strategy(PodDraft pod, Setting update, bool takesNodePorts)
     {

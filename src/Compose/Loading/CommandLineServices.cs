@@ -13,19 +13,40 @@ static class CommandLineServices
     static readonly string[] NotForOneOff = ["container_name", "scale", "develop", "post_start", "pre_stop", "expose"];
 
     public static Node Scaled(Node project, IReadOnlyDictionary<string, int> replicas) =>
-        project.Change("services", all => all.Map((name, service) =>
-            !replicas.TryGetValue(name, out var count) ? service
-            : service.Get("deploy").Get("replicas") is null ? service.With("scale", Nodes.Scalar(service.Place, count))
-            : service.With("scale", null).Change("deploy", deploy => deploy.With("replicas", Nodes.Scalar(deploy.Place, count)))));
+        project.Change("services", all => all.Map(
+                (name, service) =>
+                    !replicas.TryGetValue(name, out var count) ? service
+                    : service.Get("deploy").Get("replicas") is null
+                        ? service.With("scale", Nodes.Scalar(service.Place, count))
+                    : service
+                        .With("scale", null)
+                        .Change("deploy", deploy => deploy.With("replicas", Nodes.Scalar(deploy.Place, count)))
+            ));
 
     public static Node WithCopy(Node project, OneOff run) =>
-        project.Get("services").Get(run.Service) is { } service ? project.Change("services", all => all.With(run.Name, Copy(service, run))) : project;
+        project.Get("services").Get(run.Service) is { } service
+            ? project.Change("services", all => all.With(run.Name, Copy(service, run)))
+            : project;
 
     // It must get none of the service's traffic.
     static Node Copy(Node service, OneOff run) =>
         service
-            .Map((key, value) => NotForOneOff.Contains(key) || (key == "ports" && !run.WithPorts) || (key == "hostname" && !run.WithAliases) ? null : value)
+            .Map(
+                (key, value) =>
+                    NotForOneOff.Contains(key)
+                    || (key == "ports" && !run.WithPorts)
+                    || (key == "hostname" && !run.WithAliases)
+                        ? null
+                        : value
+            )
             .Change("deploy", deploy => deploy.Map((key, value) => key is "resources" or "placement" ? value : null))
-            .Change("labels", labels => labels.Map((key, value) => key.StartsWith("traefik.", StringComparison.Ordinal) ? null : value))
-            .Change("networks", all => all.Map((_, network) => run.WithAliases || network is not MappingNode ? network : network.With("aliases", null)));
+            .Change("labels", labels =>
+                labels.Map((key, value) => key.StartsWith("traefik.", StringComparison.Ordinal) ? null : value)
+            )
+            .Change("networks", all =>
+                all.Map(
+                    (_, network) =>
+                        run.WithAliases || network is not MappingNode ? network : network.With("aliases", null)
+                )
+            );
 }

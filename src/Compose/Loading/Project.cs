@@ -34,7 +34,18 @@ public sealed class Project
 
     /// <summary>What a service depends on, whether that has to be healthy or complete, and whether it restarts the service.</summary>
     public IEnumerable<(string Name, bool MustBeReady, bool Restarts)> DependenciesOf(string service) =>
-        Root.Get("services").Get(service).Get("depends_on").Entries().Select(each => (each.Key, each.Value.Get("condition").Text() != "service_started" && each.Value.Get("required").Text() != "false", each.Value.Get("restart").Text() == "true"));
+        Root.Get("services")
+            .Get(service)
+            .Get("depends_on")
+            .Entries()
+            .Select(each =>
+                (
+                    each.Key,
+                    each.Value.Get("condition").Text() != "service_started"
+                        && each.Value.Get("required").Text() != "false",
+                    each.Value.Get("restart").Text() == "true"
+                )
+            );
 
     /// <summary>The selected services and the resources, as <c>docker compose config</c> prints them.</summary>
     public JsonNode? ToJson() =>

@@ -72,8 +72,16 @@ public sealed class ProjectLoader
         var merged = CommandLineServices.Scaled(_loader.Load(parsed, directory, variables), _options.Replicas);
         if (_options.OneOff is { } run)
         {
-            var settings = _loader.Parse(Absolute("command line"), $"{{\"services\": {{\"{run.Name}\": {run.Settings}}}}}");
-            merged = Merging.Finish(Merging.Merge(CommandLineServices.WithCopy(merged, run), _loader.Load([settings], _options.WorkingDirectory, variables)));
+            var settings = _loader.Parse(
+                Absolute("command line"),
+                $"{{\"services\": {{\"{run.Name}\": {run.Settings}}}}}"
+            );
+            merged = Merging.Finish(
+                Merging.Merge(
+                    CommandLineServices.WithCopy(merged, run),
+                    _loader.Load([settings], _options.WorkingDirectory, variables)
+                )
+            );
         }
 
         var project = Defaults.OfProject(merged, name ?? "", variables);

@@ -72,7 +72,9 @@ static class ShortSyntax
             // What was written as an absolute path may be meant as one of the node.
             return mount.With(
                 "source",
-                first == '/' ? source with { Tag = Schema.AbsoluteTag } : first == '~' && LocalPath(source, scope) is { } inHome ? inHome with { Tag = Schema.HomeTag } : LocalPath(source, scope)
+                first == '/' ? source with { Tag = Schema.AbsoluteTag }
+                    : first == '~' && LocalPath(source, scope) is { } inHome ? inHome with { Tag = Schema.HomeTag }
+                    : LocalPath(source, scope)
             );
         };
 

@@ -34,18 +34,35 @@ public sealed record SyncPlan(IReadOnlyList<string> Copy, IReadOnlyList<string> 
         IReadOnlyDictionary<string, SyncedFile> index,
         Func<string, string> hashOf,
         string checkout,
-        bool overwrite)
+        bool overwrite
+    )
     {
-        var databases = remote.Keys.Where(path => DatabaseMarkers.Contains(Path.GetFileName(path))).Select(Parent).ToHashSet();
-        var units = local.Keys.Union(remote.Keys).Union(index.Keys).Where(Differs).GroupBy(UnitOf).Where(unit => unit.Any(IsEdited));
+        var databases = remote
+            .Keys.Where(path => DatabaseMarkers.Contains(Path.GetFileName(path)))
+            .Select(Parent)
+            .ToHashSet();
+        var units = local
+            .Keys.Union(remote.Keys)
+            .Union(index.Keys)
+            .Where(Differs)
+            .GroupBy(UnitOf)
+            .Where(unit => unit.Any(IsEdited));
         var isConflict = units.ToLookup(unit => unit.Any(IsWritten) || !HasParent(unit.Key));
         var paths = isConflict[false].SelectMany(unit => unit.Where(IsEdited)).ToHashSet();
         if (overwrite)
             paths.UnionWith(isConflict[true].SelectMany(unit => unit).SelectMany(Ancestors).Where(Differs));
         return new(
             [.. paths.Where(local.ContainsKey).Order(StringComparer.Ordinal)],
-            [.. paths.Where(path => remote.TryGetValue(path, out var there) && (!local.TryGetValue(path, out var here) || (here == Directory) != (there == Directory))).OrderDescending(StringComparer.Ordinal)],
-            overwrite ? [] : [.. isConflict[true].Select(unit => unit.Key).Order(StringComparer.Ordinal)]);
+            [
+                .. paths
+                    .Where(path =>
+                        remote.TryGetValue(path, out var there)
+                        && (!local.TryGetValue(path, out var here) || (here == Directory) != (there == Directory))
+                    )
+                    .OrderDescending(StringComparer.Ordinal),
+            ],
+            overwrite ? [] : [.. isConflict[true].Select(unit => unit.Key).Order(StringComparer.Ordinal)]
+        );
 
         bool Differs(string path) => local.GetValueOrDefault(path) != remote.GetValueOrDefault(path);
 
@@ -57,12 +74,18 @@ public sealed record SyncPlan(IReadOnlyList<string> Copy, IReadOnlyList<string> 
                 ? !index.TryGetValue(path, out var last) || (last.Version != version && last.Hash != hashOf(path))
                 : local.Count > 0 && index.GetValueOrDefault(path)?.Checkout == checkout;
 
-        bool HasParent(string path) => Ancestors(path).Skip(1).All(parent => remote.GetValueOrDefault(parent) == Directory || !IsWritten(parent));
+        bool HasParent(string path) =>
+            Ancestors(path).Skip(1).All(parent => remote.GetValueOrDefault(parent) == Directory || !IsWritten(parent));
 
         // A directory that is gone from the checkout goes whole or not at all.
         string UnitOf(string path) =>
-            Ancestors(path).LastOrDefault(each => databases.Contains(each) || (remote.GetValueOrDefault(each) == Directory && Differs(each)))
-            ?? path[..^(Array.Find(JournalSuffixes, suffix => path.EndsWith(suffix, StringComparison.Ordinal))?.Length ?? 0)];
+            Ancestors(path)
+                .LastOrDefault(each =>
+                    databases.Contains(each) || (remote.GetValueOrDefault(each) == Directory && Differs(each))
+                )
+            ?? path[
+                ..^(Array.Find(JournalSuffixes, suffix => path.EndsWith(suffix, StringComparison.Ordinal))?.Length ?? 0)
+            ];
     }
 
     static string Parent(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];

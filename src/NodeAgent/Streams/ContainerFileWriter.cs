@@ -10,7 +10,12 @@ namespace Orchestrator.NodeAgent.Streams;
 /// <summary>Writes the files that a client sends. Nothing changes for a file until all its content has arrived.</summary>
 /// <param name="user">The container's.</param>
 /// <param name="spool">A directory on the node's disk.</param>
-sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string spool, IAsyncEnumerator<ReadOnlyMemory<byte>> frames)
+sealed class ContainerFileWriter(
+    ContainerFiles files,
+    ProcessUser user,
+    string spool,
+    IAsyncEnumerator<ReadOnlyMemory<byte>> frames
+)
 {
     /// <summary>With the sticky bit, and without set-id bits.</summary>
     const uint Permissions = 0b1_111_111_111;
@@ -20,8 +25,10 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
     {
         while (await frames.MoveNextAsync())
         {
-            var file = ExecRequest.Parser.ParseFrom(frames.Current.Span).File ?? throw new InvalidDataException("expected a file");
-            var isDone = file.Type == ContainerFile.FileType ? await WriteAsync(file, request.InPlace, cancel) : Change(file);
+            var file = ExecRequest.Parser.ParseFrom(frames.Current.Span).File
+                ?? throw new InvalidDataException("expected a file");
+            var isDone =
+                file.Type == ContainerFile.FileType ? await WriteAsync(file, request.InPlace, cancel) : Change(file);
             if (!isDone)
                 await skip(file);
         }
@@ -29,14 +36,18 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
         using var top = request.Flush ? files.Open("") : null;
         if (top is null || !(FileKinds.IsRegular(top) || FileKinds.IsDirectory(top)))
             return;
-        using SafeFileHandle opened = new(SyscallException.Check(Libc.Open(ContainerFiles.ProcPath(top), Libc.OCloexec, 0), "open", request.Path), ownsHandle: true);
+        using SafeFileHandle opened = new(
+            SyscallException.Check(Libc.Open(ContainerFiles.ProcPath(top), Libc.OCloexec, 0), "open", request.Path),
+            ownsHandle: true
+        );
         SyscallException.Check(Libc.Syncfs(opened), "syncfs", request.Path);
     }
 
     bool IsExpected(ContainerFile file)
     {
         using var there = files.Open(file.Path);
-        return !file.HasExpectedVersion || file.ExpectedVersion == (there is null ? "" : ContainerFiles.Describe(there, file.Path).Version);
+        return !file.HasExpectedVersion
+            || file.ExpectedVersion == (there is null ? "" : ContainerFiles.Describe(there, file.Path).Version);
     }
 
     /// <summary>Makes a directory or link, or removes an entry.</summary>
@@ -51,7 +62,9 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
         if (parent is null || !IsExpected(file))
             return false;
         if (there is not null && Libc.UnlinkAt(parent, name, isDirectory ? Libc.AtRemovedir : 0) != 0)
-            return Marshal.GetLastPInvokeError() is not Errno.Enotempty and var errno ? throw new SyscallException("unlinkat", errno, name) : false;
+            return Marshal.GetLastPInvokeError() is not Errno.Enotempty and var errno
+                ? throw new SyscallException("unlinkat", errno, name)
+                : false;
         if (file.Mode == 0)
             return true;
         var made = file.Type switch
@@ -81,7 +94,11 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
         }
 
         var staged = $".orch-{Guid.NewGuid():N}";
-        await using FileStream content = new(OpenAt(parent, staged, Libc.OWronly | Libc.OCreat | Libc.OExcl), FileAccess.Write, bufferSize: 0);
+        await using FileStream content = new(
+            OpenAt(parent, staged, Libc.OWronly | Libc.OCreat | Libc.OExcl),
+            FileAccess.Write,
+            bufferSize: 0
+        );
         try
         {
             await ReceiveAsync(file, content, cancel);
@@ -89,7 +106,16 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
             SetAttributes(content.SafeFileHandle, file);
             if (!IsExpected(file))
                 return false;
-            SyscallException.Check(Libc.RenameAt(parent, Encoding.UTF8.GetBytes($"{staged}\0"), parent, Encoding.UTF8.GetBytes($"{name}\0")), "renameat", name);
+            SyscallException.Check(
+                Libc.RenameAt(
+                    parent,
+                    Encoding.UTF8.GetBytes($"{staged}\0"),
+                    parent,
+                    Encoding.UTF8.GetBytes($"{name}\0")
+                ),
+                "renameat",
+                name
+            );
             return true;
         }
         finally
@@ -101,7 +127,11 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
     /// <summary>Keeps the inode and its owner: a container that mounts only this file would not see a new one.</summary>
     async Task<bool> OverwriteAsync(SafeFileHandle there, ContainerFile file, CancellationToken cancel)
     {
-        await using var staged = File.Create(Path.Join(spool, $"{Guid.NewGuid():N}"), ContainerFile.ChunkBytes, FileOptions.DeleteOnClose);
+        await using var staged = File.Create(
+            Path.Join(spool, $"{Guid.NewGuid():N}"),
+            ContainerFile.ChunkBytes,
+            FileOptions.DeleteOnClose
+        );
         await ReceiveAsync(file, staged, cancel);
         if (!IsExpected(file))
             return false;
@@ -118,7 +148,9 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
     {
         for (var left = file.Size; left > 0; )
         {
-            var chunk = await frames.MoveNextAsync() ? ExecRequest.Parser.ParseFrom(frames.Current.Span).Stdin.Memory : default;
+            var chunk = await frames.MoveNextAsync()
+                ? ExecRequest.Parser.ParseFrom(frames.Current.Span).Stdin.Memory
+                : default;
             if (chunk.IsEmpty || chunk.Length > left)
                 throw new InvalidDataException($"the content of {file.Path} does not have its size");
             await content.WriteAsync(chunk, cancel);
@@ -127,10 +159,21 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
     }
 
     static SafeFileHandle OpenAt(SafeFileHandle parent, string name, int flags) =>
-        new(SyscallException.Check(Libc.OpenAt(parent, name, flags | Libc.ONofollow | Libc.OCloexec, 0), "openat", name), ownsHandle: true);
+        new(
+            SyscallException.Check(
+                Libc.OpenAt(parent, name, flags | Libc.ONofollow | Libc.OCloexec, 0),
+                "openat",
+                name
+            ),
+            ownsHandle: true
+        );
 
-    void SetOwner(SafeFileHandle handle, ContainerFile file) =>
-        SyscallException.Check(Libc.FchownAt(handle, "", file.HasUid ? file.Uid : user.Uid, file.HasUid ? file.Gid : user.Gid, Libc.AtEmptyPath), "fchownat", file.Path);
+    void SetOwner(SafeFileHandle handle, ContainerFile file)
+    {
+        var (uid, gid) =
+            !file.HasUid || (file.PreferContainerUser && user.Uid != 0) ? (user.Uid, user.Gid) : (file.Uid, file.Gid);
+        SyscallException.Check(Libc.FchownAt(handle, "", uid, gid, Libc.AtEmptyPath), "fchownat", file.Path);
+    }
 
     static void SetAttributes(SafeFileHandle handle, ContainerFile file)
     {
@@ -139,6 +182,10 @@ sealed class ContainerFileWriter(ContainerFiles files, ProcessUser user, string 
         SyscallException.Check(Libc.Fchmod(handle, file.Mode & Permissions), "fchmod", file.Path);
         var (seconds, rest) = Math.DivRem(Math.Max(0, file.ModifiedNanoseconds), ContainerFiles.NanosecondsPerSecond);
         Libc.TimeSpec time = new() { Seconds = seconds, Nanoseconds = rest };
-        SyscallException.Check(Libc.UtimensAt(Libc.AtFdCwd, ContainerFiles.ProcPath(handle), [time, time], 0), "utimensat", file.Path);
+        SyscallException.Check(
+            Libc.UtimensAt(Libc.AtFdCwd, ContainerFiles.ProcPath(handle), [time, time], 0),
+            "utimensat",
+            file.Path
+        );
     }
 }

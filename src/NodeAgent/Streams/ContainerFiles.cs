@@ -19,7 +19,18 @@ sealed partial class ContainerFiles(RootedTree tree, string top)
 
     /// <summary>statfs(2): proc, sysfs, cgroup, cgroup2, devpts, mqueue, debugfs, tracefs, securityfs and bpf.</summary>
     static readonly long[] KernelFileSystems =
-        [0x9fa0, 0x62656572, 0x27e0eb, 0x63677270, 0x1cd1, 0x19800202, 0x64626720, 0x74726163, 0x73636673, 0xcafe4a11];
+    [
+        0x9fa0,
+        0x62656572,
+        0x27e0eb,
+        0x63677270,
+        0x1cd1,
+        0x19800202,
+        0x64626720,
+        0x74726163,
+        0x73636673,
+        0xcafe4a11,
+    ];
 
     public static string ProcPath(SafeFileHandle file) => $"/proc/self/fd/{file.DangerousGetHandle()}";
 
@@ -33,7 +44,11 @@ sealed partial class ContainerFiles(RootedTree tree, string top)
 
     public static ContainerFile Describe(SafeFileHandle file, string path)
     {
-        SyscallException.Check(Libc.Statx(file, "", Libc.AtEmptyPath, Libc.StatxBasicStats, out var status), "statx", path);
+        SyscallException.Check(
+            Libc.Statx(file, "", Libc.AtEmptyPath, Libc.StatxBasicStats, out var status),
+            "statx",
+            path
+        );
         ContainerFile found = new()
         {
             Path = path,
@@ -47,7 +62,11 @@ sealed partial class ContainerFiles(RootedTree tree, string top)
         if (found.Type == ContainerFile.LinkType)
         {
             Span<byte> target = stackalloc byte[PathMax];
-            var length = SyscallException.Check((int)Libc.ReadlinkAt(file, "\0"u8, target, PathMax), "readlinkat", path);
+            var length = SyscallException.Check(
+                (int)Libc.ReadlinkAt(file, "\0"u8, target, PathMax),
+                "readlinkat",
+                path
+            );
             found.LinkTarget = Encoding.UTF8.GetString(target[..length]);
         }
 

@@ -9,7 +9,13 @@ using Orchestrator.NodeAgent.Syscalls;
 namespace Orchestrator.NodeAgent.Streams;
 
 /// <summary>What the agent does for a container without a program of its image: copy files, signal, list processes.</summary>
-sealed class ContainerOperations(PodActions actions, PodRunner runner, ExecStart start, Asker asker, CancellationToken cancel)
+sealed class ContainerOperations(
+    PodActions actions,
+    PodRunner runner,
+    ExecStart start,
+    Asker asker,
+    CancellationToken cancel
+)
 {
     readonly string _container = AskedContainer.Of(runner.Pod, start.Container);
 
@@ -23,7 +29,9 @@ sealed class ContainerOperations(PodActions actions, PodRunner runner, ExecStart
                 ContainerOperation.KindOneofCase.Write => WriteAsync(operation.Write),
                 ContainerOperation.KindOneofCase.Signal => SignalAsync(operation.Signal),
                 ContainerOperation.KindOneofCase.ListProcesses => ListProcessesAsync(),
-                ContainerOperation.KindOneofCase.ImageConfig => PrintAsync(await actions.ImageConfigAsync(runner, _container, cancel)),
+                ContainerOperation.KindOneofCase.ImageConfig => PrintAsync(
+                    await actions.ImageConfigAsync(runner, _container, cancel)
+                ),
                 ContainerOperation.KindOneofCase.Process or ContainerOperation.KindOneofCase.None =>
                     throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
             }
@@ -43,21 +51,31 @@ sealed class ContainerOperations(PodActions actions, PodRunner runner, ExecStart
         if (runner.Pod.Spec.HostUsers == false)
             throw new NotSupportedException("files can't be written to a pod with hostUsers: false");
         var known = runner.Facts.Of(_container).Config?.User;
-        ProcessUser user = known is null ? await actions.UserOfHeldAsync(runner, _container, cancel) : new((uint)known.Uid, (uint)known.Gid, []);
+        var user = known is null
+            ? await actions.UserOfHeldAsync(runner, _container, cancel)
+            : new ProcessUser((uint)known.Uid, (uint)known.Gid, []);
         var (root, path) = await actions.OpenFilesAsync(runner, _container, request.Path, toWrite: true, cancel);
         using (root)
         {
             await using var frames = asker.ReceiveAsync(cancel).GetAsyncEnumerator(cancel);
-            ContainerFileWriter writer = new(new(root, path), user, PrivateDirectory.Make(actions.Places.ContainersOf(runner.Uid)), frames);
+            ContainerFileWriter writer = new(
+                new(root, path),
+                user,
+                PrivateDirectory.Make(actions.Places.ContainersOf(runner.Uid)),
+                frames
+            );
             await writer.RunAsync(request, skipped => SendAsync(new() { File = skipped }), cancel);
         }
     }
 
     Task SignalAsync(string name) =>
-        actions.ShimOf(runner.Uid).KillAsync(
-            PodPlaces.IdOf(runner.Uid, _container, runner.Facts.Of(_container).Instances - 1),
-            Signals.Parse(name) ?? throw new ArgumentException($"invalid signal: {name}"),
-            cancel);
+        actions
+            .ShimOf(runner.Uid)
+            .KillAsync(
+                PodPlaces.IdOf(runner.Uid, _container, runner.Facts.Of(_container).Instances - 1),
+                Signals.Parse(name) ?? throw new ArgumentException($"invalid signal: {name}"),
+                cancel
+            );
 
     async Task ListProcessesAsync()
     {
@@ -76,7 +94,9 @@ sealed class ContainerOperations(PodActions actions, PodRunner runner, ExecStart
             }
 
             var printable = string.Concat(command.Select(each => char.IsControl(each) ? ' ' : each)).TrimEnd();
-            await PrintAsync(System.Text.Encoding.UTF8.GetBytes($"{Field("Uid:")}\t{pid}\t{Field("PPid:")}\t{printable}\n"));
+            await PrintAsync(
+                System.Text.Encoding.UTF8.GetBytes($"{Field("Uid:")}\t{pid}\t{Field("PPid:")}\t{printable}\n")
+            );
 
             string Field(string name) => status.Select(line => line.Split('\t')).Last(parts => parts[0] == name)[1];
         }

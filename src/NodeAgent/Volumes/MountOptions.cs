@@ -9,7 +9,11 @@ static class MountOptions
 {
     /// <param name="mounts">Those of the container's spec, in their order.</param>
     /// <exception cref="ContainerConfigException">An option is not allowed.</exception>
-    public static IReadOnlyList<ContainerMount> Apply(Pod pod, Container container, IReadOnlyList<ContainerMount> mounts) =>
+    public static IReadOnlyList<ContainerMount> Apply(
+        Pod pod,
+        Container container,
+        IReadOnlyList<ContainerMount> mounts
+    ) =>
         pod.Metadata.Annotations.ContainsKey(VolumeOptions.Annotation)
             ? [.. mounts.Zip(container.VolumeMounts, (mount, written) => Apply(pod, written.Name, mount))]
             : mounts;
@@ -19,8 +23,13 @@ static class MountOptions
         var options = VolumeOptions.Of(pod, name).Where(each => !VolumeOptions.IsForNfs(each)).ToList();
         var empty = pod.Spec.Volumes.First(each => each.Name == name).EmptyDir;
         var isTmpfs = empty?.Medium == "Memory" && options.Remove(VolumeOptions.Tmpfs);
-        if (options.Find(each => !VolumeOptions.IsFlag(each) && !(isTmpfs && VolumeOptions.IsForTmpfs(each))) is { } other)
-            throw new ContainerConfigException($"{VolumeOptions.Annotation}: volume {name} can't have the option \"{other}\"");
+        if (
+            options.Find(each => !VolumeOptions.IsFlag(each) && !(isTmpfs && VolumeOptions.IsForTmpfs(each))) is
+            { } other
+        )
+            throw new ContainerConfigException(
+                $"{VolumeOptions.Annotation}: volume {name} can't have the option \"{other}\""
+            );
         if (isTmpfs && empty?.SizeLimit is { } size)
             options.Add($"size={size.Units}");
         return mount with { Options = options, IsTmpfs = isTmpfs };

@@ -24,6 +24,17 @@ public sealed class DockerParityTests(Engines engines) : IClassFixture<Engines>
         }
     }
 
+    public static TheoryData<string> Checks => ScriptsIn("Checks");
+
+    /// <summary>These have no counterpart under Docker alone, and assert by themselves.</summary>
+    [CondaTheory("docker-compose")]
+    [MemberData(nameof(Checks))]
+    public async Task A_check_passes(string name)
+    {
+        var script = $"{Engines.Folder}/Checks/{name}";
+        await engines.RunAsync(script, Assert.Single(EnginesOf(script)));
+    }
+
     static TheoryData<string> ScriptsIn(string folder) =>
         [.. new DirectoryInfo($"{Engines.Folder}/{folder}").GetFiles("*.sh").Select(file => file.Name).Order()];
 

@@ -37,7 +37,9 @@ public sealed class Engines : IAsyncLifetime
             "dockerd",
             () => File.ReadAllText(log)
         );
-        (await DockerAsync("swarm", "init", "--advertise-addr", DockerHost.Address, "--dispatcher-heartbeat", "1m")).Succeeded();
+        (
+            await DockerAsync("swarm", "init", "--advertise-addr", DockerHost.Address, "--dispatcher-heartbeat", "1m")
+        ).Succeeded();
         var busybox = $"{DockerLan.Directory}/bb.tar";
         await Shell.RunAsync($"{Folder}/image.sh", busybox, "bb:1");
         foreach (var archive in (string[])[busybox, await TestImage.Postgres.ArchiveAsync()])

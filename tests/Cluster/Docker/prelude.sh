@@ -12,6 +12,9 @@ inside() { compose exec -T "$1" sh -c "$2" </dev/null; }
 status() { if quiet "$@"; then echo "$*: 0"; else echo "$*: $?"; fi; }
 # prints TEXT COMMAND...
 prints() { [ "$("${@:2}")" = "$1" ]; }
+# says TEXT COMMAND..., and the same for a command that must fail
+says() { local said; said=$("${@:2}" 2>&1) && [[ $said == *"$1"* ]] || { echo "expected \"$1\": $said" >&2; false; }; }
+fails() { local said; ! said=$("${@:2}" 2>&1) && [[ $said == *"$1"* ]] || { echo "expected \"$1\": $said" >&2; false; }; }
 eventually() {
   local end=$((SECONDS + 180))
   until quiet "$@"; do
@@ -28,3 +31,4 @@ clean_up() {
   quiet compose down -v --remove-orphans
 }
 trap clean_up EXIT
+trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2' ERR

@@ -4,10 +4,14 @@ namespace Orchestrator.Cli.Commands.Compose;
 static class ComposeArguments
 {
     static readonly string[] GlobalWithValue =
-        "-f --file -p --project-name --project-directory --profile --env-file --allow-path -n --namespace -s --server --context --kubeconfig".Split(' ');
+        "-f --file -p --project-name --project-directory --profile --env-file --allow-path -n --namespace -s --server --context --kubeconfig".Split(
+            ' '
+        );
 
     static readonly string[] ProcessWithValue =
-        "-e --env -u --user -w --workdir -v --volume -l --label --publish --index --name --entrypoint --pull --cap-add --cap-drop --env-from-file".Split(' ');
+        "-e --env -u --user -w --workdir -v --volume -l --label --publish --index --name --entrypoint --pull --cap-add --cap-drop --env-from-file".Split(
+            ' '
+        );
 
     public static string[] Plain(string[] words)
     {
@@ -17,23 +21,39 @@ static class ComposeArguments
             return words;
         var (verb, rest) = (words[at], words[(at + 1)..]);
         // All that follows the service belongs to its command.
-        var end = verb is "exec" or "run" ? Math.Min(rest.Length, NextOperand(rest, 0, [.. GlobalWithValue, .. ProcessWithValue]) + 1) : rest.Length;
+        var end = verb is "exec" or "run"
+            ? Math.Min(rest.Length, NextOperand(rest, 0, [.. GlobalWithValue, .. ProcessWithValue]) + 1)
+            : rest.Length;
         var own = rest[..end].SelectMany(word => verb is "rm" or "logs" ? Unbundled(word) : [word]).ToArray();
-        string[] command = rest[end..] is [not "--", ..] && !own.Contains("--") ? ["--", .. rest[end..]] : rest[end..];
-        return [.. words[..(at + 1)], .. own.Select((word, i) => LongName(verb, word, own.ElementAtOrDefault(i + 1) ?? "")), .. command];
+        var command = rest[end..] is [not "--", ..] && !own.Contains("--") ? ["--", .. rest[end..]] : rest[end..];
+        return
+        [
+            .. words[..(at + 1)],
+            .. own.Select((word, i) => LongName(verb, word, own.ElementAtOrDefault(i + 1) ?? "")),
+            .. command,
+        ];
     }
 
     static int NextOperand(string[] words, int at, string[] withValue)
     {
         while (at < words.Length && words[at] is ['-', ..] word)
-            at += withValue.Contains(word) || (word is [_, not '-', _, ..] && word[1..^1].All("ditT".Contains) && withValue.Contains($"-{word[^1]}")) ? 2 : 1;
+            at +=
+                withValue.Contains(word)
+                || (
+                    word is [_, not '-', _, ..]
+                    && word[1..^1].All("ditT".Contains)
+                    && withValue.Contains($"-{word[^1]}")
+                )
+                    ? 2
+                    : 1;
         return at;
     }
 
     static string[] Unbundled(string word) =>
         word switch
         {
-            ['-', 'f' or 's' or 'v' or 't', 'f' or 's' or 'v' or 't' or 'n', ..] when !word.Contains('.', StringComparison.Ordinal) => [word[..2], .. Unbundled($"-{word[2..]}")],
+            ['-', 'f' or 's' or 'v' or 't', 'f' or 's' or 'v' or 't' or 'n', ..]
+                when !word.Contains('.', StringComparison.Ordinal) => [word[..2], .. Unbundled($"-{word[2..]}")],
             ['-', 'n', .. var count] when IsCount(count.TrimStart('=')) => ["-n", count.TrimStart('=')],
             _ => [word],
         };

@@ -12,41 +12,71 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
 
     public static Command Create(ComposeOptions options)
     {
-        Argument<string> source = new("source") { Description = "a local path, or SERVICE:PATH; DIRECTORY/. for its content" };
+        Argument<string> source = new("source")
+        {
+            Description = "a local path, or SERVICE:PATH; DIRECTORY/. for its content",
+        };
         Argument<string> destination = new("destination") { Description = "the other of the two" };
         Option<bool> archive = new("--archive", "-a") { Description = "give uploaded files to the container's user" };
         Option<bool> follow = new("--follow-link", "-L") { Description = "follow a link at the source" };
         var index = ComposeOptions.Index();
-        Command command = new("cp", "Copy files to all containers of a service, or from its first.") { source, destination, archive, follow, index };
-        command.SetAction(async (parsed, token) =>
+        Command command = new("cp", "Copy files to all containers of a service, or from its first.")
+        {
+            source,
+            destination,
+            archive,
+            follow,
+            index,
+        };
+        command.SetAction(
+            async (parsed, token) =>
             {
                 var (from, to) = (Split(parsed.GetRequiredValue(source)), Split(parsed.GetRequiredValue(destination)));
                 if ((from.Service is null) == (to.Service is null) || from.Path is "" or "-" || to.Path is "" or "-")
-                    throw new CliException("give one local path and one SERVICE:PATH; for a stream, use `exec -T SERVICE tar`");
+                    throw new CliException(
+                        "give one local path and one SERVICE:PATH; for a stream, use `exec -T SERVICE tar`"
+                    );
                 var (project, service) = (options.Load(parsed), $"{from.Service}{to.Service}");
                 using var objects = options.Connect(parsed, project);
                 var pods = (await new ServiceControl(objects, project).PodsAsync([service], token))
-                    .Where((pod, i) => !pod.IsTerminal() && i + 1 == (parsed.GetValue(index) ?? (from.Service is null ? i + 1 : 1))).ToList();
+                    .Where(
+                        (pod, i) =>
+                            !pod.IsTerminal() && i + 1 == (parsed.GetValue(index) ?? (from.Service is null ? i + 1 : 1))
+                    )
+                    .ToList();
                 if (pods.Count == 0)
                     throw new CliException($"no container found for service \"{service}\"");
                 foreach (var pod in pods)
                 {
-                    ComposeCopy copy = new(new(objects.Cluster, pod), parsed.GetValue(follow), !parsed.GetValue(archive), token);
-                    await (from.Service is null ? copy.UploadAsync(from.Path, to.Path) : copy.DownloadAsync(from.Path, to.Path));
+                    ComposeCopy copy = new(
+                        new(objects.Cluster, pod),
+                        parsed.GetValue(follow),
+                        !parsed.GetValue(archive),
+                        token
+                    );
+                    await (
+                        from.Service is null
+                            ? copy.UploadAsync(from.Path, to.Path)
+                            : copy.DownloadAsync(from.Path, to.Path)
+                    );
                 }
 
                 return 0;
-            });
+            }
+        );
         return command;
     }
 
-    static (string? Service, string Path) Split(string text) => text.Split(':', 2) is [[not ('.' or '/'), ..] service, var path] ? (service, path) : (null, text);
+    static (string? Service, string Path) Split(string text) =>
+        text.Split(':', 2) is [[not ('.' or '/'), ..] service, var path] ? (service, path) : (null, text);
 
     /// <param name="isOntoDirectory">Null if nothing is at the destination.</param>
     static string TargetOf(string source, ContainerFile found, string destination, bool? isOntoDirectory) =>
         (found.Type == ContainerFile.DirectoryType, isOntoDirectory) switch
         {
-            (_, true) => Path.GetFileName(source.TrimEnd('/')) is not ("." or "..") and var name ? Path.Join(destination, name) : destination,
+            (_, true) => Path.GetFileName(source.TrimEnd('/')) is not ("." or "..") and var name
+                ? Path.Join(destination, name)
+                : destination,
             (true, false) => throw new CliException($"can't copy a directory to the file {destination}"),
             (false, _) when destination.EndsWith('/') => throw new CliException($"there is no directory {destination}"),
             _ => destination,
@@ -60,9 +90,16 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
         if (!keepOwners)
             files.ForEach(file => file.ClearUid());
         var there = await container.ListAsync(new() { Path = destination, FollowLink = true }, token);
-        var target = TargetOf(source, top, destination, there is [var entry] ? entry.Type == ContainerFile.DirectoryType : null);
+        var target = TargetOf(
+            source,
+            top,
+            destination,
+            there is [var entry] ? entry.Type == ContainerFile.DirectoryType : null
+        );
         if (await container.WriteAsync(new() { Path = target }, files, tree.Open, null, token) is [var skipped, ..])
-            throw new CliException($"can't write {Path.Join(target, skipped.Path)}: its parent does not exist, or a directory is in its place");
+            throw new CliException(
+                $"can't write {Path.Join(target, skipped.Path)}: its parent does not exist, or a directory is in its place"
+            );
     }
 
     async Task DownloadAsync(string source, string destination)
@@ -72,7 +109,13 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
         (string? Root, FileStream? Content, DateTime Modified) current = default;
         try
         {
-            ReadFiles request = new() { Path = source, Recursive = true, Content = true, FollowLink = followLink || Path.GetFileName(source) is "" or "." };
+            ReadFiles request = new()
+            {
+                Path = source,
+                Recursive = true,
+                Content = true,
+                FollowLink = followLink || Path.GetFileName(source) is "" or ".",
+            };
             await container.CallAsync(new() { Read = request }, null, ReceiveAsync, token);
         }
         finally
@@ -88,11 +131,26 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
             if (reply.File is not { } file)
                 return current.Content?.WriteAsync(reply.Stdout.Memory, token).AsTask() ?? Task.CompletedTask;
             Close();
-            if (current.Root is null ? file.Path.Length > 0 : !directories.Contains(Path.GetDirectoryName(file.Path)) || Path.GetFileName(file.Path) is "" or "." or "..")
+            if (
+                current.Root is null
+                    ? file.Path.Length > 0
+                    : !directories.Contains(Path.GetDirectoryName(file.Path))
+                        || Path.GetFileName(file.Path) is "" or "." or ".."
+            )
                 throw new CliException("the node sent a file outside of what was asked for; the copy is stopped");
             var isThere = Directory.Exists(destination);
-            var root = current.Root ?? TargetOf(source, file, isThere ? $"{destination}/." : destination, Path.Exists(destination) ? isThere : null);
-            current = (root, Create(Path.Join(root, file.Path), file), DateTime.UnixEpoch.AddTicks(file.ModifiedNanoseconds / TimeSpan.NanosecondsPerTick));
+            var root = current.Root
+                ?? TargetOf(
+                    source,
+                    file,
+                    isThere ? $"{destination}/." : destination,
+                    Path.Exists(destination) ? isThere : null
+                );
+            current = (
+                root,
+                Create(Path.Join(root, file.Path), file),
+                DateTime.UnixEpoch.AddTicks(file.ModifiedNanoseconds / TimeSpan.NanosecondsPerTick)
+            );
             if (file.Type == ContainerFile.DirectoryType)
                 directories.Add(file.Path);
             return Task.CompletedTask;
@@ -118,10 +176,22 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
         }
 
         // Anything else stays, and makes the creation fail.
-        if (there is Orchestrator.Compose.Files.FileKind.File or Orchestrator.Compose.Files.FileKind.Link && Path.GetDirectoryName(path) != "/dev")
+        if (
+            there is Orchestrator.Compose.Files.FileKind.File or Orchestrator.Compose.Files.FileKind.Link
+            && Path.GetDirectoryName(path) != "/dev"
+        )
             File.Delete(path);
         if (file.Type == ContainerFile.FileType)
-            return new(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = mode, BufferSize = 0 });
+            return new(
+                path,
+                new FileStreamOptions
+                {
+                    Mode = FileMode.CreateNew,
+                    Access = FileAccess.Write,
+                    UnixCreateMode = mode,
+                    BufferSize = 0,
+                }
+            );
         if (file.Type == ContainerFile.LinkType)
             File.CreateSymbolicLink(path, file.LinkTarget);
         else

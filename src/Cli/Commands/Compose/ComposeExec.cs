@@ -12,13 +12,18 @@ static class ComposeExec
         ProcessArguments process = new();
         var index = ComposeOptions.Index();
         var command = process.NewCommand("exec", "Run a command in a service's container.", index);
-        command.SetAction(async (parsed, token) =>
+        command.SetAction(
+            async (parsed, token) =>
             {
                 if (parsed.GetValue(process.Words) is not [_, ..] words)
                     throw new CliException("a command is required: orch compose exec SERVICE COMMAND");
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
-                var pod = await new ServiceControl(objects, project).RunningAsync(parsed.GetRequiredValue(process.Service), parsed.GetValue(index), token);
+                var pod = await new ServiceControl(objects, project).RunningAsync(
+                    parsed.GetRequiredValue(process.Service),
+                    parsed.GetValue(index),
+                    token
+                );
                 ProcessOptions asked = new()
                 {
                     User = parsed.GetValue(process.User) ?? "",
@@ -26,10 +31,14 @@ static class ComposeExec
                     Environment = { process.Variables(parsed) },
                     Detach = parsed.GetValue(process.Detach),
                 };
-                var start = new ContainerClient(objects.Cluster, pod).Start(asked.CalculateSize() == 0 ? null : new() { Process = asked }, words);
+                var start = new ContainerClient(objects.Cluster, pod).Start(
+                    asked.CalculateSize() == 0 ? null : new() { Process = asked },
+                    words
+                );
                 (start.Stdin, start.Tty) = (process.HasInput(parsed), process.HasTerminal(parsed));
                 return await ContainerStreams.RunAsync(objects.Cluster, start, token, asDocker: true);
-            });
+            }
+        );
         return command;
     }
 }

@@ -115,7 +115,9 @@ sealed class ComposeLogs(ProjectObjects objects, IReadOnlyList<string> services,
     public async Task FollowCurrentAsync(CancellationToken token)
     {
         await using LogOutput output = new(withPrefix);
-        var pods = (await objects.PodsAsync(token)).FindAll(pod => ProjectObjects.IsOf(pod, services) && RunOf(pod) is not null);
+        var pods = (await objects.PodsAsync(token)).FindAll(pod =>
+            ProjectObjects.IsOf(pod, services) && RunOf(pod) is not null
+        );
         await Task.WhenAll(pods.Select(pod => CopyAsync(output, pod, token)));
     }
 

@@ -49,13 +49,20 @@ sealed class ComposeOptions(SharedOptions shared)
     {
         var services = Services();
         command.Add(services);
-        command.SetAction(async (parsed, token) =>
+        command.SetAction(
+            async (parsed, token) =>
             {
                 var project = Load(parsed);
                 using var objects = Connect(parsed, project);
-                await act(parsed, new(objects, project), CheckServices(parsed, project, parsed.GetValue(services)), token);
+                await act(
+                    parsed,
+                    new(objects, project),
+                    CheckServices(parsed, project, parsed.GetValue(services)),
+                    token
+                );
                 return 0;
-            });
+            }
+        );
         return command;
     }
 
@@ -68,7 +75,12 @@ sealed class ComposeOptions(SharedOptions shared)
         }
     }
 
-    public Project Load(ParseResult parsed, string[]? services = null, bool withoutDependencies = false, Func<ProjectOptions, ProjectOptions>? change = null)
+    public Project Load(
+        ParseResult parsed,
+        string[]? services = null,
+        bool withoutDependencies = false,
+        Func<ProjectOptions, ProjectOptions>? change = null
+    )
     {
         var environment = Environment
             .GetEnvironmentVariables()
@@ -105,7 +117,10 @@ sealed class ComposeOptions(SharedOptions shared)
     public ProjectObjects Connect(ParseResult parsed, Project project)
     {
         if (project.Name is { } name)
-            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name) { CreatesNamespace = NamespaceOf(parsed, project).IsOwn };
+            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name)
+            {
+                CreatesNamespace = NamespaceOf(parsed, project).IsOwn,
+            };
         Report(project);
         throw new CliException("the project's name is not known; give it with -p");
     }

@@ -16,7 +16,10 @@ sealed class ComposeRun(ComposeOptions options)
     readonly Option<bool> _build = new("--build") { Description = "build the images even if they exist" };
     readonly Option<bool> _ports = new("--service-ports", "-P") { Description = "publish the service's ports" };
     readonly Option<bool> _aliases = new("--use-aliases") { Description = "give it the service's network aliases" };
-    readonly Option<bool> _orphans = new("--remove-orphans") { Description = "remove services that are no longer in the file" };
+    readonly Option<bool> _orphans = new("--remove-orphans")
+    {
+        Description = "remove services that are no longer in the file",
+    };
     readonly Option<bool> _quiet = new("--quiet-pull") { Hidden = true }; // a pull is quiet unless it is slow
     readonly Option<string> _name = new("--name") { Description = "a name under which it resolves" };
     readonly Option<string> _entrypoint = new("--entrypoint") { Description = "in place of the service's" };
@@ -33,8 +36,11 @@ sealed class ComposeRun(ComposeOptions options)
 
     public Command Create()
     {
-        var command = _process.NewCommand("run", "Run a one-off container of a service, and exit with its code.",
-            [_remove, _noDeps, _build, _ports, _aliases, _orphans, _quiet, _name, _entrypoint, _pull, .. _lists.Values]);
+        var command = _process.NewCommand(
+            "run",
+            "Run a one-off container of a service, and exit with its code.",
+            [_remove, _noDeps, _build, _ports, _aliases, _orphans, _quiet, _name, _entrypoint, _pull, .. _lists.Values]
+        );
         command.SetAction(RunAsync);
         return command;
     }
@@ -56,7 +62,10 @@ sealed class ComposeRun(ComposeOptions options)
         };
         if (!parsed.GetValue(_noDeps) && whole.Selected.Except([service]).ToArray() is [_, ..] needed)
         {
-            var awaiting = settings with { Healthy = [.. whole.DependenciesOf(service).Where(each => each.MustBeReady).Select(each => each.Name)] };
+            var awaiting = settings with
+            {
+                Healthy = [.. whole.DependenciesOf(service).Where(each => each.MustBeReady).Select(each => each.Name)],
+            };
             if (await new ProjectUp(options, objects, options.Load(parsed, needed), awaiting).RunAsync(token) is null)
                 return 1;
         }
@@ -67,14 +76,28 @@ sealed class ComposeRun(ComposeOptions options)
         var keeps = false;
         try
         {
-            if (await new ProjectUp(options, objects, project, settings with { IsQuiet = parsed.GetValue(_lists["volumes"]) is null or [] }).RunAsync(token) is null)
+            if (
+                await new ProjectUp(
+                    options,
+                    objects,
+                    project,
+                    settings with
+                    {
+                        IsQuiet = parsed.GetValue(_lists["volumes"]) is null or [],
+                    }
+                ).RunAsync(token)
+                is null
+            )
                 return 1;
-            var pod = (await objects.PodsAsync(token)).Find(each => ProjectObjects.IsOf(each, [name])) ?? throw new CliException($"job/{name} was deleted");
+            var pod = (await objects.PodsAsync(token)).Find(each => ProjectObjects.IsOf(each, [name]))
+                ?? throw new CliException($"job/{name} was deleted");
             keeps = !parsed.GetValue(_remove) || parsed.GetValue(_process.Detach);
             if (parsed.GetValue(_process.Detach))
             {
                 if (parsed.GetValue(_remove))
-                    await Console.Error.WriteLineAsync("warning: --rm has no effect with --detach; `orch compose rm` removes it once it has exited");
+                    await Console.Error.WriteLineAsync(
+                        "warning: --rm has no effect with --detach; `orch compose rm` removes it once it has exited"
+                    );
                 await output.WriteLineAsync(pod.Name);
                 return 0;
             }
@@ -87,9 +110,24 @@ sealed class ComposeRun(ComposeOptions options)
         {
             if (!keeps || token.IsCancellationRequested)
             {
-                var changes = ProjectChanges.OfDown(project, [name], await objects.AllAsync(CancellationToken.None), removeOrphans: false, removeVolumes: !keeps);
+                var changes = ProjectChanges.OfDown(
+                    project,
+                    [name],
+                    await objects.AllAsync(CancellationToken.None),
+                    removeOrphans: false,
+                    removeVolumes: !keeps
+                );
                 // Not those of a service that it took them from.
-                changes = changes with { After = [.. changes.After.Where(each => ProjectObjects.IsOf(each, [name]) || each.Name.StartsWith($"{name}.", StringComparison.Ordinal))] };
+                changes = changes with
+                {
+                    After =
+                    [
+                        .. changes.After.Where(each =>
+                            ProjectObjects.IsOf(each, [name])
+                            || each.Name.StartsWith($"{name}.", StringComparison.Ordinal)
+                        ),
+                    ],
+                };
                 Console.SetOut(TextWriter.Null);
                 await DownCommand.RemoveAsync(new(objects, project), changes, CancellationToken.None);
             }
@@ -107,7 +145,15 @@ sealed class ComposeRun(ComposeOptions options)
             ["tty"] = _process.HasTerminal(parsed),
             ["environment"] = RunCommand.ToJson(_process.Variables(parsed)),
         };
-        foreach (var (key, option) in new[] { ("user", _process.User), ("working_dir", _process.Directory), ("entrypoint", _entrypoint), ("container_name", _name) })
+        foreach (
+            var (key, option) in new[]
+            {
+                ("user", _process.User),
+                ("working_dir", _process.Directory),
+                ("entrypoint", _entrypoint),
+                ("container_name", _name),
+            }
+        )
         {
             if (parsed.GetValue(option) is { } value)
                 service[key] = value;

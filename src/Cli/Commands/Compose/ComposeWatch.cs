@@ -5,7 +5,6 @@ using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
-using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
@@ -16,7 +15,8 @@ namespace Orchestrator.Cli.Commands.Compose;
 /// <param name="load">Reads the project again, with only one service selected.</param>
 sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<string, Project> load)
 {
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500), RetryDelay = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500),
+        RetryDelay = TimeSpan.FromSeconds(3);
 
     static readonly string[] AlwaysIgnored = ["**/.git", "**/*~", "**/.*.sw?"];
 
@@ -27,17 +27,24 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
         var services = ComposeOptions.Services();
         Option<bool> noUp = new("--no-up") { Description = "do not deploy first" };
         Command command = new("watch", "Run the project, and bring it each change of its files.") { services, noUp };
-        command.SetAction(async (parsed, token) =>
+        command.SetAction(
+            async (parsed, token) =>
             {
                 var project = options.Load(parsed, parsed.GetValue(services));
                 if (!options.Report(project))
                     return 1;
                 using var objects = options.Connect(parsed, project);
                 ProjectUp up = new(options, objects, project, new());
-                if ((parsed.GetValue(noUp) ? await up.PreviewAsync(token) : await up.RunAsync(token)) is not { } converted)
+                if (
+                    (parsed.GetValue(noUp) ? await up.PreviewAsync(token) : await up.RunAsync(token))
+                    is not { } converted
+                )
                     return 1;
-                return await new ComposeWatch(options, new(objects, project), name => options.Load(parsed, [name], true)).RunAsync(converted, token);
-            });
+                return await new ComposeWatch(options, new(objects, project), name =>
+                    options.Load(parsed, [name], true)
+                ).RunAsync(converted, token);
+            }
+        );
         return command;
     }
 
@@ -45,12 +52,20 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
     {
         var rules = (
             from service in converted.Services
-            let mounts = service.Synced.Select(each => each.Claim.Path).Union(service.Copied).Select(path => new WatchRule(path, ["mount"], ""))
+            let mounts = service
+                .Synced.Select(each => each.Claim.Path)
+                .Union(service.Copied)
+                .Select(path => new WatchRule(path, ["mount"], ""))
             from rule in service.Watched.Concat(mounts).Index()
-            select (Key: (service.Name, rule.Index), Rule: rule.Item, List: ListerOf(service, rule.Item))).ToList();
+            select (Key: (service.Name, rule.Index), Rule: rule.Item, List: ListerOf(service, rule.Item))
+        ).ToList();
         if (rules.Count == 0)
-            throw new CliException("there is nothing to watch: no service has develop.watch, or a bind mount that is not live");
-        rules.ForEach(each => _seen[each.Key] = each.Rule is { SyncsAtStart: true, Actions: ["sync", ..] } ? [] : each.List());
+            throw new CliException(
+                "there is nothing to watch: no service has develop.watch, or a bind mount that is not live"
+            );
+        rules.ForEach(each =>
+            _seen[each.Key] = each.Rule is { SyncsAtStart: true, Actions: ["sync", ..] } ? [] : each.List()
+        );
         await Console.Error.WriteLineAsync("Watch enabled. Ctrl-C leaves the services running.");
         while (true)
         {
@@ -61,7 +76,8 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
                 {
                     await FollowAsync(key, rule, list(), token);
                 }
-                catch (Exception failure) when (failure is CliException or IOException or RpcException && !token.IsCancellationRequested)
+                catch (Exception failure)
+                    when (failure is CliException or IOException or RpcException && !token.IsCancellationRequested)
                 {
                     await Console.Error.WriteLineAsync($"error: {key.Name}: {failure.Reason()}");
                     await Task.Delay(RetryDelay, token);
@@ -73,23 +89,45 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
     static Func<OrderedDictionary<string, ContainerFile>> ListerOf(ConvertedService service, WatchRule rule)
     {
         var context = rule.Actions is ["mount"] ? null : service.Build?.Context;
-        var unbuilt = Filter(Path.Join(context, ".dockerignore") is var file && context is not null && File.Exists(file) ? File.ReadLines(file) : []);
+        var unbuilt = Filter(
+            Path.Join(context, ".dockerignore") is var file && context is not null && File.Exists(file)
+                ? File.ReadLines(file)
+                : []
+        );
         var (ignored, included) = (Filter([.. AlwaysIgnored, .. rule.Ignore]), Filter(rule.Include));
-        return () => new(TreeOf(rule).List(IsIgnored).Where(each => rule.Include.Count == 0 || each.Value.Type == ContainerFile.DirectoryType || included.Excludes(each.Key)));
+        return () =>
+            new(
+                TreeOf(rule)
+                    .List(IsIgnored)
+                    .Where(each =>
+                        rule.Include.Count == 0
+                        || each.Value.Type == ContainerFile.DirectoryType
+                        || included.Excludes(each.Key)
+                    )
+            );
 
-        bool IsIgnored(string path) => Hides(ignored, path) || (context is not null && Hides(unbuilt, Path.GetRelativePath(context, Path.Join(rule.Path, path))));
+        bool IsIgnored(string path) =>
+            Hides(ignored, path)
+            || (context is not null && Hides(unbuilt, Path.GetRelativePath(context, Path.Join(rule.Path, path))));
 
         static bool Hides(PathFilter filter, string path) => filter.Excludes(path) && !filter.HasExceptionsBelow(path);
 
         PathFilter Filter(IEnumerable<string> patterns) =>
             PathFilter.ParseIgnoreFile(string.Join('\n', patterns)) is var read && read.Problems is [var problem, ..]
-                ? throw new CliException($"service {service.Name}: a pattern of develop.watch is invalid: {problem.Message}")
+                ? throw new CliException(
+                    $"service {service.Name}: a pattern of develop.watch is invalid: {problem.Message}"
+                )
                 : read.Filter;
     }
 
     static LocalTree TreeOf(WatchRule rule) => new(new LocalFiles().RealPath(rule.Path));
 
-    async Task FollowAsync((string Service, int) key, WatchRule rule, OrderedDictionary<string, ContainerFile> now, CancellationToken token)
+    async Task FollowAsync(
+        (string Service, int) key,
+        WatchRule rule,
+        OrderedDictionary<string, ContainerFile> now,
+        CancellationToken token
+    )
     {
         var before = _seen[key];
         List<ContainerFile> changes =
@@ -109,7 +147,10 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
                 UpSettings settings = new()
                 {
                     Build = action == "mount" ? BuildChoice.IfMissing : BuildChoice.Always,
-                    Deleted = changes.Where(each => each.Mode == 0).Select(each => Path.Join(rule.Path, each.Path)).ToHashSet(),
+                    Deleted = changes
+                        .Where(each => each.Mode == 0)
+                        .Select(each => Path.Join(rule.Path, each.Path))
+                        .ToHashSet(),
                     IsWatching = true,
                     IsQuiet = true,
                 };
@@ -123,27 +164,67 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
                 foreach (var pod in (await control.PodsAsync([key.Service], token)).Where(pod => !pod.IsTerminal()))
                 {
                     ContainerClient container = new(control.Objects.Cluster, pod);
-                    await (action == "sync" ? SyncAsync(container, rule, now, changes, token) : ExecAsync(container, rule, token));
+                    await (
+                        action == "sync"
+                            ? SyncAsync(container, rule, now, changes, token)
+                            : ExecAsync(container, rule, token)
+                    );
                 }
             }
         }
 
         _seen[key] = now;
-        await Console.Error.WriteLineAsync($"{key.Service}: {changes.Count} changes in {Path.GetRelativePath(".", rule.Path)}");
+        await Console.Error.WriteLineAsync($"{key.Service}: updated from {Path.GetRelativePath(".", rule.Path)}");
     }
 
-    static async Task SyncAsync(ContainerClient container, WatchRule rule, OrderedDictionary<string, ContainerFile> all, List<ContainerFile> changes, CancellationToken token)
+    static async Task SyncAsync(
+        ContainerClient container,
+        WatchRule rule,
+        OrderedDictionary<string, ContainerFile> all,
+        List<ContainerFile> changes,
+        CancellationToken token
+    )
     {
         var target = Path.GetFullPath(rule.Target, "/").TrimEnd('/');
-        var parents = target.Index().Where(each => each is { Item: '/', Index: > 0 }).Select(each => new ContainerFile { Path = target[..each.Index], Mode = ContainerFile.DirectoryType | 0b111_101_101 });
+        var parents = target
+            .Index()
+            .Where(each => each is { Item: '/', Index: > 0 })
+            .Select(each => new ContainerFile
+            {
+                Path = target[..each.Index],
+                Mode = ContainerFile.DirectoryType | 0b111_101_101,
+            });
         await container.WriteAsync(new() { Path = "/" }, parents, _ => Stream.Null, null, token);
-        var needed = all.Values.Where(each => each.Type == ContainerFile.DirectoryType && changes.Exists(change => change.Path.StartsWith(each.Path, StringComparison.Ordinal)));
+        var needed = all.Values.Where(each =>
+            each.Type == ContainerFile.DirectoryType
+            && changes.Exists(change => change.Path.StartsWith(each.Path, StringComparison.Ordinal))
+        );
         List<ContainerFile> files = [.. needed, .. changes];
         files.ForEach(file => file.ClearUid());
-        foreach (var skipped in await container.WriteAsync(new() { Path = $"{target}/" }, files, TreeOf(rule).Open, null, token))
-            await Console.Error.WriteLineAsync($"warning: {Path.Join(target, skipped.Path)} is left alone: the container has other files there");
+        foreach (
+            var skipped in await container.WriteAsync(
+                new() { Path = $"{target}/" },
+                files,
+                TreeOf(rule).Open,
+                null,
+                token
+            )
+        )
+            await Console.Error.WriteLineAsync(
+                $"warning: {Path.Join(target, skipped.Path)} is left alone: the container has other files there"
+            );
     }
 
     Task<int> ExecAsync(ContainerClient container, WatchRule rule, CancellationToken token) =>
-        ContainerStreams.RunAsync(control.Objects.Cluster, container.Start(new() { Process = new() { User = rule.User ?? "", WorkingDirectory = rule.WorkingDirectory ?? "" } }, rule.Command), token);
+        ContainerStreams.RunAsync(
+            control.Objects.Cluster,
+            container.Start(
+                new()
+                {
+                    Process = new() { User = rule.User ?? "", WorkingDirectory = rule.WorkingDirectory ?? "" },
+                },
+                rule.Command
+            ),
+            token
+        );
 }

@@ -29,11 +29,18 @@ sealed class ContainerClient(ClusterConnection cluster, Pod pod)
         return output.ToArray();
     }
 
-    public Task<List<ContainerFile>> ListAsync(ReadFiles request, CancellationToken token) => CollectAsync(new() { Read = request }, null, token);
+    public Task<List<ContainerFile>> ListAsync(ReadFiles request, CancellationToken token) =>
+        CollectAsync(new() { Read = request }, null, token);
 
     /// <param name="open">Gives the content of a regular file.</param>
     /// <returns>The entries that were skipped.</returns>
-    public Task<List<ContainerFile>> WriteAsync(WriteFiles request, IEnumerable<ContainerFile> files, Func<ContainerFile, Stream> open, ProgressDisplay.Bar? bar, CancellationToken token)
+    public Task<List<ContainerFile>> WriteAsync(
+        WriteFiles request,
+        IEnumerable<ContainerFile> files,
+        Func<ContainerFile, Stream> open,
+        ProgressDisplay.Bar? bar,
+        CancellationToken token
+    )
     {
         return CollectAsync(new() { Write = request }, SendAsync, token);
 
@@ -49,7 +56,8 @@ sealed class ContainerClient(ClusterConnection cluster, Pod pod)
                 for (var left = file.Size; left > 0; )
                 {
                     var count = await content.ReadAsync(chunk.AsMemory(0, (int)Math.Min(left, chunk.Length)), token);
-                    left -= count > 0 ? count : throw new CliException($"{file.Path} changed while it was read; try again");
+                    left -=
+                        count > 0 ? count : throw new CliException($"{file.Path} changed while it was read; try again");
                     await requests.WriteAsync(new() { Stdin = ByteString.CopyFrom(chunk, 0, count) }, token);
                     bar?.Advance(count);
                 }
@@ -57,7 +65,12 @@ sealed class ContainerClient(ClusterConnection cluster, Pod pod)
         }
     }
 
-    public async Task CallAsync(ContainerOperation operation, Func<IClientStreamWriter<ExecRequest>, Task>? send, Func<ExecReply, Task> receive, CancellationToken token)
+    public async Task CallAsync(
+        ContainerOperation operation,
+        Func<IClientStreamWriter<ExecRequest>, Task>? send,
+        Func<ExecReply, Task> receive,
+        CancellationToken token
+    )
     {
         using var call = await cluster.OpenAsync(client => client.Exec(cancellationToken: token));
         await call.RequestStream.WriteAsync(new() { Start = Start(operation, $"{operation.KindCase}") }, token);
@@ -93,7 +106,11 @@ sealed class ContainerClient(ClusterConnection cluster, Pod pod)
         }
     }
 
-    async Task<List<ContainerFile>> CollectAsync(ContainerOperation operation, Func<IClientStreamWriter<ExecRequest>, Task>? send, CancellationToken token)
+    async Task<List<ContainerFile>> CollectAsync(
+        ContainerOperation operation,
+        Func<IClientStreamWriter<ExecRequest>, Task>? send,
+        CancellationToken token
+    )
     {
         List<ContainerFile> files = [];
         await CallAsync(operation, send, Collect, token);

@@ -21,33 +21,57 @@ static class DownCommand
 
     public static Command Create(ComposeOptions options)
     {
-        Option<bool> volumes = new("--volumes", "-v") { Description = "also delete the named and anonymous volumes with their files, but no bind mount" };
-        Option<bool> orphans = new("--remove-orphans") { Description = "also remove services that are no longer in the file" };
+        Option<bool> volumes = new("--volumes", "-v")
+        {
+            Description = "also delete the named and anonymous volumes with their files, but no bind mount",
+        };
+        Option<bool> orphans = new("--remove-orphans")
+        {
+            Description = "also remove services that are no longer in the file",
+        };
         var (yes, timeout) = (DataPrompt.Option(), LifecycleCommands.Timeout());
-        return options.OnServices(new("down", "Stop and remove the project's services. Volumes are kept.") { volumes, orphans, timeout, yes },
+        return options.OnServices(
+            new("down", "Stop and remove the project's services. Volumes are kept.") { volumes, orphans, timeout, yes },
             async (parsed, control, named, token) =>
             {
                 var (objects, isNamedOnly) = (control.Objects, options.IsNamedOnly(parsed));
                 var live = await objects.AllAsync(token);
                 var removeOrphans = parsed.GetValue(orphans) || (named.Length == 0 && isNamedOnly);
-                var changes = ProjectChanges.OfDown(control.Project, named, live, removeOrphans, parsed.GetValue(volumes), trustsFile: !isNamedOnly);
+                var changes = ProjectChanges.OfDown(
+                    control.Project,
+                    named,
+                    live,
+                    removeOrphans,
+                    parsed.GetValue(volumes),
+                    trustsFile: !isNamedOnly
+                );
                 if (changes.Orphans.Count > 0)
                     await Console.Error.WriteLineAsync(
                         $"warning: the services {string.Join(", ", changes.Orphans)} are not in the file, and stay; remove them with --remove-orphans"
                     );
                 changes = await ConfirmAsync(objects, changes, parsed.GetValue(yes), token);
                 if (parsed.GetValue(timeout) is { } seconds && changes.Before.Count > 0)
-                    await control.StopAsync(await control.PodsAsync([.. changes.Before.Select(control.NameOf)], token), seconds, token);
-                await objects.DeleteAsync(await PodsAsync(objects, $"{HeldPod.Label}={ComposeNames.LabelValue(objects.Project)}", token), token);
+                    await control.StopAsync(
+                        await control.PodsAsync([.. changes.Before.Select(control.NameOf)], token),
+                        seconds,
+                        token
+                    );
+                await objects.DeleteAsync(
+                    await PodsAsync(objects, $"{HeldPod.Label}={ComposeNames.LabelValue(objects.Project)}", token),
+                    token
+                );
                 await RemoveAsync(control, changes, token);
                 var kept = live.Except(changes.Before).Except(changes.After).ToList();
                 if (named.Length == 0)
                     PrintKept(kept.OfType<PersistentVolumeClaim>(), parsed.GetValue(volumes));
                 if (live.Count == 0)
-                    await Console.Error.WriteLineAsync($"Project {objects.Project} has nothing in namespace {objects.Namespace}.");
+                    await Console.Error.WriteLineAsync(
+                        $"Project {objects.Project} has nothing in namespace {objects.Namespace}."
+                    );
                 if (kept.Count == 0 && objects.CreatesNamespace)
                     await RemoveNamespaceAsync(objects, token);
-            });
+            }
+        );
     }
 
     public static Command CreateRm(ComposeOptions options)
@@ -55,21 +79,39 @@ static class DownCommand
         Option<bool> volumes = new("--volumes", "-v") { Description = "also delete their anonymous volumes" };
         Option<bool> stop = new("--stop") { Description = "also running ones; also -s" };
         Option<bool> force = new("--force") { Description = "do not ask before deleting data; also -f" };
-        return options.OnServices(new("rm", "Remove the services whose containers have stopped.") { volumes, stop, force },
+        return options.OnServices(
+            new("rm", "Remove the services whose containers have stopped.") { volumes, stop, force },
             async (parsed, control, named, token) =>
             {
                 var stopped = (await control.Objects.PodsAsync(token))
-                    .Where(pod => ProjectObjects.IsOf(pod, named) || named.Contains(pod.Metadata.Labels.GetValueOrDefault(ComposeNames.OneOffLabel)))
-                    .GroupBy(control.NameOf).Where(pods => parsed.GetValue(stop) || pods.All(ServiceControl.HasExited)).Select(pods => pods.Key).ToList();
+                    .Where(pod =>
+                        ProjectObjects.IsOf(pod, named)
+                        || named.Contains(pod.Metadata.Labels.GetValueOrDefault(ComposeNames.OneOffLabel))
+                    )
+                    .GroupBy(control.NameOf)
+                    .Where(pods => parsed.GetValue(stop) || pods.All(ServiceControl.HasExited))
+                    .Select(pods => pods.Key)
+                    .ToList();
                 if (stopped.Count == 0)
                 {
                     await Console.Error.WriteLineAsync("No stopped containers");
                     return;
                 }
 
-                var changes = ProjectChanges.OfDown(control.Project, stopped, await control.Objects.AllAsync(token), removeOrphans: false, parsed.GetValue(volumes));
-                await RemoveAsync(control, await ConfirmAsync(control.Objects, changes.WithoutNamedVolumes(), parsed.GetValue(force), token), token);
-            });
+                var changes = ProjectChanges.OfDown(
+                    control.Project,
+                    stopped,
+                    await control.Objects.AllAsync(token),
+                    removeOrphans: false,
+                    parsed.GetValue(volumes)
+                );
+                await RemoveAsync(
+                    control,
+                    await ConfirmAsync(control.Objects, changes.WithoutNamedVolumes(), parsed.GetValue(force), token),
+                    token
+                );
+            }
+        );
     }
 
     public static async Task RemoveAsync(ServiceControl control, ProjectChanges changes, CancellationToken token)
@@ -84,23 +126,52 @@ static class DownCommand
 
     /// <summary>Names the data that is about to go, and asks on a terminal.</summary>
     /// <returns>Without the claims that pods outside the project use.</returns>
-    static async Task<ProjectChanges> ConfirmAsync(ProjectObjects objects, ProjectChanges changes, bool yes, CancellationToken token)
+    static async Task<ProjectChanges> ConfirmAsync(
+        ProjectObjects objects,
+        ProjectChanges changes,
+        bool yes,
+        CancellationToken token
+    )
     {
         if (!changes.After.OfType<PersistentVolumeClaim>().Any())
             return changes;
-        var used = (await PodsAsync(objects, $"!{HeldPod.Label}", token)).Where(pod => !objects.Owns(pod)).SelectMany(pod => pod.Claims()).ToHashSet();
+        var used = (await PodsAsync(objects, $"!{HeldPod.Label}", token))
+            .Where(pod => !objects.Owns(pod))
+            .SelectMany(pod => pod.Claims())
+            .ToHashSet();
         changes = changes with { After = [.. changes.After.Where(each => !used.Contains(each.Key))] };
-        DataPrompt.Confirm([.. changes.After.OfType<PersistentVolumeClaim>().Select(claim => $"the volume {claim.Name} of project {objects.Project} is deleted with its files")], yes);
+        DataPrompt.Confirm(
+            [
+                .. changes
+                    .After.OfType<PersistentVolumeClaim>()
+                    .Select(claim => $"the volume {claim.Name} of project {objects.Project} is deleted with its files"),
+            ],
+            yes
+        );
         return changes;
     }
 
     static async Task<IEnumerable<Pod>> PodsAsync(ProjectObjects objects, string selector, CancellationToken token) =>
-        (await new Query(objects.Namespace, selector).FindAsync(objects.Cluster, new(KnownKinds.Of(Pod.KindName), null), token)).Cast<Pod>();
+        (
+            await new Query(objects.Namespace, selector).FindAsync(
+                objects.Cluster,
+                new(KnownKinds.Of(Pod.KindName), null),
+                token
+            )
+        ).Cast<Pod>();
 
     static void PrintKept(IEnumerable<PersistentVolumeClaim> claims, bool afterVolumes)
     {
-        foreach (var same in claims.GroupBy(each => afterVolumes || each.Name.Contains('.', StringComparison.Ordinal) ? $"orch delete pvc -n {each.Namespace} NAME" : "orch compose down -v"))
-            Console.Error.WriteLine($"The volumes {string.Join(", ", same.Select(each => each.Name))} are kept; `{same.Key}` deletes them.");
+        foreach (
+            var same in claims.GroupBy(each =>
+                afterVolumes || each.Name.Contains('.', StringComparison.Ordinal)
+                    ? $"orch delete pvc -n {each.Namespace} NAME"
+                    : "orch compose down -v"
+            )
+        )
+            Console.Error.WriteLine(
+                $"The volumes {string.Join(", ", same.Select(each => each.Name))} are kept; `{same.Key}` deletes them."
+            );
     }
 
     /// <summary>A claim's files outlive it unless its volume says otherwise. An administrator's own volume is left alone.</summary>

@@ -20,7 +20,8 @@ sealed class HeldPod(ProjectObjects objects, string image)
     /// <summary>Without any change of its status.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
-    readonly JsonArray _volumes = [], _mounts = [];
+    readonly JsonArray _volumes = [],
+        _mounts = [];
 
     /// <summary>Null if the image is not needed.</summary>
     public string? PullPolicy { get; init; }
@@ -29,7 +30,8 @@ sealed class HeldPod(ProjectObjects objects, string image)
 
     public JsonObject Annotations { get; } = [];
 
-    public static bool IsMissingDirectory(string message) => message.EndsWith("not a directory on this node", StringComparison.Ordinal);
+    public static bool IsMissingDirectory(string message) =>
+        message.EndsWith("not a directory on this node", StringComparison.Ordinal);
 
     public void Mount(string path, string kind, JsonObject source)
     {
@@ -67,13 +69,24 @@ sealed class HeldPod(ProjectObjects objects, string image)
         var (said, since) = ((string?)null, TimeProvider.System.GetTimestamp());
         while (true)
         {
-            var pod = await objects.FindAsync(key, token) as Pod ?? throw new CliException($"pod/{key.Name} was deleted");
+            var pod =
+                await objects.FindAsync(key, token) as Pod ?? throw new CliException($"pod/{key.Name} was deleted");
             var container = pod.Status.ContainerStatuses is [var first, ..] ? first : null;
-            if (pod.Status.Conditions.IsTrue(PodConditions.PodReadyToStartContainers) && (PullPolicy is null || container?.ImageId is not null))
+            if (
+                pod.Status.Conditions.IsTrue(PodConditions.PodReadyToStartContainers)
+                && (PullPolicy is null || container?.ImageId is not null)
+            )
                 return pod;
             var waiting = container?.State.Waiting;
-            var why = pod.Status.Message ?? waiting?.Message ?? (pod.Spec.NodeName is null ? pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message : null);
-            if (pod.IsTerminal() || waiting?.Reason?.Contains("Image", StringComparison.Ordinal) == true || IsMissingDirectory(why ?? "") || TimeProvider.System.GetElapsedTime(since) > Timeout)
+            var why = pod.Status.Message
+                ?? waiting?.Message
+                ?? (pod.Spec.NodeName is null ? pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message : null);
+            if (
+                pod.IsTerminal()
+                || waiting?.Reason?.Contains("Image", StringComparison.Ordinal) == true
+                || IsMissingDirectory(why ?? "")
+                || TimeProvider.System.GetElapsedTime(since) > Timeout
+            )
                 throw new CliException(why ?? $"node {pod.Spec.NodeName} does not respond");
             if (why is not null && why != said && TimeProvider.System.GetElapsedTime(since).TotalSeconds > 2)
             {
@@ -88,12 +101,24 @@ sealed class HeldPod(ProjectObjects objects, string image)
     JsonObject Manifest(ResourceKey key)
     {
         // A quota may demand requests and limits.
-        JsonObject container = new() { ["name"] = "held", ["image"] = image, ["imagePullPolicy"] = PullPolicy ?? "Never", ["volumeMounts"] = _mounts };
+        JsonObject container = new()
+        {
+            ["name"] = "held",
+            ["image"] = image,
+            ["imagePullPolicy"] = PullPolicy ?? "Never",
+            ["volumeMounts"] = _mounts,
+        };
         container["command"] = new JsonArray("/never-started");
-        container["resources"] = JsonNode.Parse("""{"requests": {"cpu": "0", "memory": "0"}, "limits": {"cpu": "10m", "memory": "16Mi"}}""");
+        container["resources"] = JsonNode.Parse(
+            """{"requests": {"cpu": "0", "memory": "0"}, "limits": {"cpu": "10m", "memory": "16Mi"}}"""
+        );
         Annotations[ContainerControl.HoldBefore] = PullPolicy is null ? ContainerControl.Pull : ContainerControl.Create;
         (Spec["containers"], Spec["volumes"]) = (new JsonArray(container), _volumes);
-        (Spec["restartPolicy"], Spec["activeDeadlineSeconds"], Spec["automountServiceAccountToken"]) = ("Never", DeadlineSeconds, false);
+        (Spec["restartPolicy"], Spec["activeDeadlineSeconds"], Spec["automountServiceAccountToken"]) = (
+            "Never",
+            DeadlineSeconds,
+            false
+        );
         return new()
         {
             ["apiVersion"] = "v1",

@@ -20,7 +20,8 @@ static class InfoCommands
         Option<string> format = new("--format") { Description = "table (the default) or json" };
         format.AcceptOnlyFromAmong("table", "json");
         Command command = new("ls", "List the cluster's Compose projects.") { all, quiet, filter, format };
-        command.SetAction(async (parsed, token) =>
+        command.SetAction(
+            async (parsed, token) =>
             {
                 if ((parsed.GetValue(filter) ?? "name=").Split('=', 2) is not ["name", var part])
                     throw new CliException("--filter takes name=TEXT");
@@ -28,16 +29,36 @@ static class InfoCommands
                     .Where(pod => !pod.IsBeingDeleted() && (parsed.GetValue(all) || !ServiceControl.HasExited(pod)))
                     .GroupBy(pod => (Name: pod.Metadata.Labels[ComposeNames.ProjectLabel], pod.Namespace))
                     .Where(project => project.Key.Name.Contains(part, StringComparison.Ordinal))
-                    .Select(project => new[] { project.Key.Name, string.Join(", ", project.CountBy(PsCommand.StateOf).Select(each => $"{each.Key}({each.Value})").Order()), project.Key.Namespace })
+                    .Select(project =>
+                        new[]
+                        {
+                            project.Key.Name,
+                            string.Join(
+                                ", ",
+                                project.CountBy(PsCommand.StateOf).Select(each => $"{each.Key}({each.Value})").Order()
+                            ),
+                            project.Key.Namespace,
+                        }
+                    )
                     .ToList();
                 if (parsed.GetValue(quiet))
                     rows.ForEach(row => Console.WriteLine(row[0]));
                 else if (parsed.GetValue(format) == "json")
-                    Console.WriteLine(new JsonArray([.. rows.Select(row => new JsonObject { ["Name"] = row[0], ["Status"] = row[1], ["Namespace"] = row[2] })]).ToJsonString());
+                    Console.WriteLine(
+                        new JsonArray([
+                            .. rows.Select(row => new JsonObject
+                            {
+                                ["Name"] = row[0],
+                                ["Status"] = row[1],
+                                ["Namespace"] = row[2],
+                            }),
+                        ]).ToJsonString()
+                    );
                 else
                     Console.Write(TextTable.Text(["NAME", "STATUS", "NAMESPACE"], rows));
                 return 0;
-            });
+            }
+        );
         return command;
     }
 
@@ -47,35 +68,66 @@ static class InfoCommands
         Argument<int> port = new("port") { Description = "the container's port" };
         Option<string> protocol = new("--protocol") { Description = "tcp (the default) or udp" };
         var index = ComposeOptions.Index();
-        Command command = new("port", "Print the address at which a port is published.") { service, port, protocol, index };
-        command.SetAction(async (parsed, token) =>
+        Command command = new("port", "Print the address at which a port is published.")
+        {
+            service,
+            port,
+            protocol,
+            index,
+        };
+        command.SetAction(
+            async (parsed, token) =>
             {
                 var project = options.Load(parsed);
                 using var objects = options.Connect(parsed, project);
-                var pod = await new ServiceControl(objects, project).RunningAsync(parsed.GetRequiredValue(service), parsed.GetValue(index), token);
+                var pod = await new ServiceControl(objects, project).RunningAsync(
+                    parsed.GetRequiredValue(service),
+                    parsed.GetValue(index),
+                    token
+                );
                 var wanted = $"{parsed.GetValue(port)}/{parsed.GetValue(protocol) ?? "tcp"}";
-                var found = (await PsCommand.PortsAsync(objects, pod, token)).Select(each => each.Split("->")).FirstOrDefault(parts => parts[1] == wanted);
-                Console.WriteLine(found?[0] ?? throw new CliException($"service {parsed.GetValue(service)} does not publish {wanted}"));
+                var found = (await PsCommand.PortsAsync(objects, pod, token))
+                    .Select(each => each.Split("->"))
+                    .FirstOrDefault(parts => parts[1] == wanted);
+                Console.WriteLine(
+                    found?[0] ?? throw new CliException($"service {parsed.GetValue(service)} does not publish {wanted}")
+                );
                 return 0;
-            });
+            }
+        );
         return command;
     }
 
     public static Command Top(ComposeOptions options) =>
-        options.OnServices(new("top", "List the processes of the services' containers."), async (_, control, named, token) =>
+        options.OnServices(
+            new("top", "List the processes of the services' containers."),
+            async (_, control, named, token) =>
             {
                 List<string[]> rows = [];
-                foreach (var replicas in (await control.PodsAsync(named, token)).GroupBy(control.NameOf).OrderBy(each => each.Key))
+                foreach (
+                    var replicas in (await control.PodsAsync(named, token))
+                        .GroupBy(control.NameOf)
+                        .OrderBy(each => each.Key)
+                )
                 {
                     foreach (var (i, pod) in replicas.Index().Where(each => ServiceControl.IsRunning(each.Item)))
                     {
-                        var text = Encoding.UTF8.GetString(await new ContainerClient(control.Objects.Cluster, pod).OutputAsync(new() { ListProcesses = true }, token));
-                        rows.AddRange(text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => (string[])[replicas.Key, $"{i + 1}", .. line.Split('\t')]));
+                        var text = Encoding.UTF8.GetString(
+                            await new ContainerClient(control.Objects.Cluster, pod).OutputAsync(
+                                new() { ListProcesses = true },
+                                token
+                            )
+                        );
+                        rows.AddRange(
+                            text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                                .Select(line => (string[])[replicas.Key, $"{i + 1}", .. line.Split('\t')])
+                        );
                     }
                 }
 
                 Console.Write(TextTable.Text(["SERVICE", "#", "UID", "PID", "PPID", "CMD"], rows));
-            });
+            }
+        );
 
     /// <summary>Of the user's own namespace, if the others are denied.</summary>
     static async Task<IEnumerable<Pod>> AllPodsAsync(SharedOptions shared, ParseResult parsed, CancellationToken token)
@@ -91,6 +143,12 @@ static class InfoCommands
         }
 
         async Task<IEnumerable<Pod>> InAsync(string @namespace) =>
-            (await new Query(@namespace, ComposeNames.ProjectLabel).FindAsync(cluster, new(KnownKinds.Of(Pod.KindName), null), token)).Cast<Pod>();
+            (
+                await new Query(@namespace, ComposeNames.ProjectLabel).FindAsync(
+                    cluster,
+                    new(KnownKinds.Of(Pod.KindName), null),
+                    token
+                )
+            ).Cast<Pod>();
     }
 }

@@ -38,5 +38,6 @@ sealed class LocalTree(string root)
         return found;
     }
 
-    public Stream Open(ContainerFile file) => new FileStream(Path.Join(root, file.Path), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+    public Stream Open(ContainerFile file) =>
+        new FileStream(Path.Join(root, file.Path), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
 }

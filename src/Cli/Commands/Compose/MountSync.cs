@@ -18,28 +18,43 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
 {
     const int MaxNamed = 5;
 
-    readonly string _checkout = Convert.ToHexString(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes($"{Environment.MachineName}:{directory}")))[..12];
+    readonly string _checkout = Convert.ToHexString(
+        SHA256.HashData(System.Text.Encoding.UTF8.GetBytes($"{Environment.MachineName}:{directory}"))
+    )[..12];
 
     public async Task RunAsync(ConvertedProject converted, CancellationToken token)
     {
         HashSet<BindClaim> done = [];
         // New files belong to the user of a service that writes there, so those come first.
-        foreach (var service in converted.Services.OrderBy(each => (each.Synced.All(mount => mount.IsReadOnly), UserOf(converted, each) is null)))
+        foreach (
+            var service in converted.Services.OrderBy(each =>
+                (each.Synced.All(mount => mount.IsReadOnly), UserOf(converted, each) is null)
+            )
+        )
         {
-            if (converted.WorkloadOf(service) is null || service.Synced.Where(each => done.Add(each.Claim)).ToList() is not [_, ..] mounts)
+            if (
+                converted.WorkloadOf(service) is null
+                || service.Synced.Where(each => done.Add(each.Claim)).ToList() is not [_, ..] mounts
+            )
                 continue;
             var held = await PrepareAsync(converted, service, token);
-            await held.UseAsync(async pod =>
+            await held.UseAsync(
+                async pod =>
                 {
                     foreach (var mount in mounts)
                         await SyncAsync(pod, mount, token);
-                }, token);
+                },
+                token
+            );
         }
     }
 
     static string? UserOf(ConvertedProject converted, ConvertedService service) =>
-        converted.WorkloadOf(service) is not { } workload || ProjectChanges.TemplateOf(workload.Resource) is not { } template ? null
-        : template.Spec.Containers[0].SecurityContext is { RunAsUser: { } uid } context ? $"{uid}:{context.RunAsGroup}".TrimEnd(':')
+        converted.WorkloadOf(service) is not { } workload
+        || ProjectChanges.TemplateOf(workload.Resource) is not { } template
+            ? null
+        : template.Spec.Containers[0].SecurityContext is { RunAsUser: { } uid } context
+            ? $"{uid}:{context.RunAsGroup}".TrimEnd(':')
         : template.Metadata.Annotations.GetValueOrDefault(ContainerAnnotations.User);
 
     /// <summary>The pod mounts all claims of the service's group, so that new ones land on the node of the others.</summary>
@@ -53,12 +68,24 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
         foreach (var spec in converted.Services.Where(each => each.Group == service.Group).Select(converted.PodSpecOf))
         {
             held.PlaceLike(spec);
-            claims.UnionWith(spec?["volumes"]?.AsArray().Select(each => (string?)each?["persistentVolumeClaim"]?["claimName"]).OfType<string>() ?? []);
+            claims.UnionWith(
+                spec?["volumes"]?.AsArray()
+                    .Select(each => (string?)each?["persistentVolumeClaim"]?["claimName"])
+                    .OfType<string>()
+                    ?? []
+            );
         }
 
         foreach (var claim in claims)
             held.Mount($"/{claim}", "persistentVolumeClaim", new() { ["claimName"] = claim });
-        await objects.ApplyAsync(converted.Objects.Where(each => each.Resource is Model.Storage.PersistentVolumeClaim && claims.Contains(each.Resource.Name)).Select(each => each.Written), token);
+        await objects.ApplyAsync(
+            converted
+                .Objects.Where(each =>
+                    each.Resource is Model.Storage.PersistentVolumeClaim && claims.Contains(each.Resource.Name)
+                )
+                .Select(each => each.Written),
+            token
+        );
         return held;
     }
 
@@ -66,33 +93,87 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
     {
         var (claim, tree) = (mount.Claim, new LocalTree(new LocalFiles().RealPath(mount.Claim.Path)));
         var (top, indexPath) = (Path.Join("/", claim.Name, claim.SubPath), $"/{claim.IndexClaim}/index.json");
-        var local = tree.List(path => Path.Join(claim.Path, path) == Path.Join(directory, ".git") || mount.Inner.Contains(Path.GetDirectoryName(path)));
-        var remote = (await pod.ListAsync(new() { Path = top, Recursive = true }, token)).DistinctBy(each => each.Path).ToDictionary(each => each.Path, each => each.Version);
+        var local = tree.List(path =>
+            Path.Join(claim.Path, path) == Path.Join(directory, ".git")
+            || mount.Inner.Contains(Path.GetDirectoryName(path))
+        );
+        var remote = (await pod.ListAsync(new() { Path = top, Recursive = true }, token))
+            .DistinctBy(each => each.Path)
+            .ToDictionary(each => each.Path, each => each.Version);
         // A database wants its directory empty, and an entrypoint may switch to any user.
-        if (local.Values.All(each => each is { Path: "", Type: ContainerFile.DirectoryType } || SyncedMount.Placeholders.Contains(each.Path)) && (local.Count > 0 || remote.Count == 0))
-            local = new() { [""] = new() { Mode = ContainerFile.DirectoryType | 0b111_111_111, ModifiedNanoseconds = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000 } };
-        var stored = await pod.OutputAsync(new() { Read = new() { Path = indexPath, Content = true } }, token);
+        if (
+            local.Values.All(each =>
+                each is { Path: "", Type: ContainerFile.DirectoryType } || SyncedMount.Placeholders.Contains(each.Path)
+            ) && (local.Count > 0 || remote.Count == 0)
+        )
+            local = new()
+            {
+                [""] = new()
+                {
+                    Mode = ContainerFile.DirectoryType | 0b111_111_111,
+                    ModifiedNanoseconds = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000,
+                },
+            };
+        var stored = await pod.OutputAsync(
+            new()
+            {
+                Read = new() { Path = indexPath, Content = true },
+            },
+            token
+        );
         var index = ReadIndex(stored, claim);
-        var plan = SyncPlan.Of(local.ToDictionary(each => each.Key, each => each.Value.Version), remote, index, HashOf, _checkout, settings.Overwrite);
+        var plan = SyncPlan.Of(
+            local.ToDictionary(each => each.Key, each => each.Value.Version),
+            remote,
+            index,
+            HashOf,
+            _checkout,
+            settings.Overwrite
+        );
 
         // The claim may have the only copy by now.
-        var isRemoved = plan.Remove.ToLookup(path => settings.Overwrite || settings.Deleted.Contains(Path.Join(claim.Path, path)) || local.ContainsKey(path));
-        List<ContainerFile> changes = [.. isRemoved[true].Select(path => new ContainerFile { Path = path, ExpectedVersion = remote[path] })];
+        var isRemoved = plan.Remove.ToLookup(path =>
+            settings.Overwrite || settings.Deleted.Contains(Path.Join(claim.Path, path)) || local.ContainsKey(path)
+        );
+        List<ContainerFile> changes =
+        [
+            .. isRemoved[true].Select(path => new ContainerFile { Path = path, ExpectedVersion = remote[path] }),
+        ];
         changes.ForEach(each => remote.Remove(each.Path));
-        changes.AddRange(plan.Copy.Select(path => new ContainerFile(local[path]) { ExpectedVersion = remote.GetValueOrDefault(path, "") }));
+        changes.AddRange(
+            plan.Copy.Select(path => new ContainerFile(local[path])
+            {
+                ExpectedVersion = remote.GetValueOrDefault(path, ""),
+            })
+        );
         var skipped = await SendAsync(pod, top, claim, tree, changes, token);
-        Warn(claim, [.. plan.Conflicts, .. skipped], "changed both here and in the cluster, and is left as the service has it; `up --overwrite` replaces it");
+        Warn(
+            claim,
+            [.. plan.Conflicts, .. skipped],
+            "changed both here and in the cluster, and is left as the service has it; `up --overwrite` replaces it"
+        );
         Warn(claim, [.. isRemoved[false]], "is gone here, and stays in the cluster; `up --overwrite` deletes it");
 
         foreach (var path in plan.Copy.Except(skipped))
             remote[path] = local[path].Version;
         foreach (var path in isRemoved[true].Except(skipped))
             index.Remove(path);
-        foreach (var (path, file) in local.Where(each => each.Value.Version == remote.GetValueOrDefault(each.Key) && each.Value.Version != index.GetValueOrDefault(each.Key)?.Version))
+        foreach (
+            var (path, file) in local.Where(each =>
+                each.Value.Version == remote.GetValueOrDefault(each.Key)
+                && each.Value.Version != index.GetValueOrDefault(each.Key)?.Version
+            )
+        )
             index[path] = new(file.Version, HashOf(path), _checkout);
         var updated = JsonSerializer.SerializeToUtf8Bytes(index, IndexJson.Default.DictionaryStringSyncedFile);
         if (!updated.AsSpan().SequenceEqual(stored))
-            await pod.WriteAsync(new() { Path = indexPath, Flush = true }, [new() { Mode = ContainerFile.FileType | 0b110_000_000, Size = updated.Length }], _ => new MemoryStream(updated), null, token);
+            await pod.WriteAsync(
+                new() { Path = indexPath, Flush = true },
+                [new() { Mode = ContainerFile.FileType | 0b110_000_000, Size = updated.Length }],
+                _ => new MemoryStream(updated),
+                null,
+                token
+            );
 
         string HashOf(string path)
         {
@@ -101,30 +182,56 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
             using var content = tree.Open(local[path]);
             var hash = Convert.ToHexString(SHA256.HashData(content))[..32];
             // After an edit meanwhile, it is not the hash of what was sent.
-            return BuildFileStatus.Of(Path.Join(tree.Root, path)).ModifiedNanoseconds > local[path].ModifiedNanoseconds ? "" : hash;
+            return BuildFileStatus.Of(Path.Join(tree.Root, path)).ModifiedNanoseconds > local[path].ModifiedNanoseconds
+                ? ""
+                : hash;
         }
     }
 
     /// <returns>The paths that a service has changed meanwhile.</returns>
-    async Task<List<string>> SendAsync(ContainerClient pod, string top, BindClaim claim, LocalTree tree, List<ContainerFile> changes, CancellationToken token)
+    async Task<List<string>> SendAsync(
+        ContainerClient pod,
+        string top,
+        BindClaim claim,
+        LocalTree tree,
+        List<ContainerFile> changes,
+        CancellationToken token
+    )
     {
         if (changes.Count == 0)
             return [];
         // The checkout's owner means nothing in a container. Other owners were set by one, under Docker.
         var owner = BuildFileStatus.Of($"{directory}/.").Uid;
-        changes.FindAll(each => each.Uid == owner).ForEach(each => each.ClearUid());
+        changes.ForEach(each => each.PreferContainerUser = each.Uid == owner);
         var bytes = changes.Sum(each => each.Size);
         using var progress = ProgressDisplay.OnConsole();
-        await Console.Error.WriteLineAsync($"{claim.Key}: copying {changes.Count:N0} changes ({ProgressDisplay.Size(bytes)}) to the claim {claim.Name}");
+        await Console.Error.WriteLineAsync(
+            $"{claim.Key}: copying {ProgressDisplay.Size(bytes)} to the claim {claim.Name}"
+        );
         using var bar = progress.Start(claim.Key, bytes);
-        return (await pod.WriteAsync(new() { Path = top, InPlace = true, Flush = true }, changes, tree.Open, bar, token)).ConvertAll(each => each.Path);
+        return (
+            await pod.WriteAsync(
+                new()
+                {
+                    Path = top,
+                    InPlace = true,
+                    Flush = true,
+                },
+                changes,
+                tree.Open,
+                bar,
+                token
+            )
+        ).ConvertAll(each => each.Path);
     }
 
     static Dictionary<string, SyncedFile> ReadIndex(byte[] stored, BindClaim claim)
     {
         try
         {
-            return stored.Length == 0 ? [] : JsonSerializer.Deserialize(stored, IndexJson.Default.DictionaryStringSyncedFile) ?? [];
+            return stored.Length == 0
+                ? []
+                : JsonSerializer.Deserialize(stored, IndexJson.Default.DictionaryStringSyncedFile) ?? [];
         }
         catch (JsonException damaged)
         {

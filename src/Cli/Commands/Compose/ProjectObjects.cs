@@ -143,7 +143,9 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
         };
         try
         {
-            return (await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).ResponseAsync)).Resource;
+            return (
+                await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).ResponseAsync)
+            ).Resource;
         }
         catch (RpcException absent) when (absent.StatusCode == StatusCode.NotFound)
         {
@@ -157,7 +159,9 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
         if (CreatesNamespace && await FindAsync(new(Model.Meta.Namespace.KindName, "", @namespace), token) is null)
             manifests = manifests.Prepend(NamespaceManifest(project, @namespace).Written);
         ApplyRequest request = new() { RequestId = Guid.NewGuid().ToString("N") };
-        request.Objects.AddRange(manifests.Select(each => Google.Protobuf.ByteString.CopyFromUtf8(each.ToJsonString())));
+        request.Objects.AddRange(
+            manifests.Select(each => Google.Protobuf.ByteString.CopyFromUtf8(each.ToJsonString()))
+        );
         await cluster.AskAsync(client => client.ApplyAsync(request, cancellationToken: token).ResponseAsync);
     }
 

@@ -41,7 +41,10 @@ sealed partial class ProjectState
         if (Encode() == _saved)
             return;
         JsonObject map = new() { ["apiVersion"] = "v1", ["kind"] = ConfigMap.KindName };
-        (map.At("metadata")["name"], map.At("metadata")["namespace"]) = (ComposeNames.StateOf(objects.Project), objects.Namespace);
+        (map.At("metadata")["name"], map.At("metadata")["namespace"]) = (
+            ComposeNames.StateOf(objects.Project),
+            objects.Namespace
+        );
         map.At("metadata", "labels")[ComposeNames.ProjectLabel] = ComposeNames.LabelValue(objects.Project);
         map.At("data")[Key] = _saved = Encode();
         await objects.ApplyAsync([map], token);

@@ -42,56 +42,132 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
         var renewed = await apply.ApplyAsync(converted, settings.RemoveOrphans, Reruns, token);
         if (!options.Report(project) || renewed is null)
             return null;
-        foreach (var line in converted.Services.Where(_ => !settings.IsQuiet).SelectMany(each => each.Locations, (service, where) => $"{service.Name}: {where}"))
+        foreach (
+            var line in converted
+                .Services.Where(_ => !settings.IsQuiet)
+                .SelectMany(each => each.Locations, (service, where) => $"{service.Name}: {where}")
+        )
             await Console.Error.WriteLineAsync(line);
         await new ServiceWait(objects, project, converted.Services, before, renewed, settings).RunAsync(token);
         return converted;
 
         ConvertedProject Convert() =>
-            ProjectConverter.Convert(project, target) is var all && shared.Count == 0 ? all : all with { Objects = [.. all.Objects.Where(each => !shared.Contains(each.Resource.Key))] };
+            ProjectConverter.Convert(project, target) is var all && shared.Count == 0
+                ? all
+                : all with
+                {
+                    Objects = [.. all.Objects.Where(each => !shared.Contains(each.Resource.Key))],
+                };
 
         bool Reruns(Job job) =>
             settings.Recreate
-            || (!settings.IsWatching && (converted.Services.Any(each => each.IsSwarmJob && each.Workloads.Contains(job.Key)) ? job.IsFailed() : HasEnded(job)));
+            || (
+                !settings.IsWatching
+                && (
+                    converted.Services.Any(each => each.IsSwarmJob && each.Workloads.Contains(job.Key))
+                        ? job.IsFailed()
+                        : HasEnded(job)
+                )
+            );
 
         // The Job's own status follows a moment later.
         bool HasEnded(Job job) =>
-            job.IsFinished() || (before.OfType<Pod>().Where(pod => pod.Metadata.Controller()?.Uid == job.Metadata.Uid).ToList() is [_, ..] pods && pods.TrueForAll(pod => pod.IsTerminal()));
+            job.IsFinished()
+            || (
+                before.OfType<Pod>().Where(pod => pod.Metadata.Controller()?.Uid == job.Metadata.Uid).ToList()
+                    is [_, ..] pods
+                && pods.TrueForAll(pod => pod.IsTerminal())
+            );
     }
 
     public async Task<ConvertedProject> PreviewAsync(CancellationToken token)
     {
         var live = await objects.AllAsync(token);
-        return ProjectConverter.Preview(project, new(objects.Namespace) { Cluster = await ReadFactsAsync(live, ProjectState.Of(objects, live), token) });
+        return ProjectConverter.Preview(
+            project,
+            new(objects.Namespace) { Cluster = await ReadFactsAsync(live, ProjectState.Of(objects, live), token) }
+        );
     }
 
     async Task<ClusterFacts> ReadFactsAsync(List<Resource> live, ProjectState state, CancellationToken token)
     {
-        ClusterFacts facts = new(await objects.NodesAsync(token), [.. live.OfType<PersistentVolumeClaim>().Select(each => each.Name)], MayUseNodeAddresses: true)
+        ClusterFacts facts = new(
+            await objects.NodesAsync(token),
+            [.. live.OfType<PersistentVolumeClaim>().Select(each => each.Name)],
+            MayUseNodeAddresses: true
+        )
         {
             Live = [.. live, .. await objects.PodsAsync(token)],
             RenewsAnonymousVolumes = settings.RenewAnonymousVolumes,
         };
         // As if the directory were on a node, to see whether that matters.
-        ConversionTarget target = new(objects.Namespace) { Cluster = facts with { Home = new("", project.Directory, "/", IsHere: true) } };
+        ConversionTarget target = new(objects.Namespace)
+        {
+            Cluster = facts with { Home = new("", project.Directory, "/", IsHere: true) },
+        };
         var preview = ProjectConverter.Preview(project, target);
-        var known = LegacyServices.AreAmong(live) ? await ServiceImages.InspectAsync(objects.Cluster, preview.Services, ServiceImages.Running(preview, live), token) : [];
+        var known = LegacyServices.AreAmong(live)
+            ? await ServiceImages.InspectAsync(
+                objects.Cluster,
+                preview.Services,
+                ServiceImages.Running(preview, live),
+                token
+            )
+            : [];
         target = target with { ImageSettings = known.ToDictionary(each => each.Key, each => each.Value.Settings) };
         facts = facts with { Legacy = LegacyServices.Find(project, target, facts, settings.Recreate) };
-        return settings.CopyFiles || preview.Services.FirstOrDefault(each => each.HasBinds && !facts.Legacy.Contains(each.Name)) is not { } binding
+        return
+            settings.CopyFiles
+            || preview.Services.FirstOrDefault(each => each.HasBinds && !facts.Legacy.Contains(each.Name))
+                is not { } binding
             ? facts
-            : facts with { Home = await HomeNode.FindAsync(objects, facts.Nodes, project.Directory, state.Home, binding.Image, token) };
+            : facts with
+            {
+                Home = await HomeNode.FindAsync(
+                    objects,
+                    facts.Nodes,
+                    project.Directory,
+                    state.Home,
+                    binding.Image,
+                    token
+                ),
+            };
     }
 
     /// <summary>Names each image by its digest where a tag may have moved, so that a new one rolls out.</summary>
-    async Task<ConversionTarget> WithImagesAsync(ConversionTarget target, ClusterFacts facts, ConvertedProject converted, ProjectState state, CancellationToken token)
+    async Task<ConversionTarget> WithImagesAsync(
+        ConversionTarget target,
+        ClusterFacts facts,
+        ConvertedProject converted,
+        ProjectState state,
+        CancellationToken token
+    )
     {
         var services = converted.Services;
-        var present = settings.Build == BuildChoice.IfMissing ? await ServiceImages.InspectAsync(objects.Cluster, services, [], token) : [];
-        var running = ServiceImages.Running(converted with { Services = [.. services.Where(each => each.Files is not null || services.Any(other => other.Build?.Tags.Contains(each.Image) == true))] }, facts.Live);
-        var images = settings.Build == BuildChoice.Never
-            ? running
-            : await new ServiceImages(objects.Cluster) { Pull = settings.Pull == "always" }.BuildAsync(project, [.. services.Select(each => present.ContainsKey(each.Name) ? each with { Build = null } : each)], token);
+        var present =
+            settings.Build == BuildChoice.IfMissing
+                ? await ServiceImages.InspectAsync(objects.Cluster, services, [], token)
+                : [];
+        var running = ServiceImages.Running(
+            converted with
+            {
+                Services =
+                [
+                    .. services.Where(each =>
+                        each.Files is not null || services.Any(other => other.Build?.Tags.Contains(each.Image) == true)
+                    ),
+                ],
+            },
+            facts.Live
+        );
+        var images =
+            settings.Build == BuildChoice.Never
+                ? running
+                : await new ServiceImages(objects.Cluster) { Pull = settings.Pull == "always" }.BuildAsync(
+                    project,
+                    [.. services.Select(each => present.ContainsKey(each.Name) ? each with { Build = null } : each)],
+                    token
+                );
         var found = await ServiceImages.InspectAsync(objects.Cluster, services, images, token);
         foreach (var service in services.Where(each => !images.ContainsKey(each.Name)))
         {
@@ -104,11 +180,27 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
             }
 
             if (!found.TryGetValue(service.Name, out var image))
-                image = found[service.Name] = await PullCommand.PullAsync(objects, state, converted, service, policy, token);
-            if (image.IsPinned && service.Files is null && (service.PullPolicy != "never" || service.Build is not null) && !service.Image.Contains('@', StringComparison.Ordinal))
+                image = found[service.Name] = await PullCommand.PullAsync(
+                    objects,
+                    state,
+                    converted,
+                    service,
+                    policy,
+                    token
+                );
+            if (
+                image.IsPinned
+                && service.Files is null
+                && (service.PullPolicy != "never" || service.Build is not null)
+                && !service.Image.Contains('@', StringComparison.Ordinal)
+            )
                 images[service.Name] = $"{service.Image}@{image.Digest}";
         }
 
-        return target with { Images = images, ImageSettings = found.ToDictionary(each => each.Key, each => each.Value.Settings) };
+        return target with
+        {
+            Images = images,
+            ImageSettings = found.ToDictionary(each => each.Key, each => each.Value.Settings),
+        };
     }
 }

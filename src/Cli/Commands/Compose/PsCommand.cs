@@ -45,7 +45,11 @@ static class PsCommand
                 var published = await ServicesAsync(objects, token);
                 var rows = (await objects.PodsAsync(token))
                     .Where(pod => ProjectObjects.IsOf(pod, named))
-.Where(pod => parsed.GetValue(status) is [_, ..] states ? states.Contains(StateOf(pod)) : parsed.GetValue(all) || !(pod.IsBeingDeleted() || pod.IsStopped()))
+                    .Where(pod =>
+                        parsed.GetValue(status) is [_, ..] states
+                            ? states.Contains(StateOf(pod))
+                            : parsed.GetValue(all) || !(pod.IsBeingDeleted() || pod.IsStopped())
+                    )
                     .Select(pod => Row(pod, published[ProjectChanges.ServiceOf(pod)]))
                     .ToList();
                 if (parsed.GetValue(names))
@@ -77,8 +81,11 @@ static class PsCommand
         : "created";
 
     /// <summary>Each as <c>ADDRESS:PORT->TARGET/PROTOCOL</c>.</summary>
-    public static async Task<IEnumerable<string>> PortsAsync(ProjectObjects objects, Pod pod, CancellationToken token) =>
-        Ports(pod, (await ServicesAsync(objects, token))[ProjectChanges.ServiceOf(pod)]);
+    public static async Task<IEnumerable<string>> PortsAsync(
+        ProjectObjects objects,
+        Pod pod,
+        CancellationToken token
+    ) => Ports(pod, (await ServicesAsync(objects, token))[ProjectChanges.ServiceOf(pod)]);
 
     /// <summary>Tells where each of the services is published.</summary>
     public static async Task PrintAddressesAsync(

@@ -122,7 +122,11 @@ sealed partial class ServiceImages(ClusterConnection cluster)
     )
     {
         Dictionary<string, string> images = [];
-        var waves = ServiceOrder.Waves(services, each => each.Name, each => project.DependenciesOf(each.Name).Select(other => other.Name).Concat(BasesOf(each, services)));
+        var waves = ServiceOrder.Waves(
+            services,
+            each => each.Name,
+            each => project.DependenciesOf(each.Name).Select(other => other.Name).Concat(BasesOf(each, services))
+        );
         foreach (var service in waves.SelectMany(wave => wave).Where(each => each.Build is not null))
             images[service.Name] = await BuildAsync(service.Name, OptionsOf(service.Build!), token);
         foreach (var service in services)
@@ -151,11 +155,23 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         if (service.Build is not { } build)
             return [];
         var text = build.DockerfileText ?? (build.Dockerfile is null ? "" : File.ReadAllText(build.Dockerfile));
-        var named = BaseImage().Matches(text).Select(match => match.Groups[1].Value).Concat(build.Args.Values).SelectMany(name => new[] { name, $"{name}:latest" }).ToHashSet();
-        return all.Where(other => other.Name != service.Name && other.Build?.Tags.Any(tag => named.Contains(tag) || named.Contains($"{tag}:latest")) == true).Select(other => other.Name);
+        var named = BaseImage()
+            .Matches(text)
+            .Select(match => match.Groups[1].Value)
+            .Concat(build.Args.Values)
+            .SelectMany(name => new[] { name, $"{name}:latest" })
+            .ToHashSet();
+        return all.Where(other =>
+                other.Name != service.Name
+                && other.Build?.Tags.Any(tag => named.Contains(tag) || named.Contains($"{tag}:latest")) == true
+            )
+            .Select(other => other.Name);
     }
 
-    [GeneratedRegex(@"(?:^\s*FROM\s+(?:--\S+\s+)*|from=|^\s*ARG\s+\w+=)([^\s,]+)", RegexOptions.Multiline | RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"(?:^\s*FROM\s+(?:--\S+\s+)*|from=|^\s*ARG\s+\w+=)([^\s,]+)",
+        RegexOptions.Multiline | RegexOptions.IgnoreCase
+    )]
     private static partial Regex BaseImage();
 
     BuildOptions OptionsOf(ImageBuild build) =>

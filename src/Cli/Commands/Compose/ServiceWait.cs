@@ -26,7 +26,13 @@ sealed class ServiceWait(
     readonly long _start = TimeProvider.System.GetTimestamp();
     readonly HashSet<string?> _earlierPods = [.. before.OfType<Pod>().Select(pod => pod.Metadata.Uid)];
     readonly Dictionary<ResourceKey, (ServiceProgress Progress, long Since)> _seen = [];
-    readonly HashSet<string?> _toStart = [.. before.OfType<Pod>().Where(pod => !settings.IsWatching && (pod.IsStopped() || pod.IsStopRequested())).Select(pod => pod.Metadata.Uid)];
+    readonly HashSet<string?> _toStart =
+    [
+        .. before
+            .OfType<Pod>()
+            .Where(pod => !settings.IsWatching && (pod.IsStopped() || pod.IsStopRequested()))
+            .Select(pod => pod.Metadata.Uid),
+    ];
 
     /// <exception cref="CliException">A service has failed, or the time is up.</exception>
     public async Task RunAsync(CancellationToken token)
@@ -74,24 +80,43 @@ sealed class ServiceWait(
 
     async Task<List<string>> PendingAsync(IReadOnlyList<ConvertedService> awaited, CancellationToken token)
     {
-        var wanted = ServiceOrder.Waves(services, each => each.Name, each => project.DependenciesOf(each.Name).Select(other => other.Name))
-            .SelectMany(wave => wave).SelectMany(each => each.Workloads, (service, key) => (service, key)).ToList();
-        var workloads = (await objects.ListAsync(wanted.Select(each => each.key.Kind).Distinct(), token)).ToDictionary(each => each.Key);
+        var wanted = ServiceOrder
+            .Waves(services, each => each.Name, each => project.DependenciesOf(each.Name).Select(other => other.Name))
+            .SelectMany(wave => wave)
+            .SelectMany(each => each.Workloads, (service, key) => (service, key))
+            .ToList();
+        var workloads = (await objects.ListAsync(wanted.Select(each => each.key.Kind).Distinct(), token)).ToDictionary(
+            each => each.Key
+        );
         var pods = await objects.PodsAsync(token);
-        var blocking = pods.Where(pod => pod.Spec.SchedulingGates.Count > 0).SelectMany(pod => Dependencies.Read(pod.Metadata.Annotations, _ => { })).ToHashSet();
-        HashSet<string> healthy = [.. settings.Healthy, .. services.SelectMany(each => project.DependenciesOf(each.Name)).Where(each => each.MustBeReady).Select(each => each.Name)];
+        var blocking = pods.Where(pod => pod.Spec.SchedulingGates.Count > 0)
+            .SelectMany(pod => Dependencies.Read(pod.Metadata.Annotations, _ => { }))
+            .ToHashSet();
+        HashSet<string> healthy =
+        [
+            .. settings.Healthy,
+            .. services
+                .SelectMany(each => project.DependenciesOf(each.Name))
+                .Where(each => each.MustBeReady)
+                .Select(each => each.Name),
+        ];
         HashSet<(string Service, bool Ready)> unmet = [];
         List<string> pending = [];
         foreach (var (service, key) in wanted)
         {
             var own = pods.FindAll(pod => ProjectObjects.IsOf(pod, [service.Name]));
-            var stopped = own.FindAll(pod => _toStart.Contains(pod.Metadata.Uid) && !renewed.Contains(key) && !pod.IsBeingDeleted());
-            var progress = stopped.Count > 0 ? new("starting") : ServiceProgress.Of(
-                service,
-                workloads.GetValueOrDefault(key),
-                own,
-                renewed.Contains(key) ? (before.FirstOrDefault(each => each.Key == key), _earlierPods) : null
+            var stopped = own.FindAll(pod =>
+                _toStart.Contains(pod.Metadata.Uid) && !renewed.Contains(key) && !pod.IsBeingDeleted()
             );
+            var progress =
+                stopped.Count > 0
+                    ? new("starting")
+                    : ServiceProgress.Of(
+                        service,
+                        workloads.GetValueOrDefault(key),
+                        own,
+                        renewed.Contains(key) ? (before.FirstOrDefault(each => each.Key == key), _earlierPods) : null
+                    );
             if (!project.DependenciesOf(service.Name).Any(each => unmet.Contains((each.Name, each.MustBeReady))))
                 await ReleaseAsync(stopped, own, token);
             var lasting = Note(service, key, progress);
@@ -116,7 +141,11 @@ sealed class ServiceWait(
     {
         foreach (var pod in stopped.Where(pod => _toStart.Remove(pod.Metadata.Uid)))
             await new ServiceControl(objects, project).BeginStartAsync(pod, null, token);
-        foreach (var pod in all.Where(pod => settings.IgnoreDependencies && pod.Spec.SchedulingGates is [{ Name: Dependencies.Gate }]))
+        foreach (
+            var pod in all.Where(pod =>
+                settings.IgnoreDependencies && pod.Spec.SchedulingGates is [{ Name: Dependencies.Gate }]
+            )
+        )
             await objects.PatchAsync(pod.Key, """{"spec":{"schedulingGates":null}}""", token);
     }
 

@@ -11,7 +11,12 @@ namespace Orchestrator.Cli.Commands.Compose;
 static class SharedVolumes
 {
     /// <returns>The claims that exist and are not this project's. They are used as they are.</returns>
-    public static async Task<HashSet<ResourceKey>> FindAsync(ProjectObjects objects, Project project, ConvertedProject converted, CancellationToken token)
+    public static async Task<HashSet<ResourceKey>> FindAsync(
+        ProjectObjects objects,
+        Project project,
+        ConvertedProject converted,
+        CancellationToken token
+    )
     {
         HashSet<ResourceKey> shared = [];
         foreach (var wanted in converted.Objects.Where(each => NameOf(each.Resource) is not null))
@@ -21,18 +26,31 @@ static class SharedVolumes
                 shared.Add(key);
             try
             {
-                var all = await new Query("", ComposeNames.ProjectLabel).FindAsync(objects.Cluster, new(KnownKinds.Of(PersistentVolumeClaim.KindName), null), token);
+                var all = await new Query("", ComposeNames.ProjectLabel).FindAsync(
+                    objects.Cluster,
+                    new(KnownKinds.Of(PersistentVolumeClaim.KindName), null),
+                    token
+                );
                 if (all.FirstOrDefault(each => NameOf(each) == name && each.Namespace != key.Namespace) is { } other)
-                    project.Diagnostics.Warn(wanted.Place, "", $"the volume {name} is not shared with the one in namespace {other.Namespace}; to share it, run this project with -n {other.Namespace}");
+                    project.Diagnostics.Warn(
+                        wanted.Place,
+                        "",
+                        $"the volume {name} is not shared with the one in namespace {other.Namespace}; to share it, run this project with -n {other.Namespace}"
+                    );
             }
             catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
             {
-                project.Diagnostics.Warn(wanted.Place, "", $"the volume {name} is shared only with projects that run with -n {key.Namespace}");
+                project.Diagnostics.Warn(
+                    wanted.Place,
+                    "",
+                    $"the volume {name} is shared only with projects that run with -n {key.Namespace}"
+                );
             }
         }
 
         return shared;
     }
 
-    static string? NameOf(Resource claim) => claim.Metadata.Annotations.GetValueOrDefault(ComposeNames.FixedNameAnnotation);
+    static string? NameOf(Resource claim) =>
+        claim.Metadata.Annotations.GetValueOrDefault(ComposeNames.FixedNameAnnotation);
 }

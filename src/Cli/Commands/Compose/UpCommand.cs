@@ -34,18 +34,40 @@ sealed class UpCommand(ComposeOptions options)
     {
         Description = "remove services that are no longer in the file",
     };
-    readonly Option<bool> _renew = new("--renew-anon-volumes", "-V") { Description = "start with new anonymous volumes; the old ones are kept" };
-    readonly Option<bool> _copy = new("--copy-files") { Description = "copy mounted files into the cluster even if a node has the project's directory" };
-    readonly Option<bool> _overwrite = new("--overwrite") { Description = "where files are copied: let a change or deletion here win over what a service wrote" };
+    readonly Option<bool> _renew = new("--renew-anon-volumes", "-V")
+    {
+        Description = "start with new anonymous volumes; the old ones are kept",
+    };
+    readonly Option<bool> _copy = new("--copy-files")
+    {
+        Description = "copy mounted files into the cluster even if a node has the project's directory",
+    };
+    readonly Option<bool> _overwrite = new("--overwrite")
+    {
+        Description = "where files are copied: let a change or deletion here win over what a service wrote",
+    };
     readonly Option<bool> _watch = new("--watch", "-w") { Description = "then go on as `watch` does" };
-    readonly Option<bool> _abort = new("--abort-on-container-exit") { Description = "follow the logs, and stop all services when one exits" };
-    readonly Option<string> _exitCodeFrom = new("--exit-code-from") { Description = "the same when this service exits, and exit with its code" };
-    readonly Option<string[]> _scale = new("--scale") { Description = "SERVICE=REPLICAS, in place of the file's; may be repeated" };
+    readonly Option<bool> _abort = new("--abort-on-container-exit")
+    {
+        Description = "follow the logs, and stop all services when one exits",
+    };
+    readonly Option<string> _exitCodeFrom = new("--exit-code-from")
+    {
+        Description = "the same when this service exits, and exit with its code",
+    };
+    readonly Option<string[]> _scale = new("--scale")
+    {
+        Description = "SERVICE=REPLICAS, in place of the file's; may be repeated",
+    };
     readonly Option<bool> _quiet = new("--quiet-pull", "--no-color") { Hidden = true }; // both are so anyway
     readonly Option<string> _pull = PullOption();
 
     public static Option<string> PullOption() =>
-        new Option<string>("--pull") { Description = "in place of each service's pull_policy" }.AcceptOnlyFromAmong("always", "missing", "never");
+        new Option<string>("--pull") { Description = "in place of each service's pull_policy" }.AcceptOnlyFromAmong(
+            "always",
+            "missing",
+            "never"
+        );
 
     public static Command Create(ComposeOptions options)
     {
@@ -82,7 +104,12 @@ sealed class UpCommand(ComposeOptions options)
         var timeout =
             parsed.GetValue(_timeout) is { } text && Spans.Read(text) is { Ticks: > 0 } span ? span : (TimeSpan?)null;
         var replicas = LifecycleCommands.ParseReplicas(parsed.GetValue(_scale));
-        var project = options.Load(parsed, parsed.GetValue(_services), parsed.GetValue(_noDeps), each => each with { Replicas = replicas });
+        var project = options.Load(parsed, parsed.GetValue(_services), parsed.GetValue(_noDeps), each =>
+            each with
+            {
+                Replicas = replicas,
+            }
+        );
         var (@namespace, _) = options.NamespaceOf(parsed, project);
         if (project.Diagnostics.HasErrors)
         {
@@ -111,9 +138,17 @@ sealed class UpCommand(ComposeOptions options)
             return 1;
         await PsCommand.PrintAddressesAsync(objects, project.Selected, token);
         if (parsed.GetValue(_watch))
-            return await new ComposeWatch(options, new(objects, project), name => options.Load(parsed, [name], true, each => each with { Replicas = replicas })).RunAsync(converted, token);
+            return await new ComposeWatch(options, new(objects, project), name =>
+                options.Load(parsed, [name], true, each => each with { Replicas = replicas })
+            ).RunAsync(converted, token);
         if (decisive is not null || parsed.GetValue(_abort))
-            return await UntilExitAsync(new(objects, project), decisive is null ? [.. converted.Services.Where(each => !each.MustComplete).Select(each => each.Name)] : [decisive], token);
+            return await UntilExitAsync(
+                new(objects, project),
+                decisive is null
+                    ? [.. converted.Services.Where(each => !each.MustComplete).Select(each => each.Name)]
+                    : [decisive],
+                token
+            );
         if (parsed.GetValue(_detach) || parsed.GetValue(_wait) || Console.IsOutputRedirected)
             return 0;
         await Console.Error.WriteLineAsync(
@@ -127,11 +162,20 @@ sealed class UpCommand(ComposeOptions options)
     static async Task<int> UntilExitAsync(ServiceControl control, string[] services, CancellationToken token)
     {
         var all = control.Project.Selected;
-        var logs = new ComposeLogs(control.Objects, all, new() { Follow = true }, withPrefix: true).FollowCurrentAsync(token);
+        var logs = new ComposeLogs(control.Objects, all, new() { Follow = true }, withPrefix: true).FollowCurrentAsync(
+            token
+        );
         while (true)
         {
             var containers = (await control.PodsAsync(services, token)).SelectMany(pod => pod.Status.ContainerStatuses);
-            if (containers.Select(each => each.State.Running is null ? each.State.Terminated ?? each.LastState.Terminated : null).FirstOrDefault(end => end is not null) is { } exit)
+            if (
+                containers
+                    .Select(each =>
+                        each.State.Running is null ? each.State.Terminated ?? each.LastState.Terminated : null
+                    )
+                    .FirstOrDefault(end => end is not null) is
+                { } exit
+            )
             {
                 await control.StopAsync(await control.PodsAsync(all, token), null, token);
                 await logs;

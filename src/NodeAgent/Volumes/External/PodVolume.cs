@@ -28,7 +28,9 @@ sealed record PodVolume(
     public bool IsShared => Volume?.IsShared() == true;
 
     public IReadOnlyList<string> MountOptions =>
-        Volume is null ? [.. VolumeOptions.Of(Pod, Name).Where(each => Source is NfsSource && VolumeOptions.IsForNfs(each))] : FieldView.Of(Volume.Spec, ExternalStorage.MountOptionsField).Texts;
+        Volume is null
+            ? [.. VolumeOptions.Of(Pod, Name).Where(each => Source is NfsSource && VolumeOptions.IsForNfs(each))]
+            : FieldView.Of(Volume.Spec, ExternalStorage.MountOptionsField).Texts;
 
     /// <summary>Those that are known so far. A claim that is not bound yet is reported by <see cref="VolumeStore"/>.</summary>
     /// <exception cref="MissingContentException">The claim of an ephemeral volume is not there yet.</exception>
