@@ -42,6 +42,8 @@ static class Colocation
                 .Error($"a service with the network of {owner.Name} has no ports of its own; publish them there");
         if (owner.Source["network_mode"].Text == "host")
             mode.Error($"{owner.Name} has the node's network; write network_mode: host");
+        if (pod.Source["labels"].Entries.Any(label => label.Name.StartsWith("traefik.http.", StringComparison.Ordinal)))
+            pod.Source["labels"].Warn($"routes don't reach this service; move Traefik's labels to {owner.Name}");
         if (pod.Service.IsLegacy)
             mode.Error("needs release 0.3 on every node");
         if (

@@ -1,4 +1,5 @@
 using Orchestrator.Compose.Loading;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Compose.Conversion;
 
@@ -9,8 +10,6 @@ public static class ProjectConverter
     static readonly (string Keys, string Reason)[] Reasons =
     [
         ("logging", "the nodes keep and rotate the logs"),
-        ("ulimits", "a container has the limits of the node's daemon"),
-        ("pids_limit pids", "a container may have 4,096 processes"),
         (
             "ipam ipv4_address ipv6_address link_local_ips mac_address enable_ipv4 enable_ipv6",
             "the cluster gives out the addresses"
@@ -19,7 +18,7 @@ public static class ProjectConverter
         ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "use mem_limit, or deploy.resources"),
         ("window max_attempts", "attempts are not counted within a window; remove window to limit them in all"),
         ("rollback_config", "a rollback follows update_config"),
-        ("external_links", "a service of another project is found as SERVICE.PROJECT"),
+        ("external_links", "share a network with that container, and give it the alias there"),
         ("cache_from cache_to", "each node has its own build cache"),
         ("platforms", "images are built for the nodes"),
     ];
@@ -83,14 +82,7 @@ public static class ProjectConverter
         var isEligible = Placement.Convert(pod);
         Colocation.Convert(pod, isEligible);
         if (pod.Service.IsLegacy)
-            source.Warn(
-                "keeps the mounts, image and restarts of release 0.2 until "
-                    + (
-                        pod.Project.Target.Cluster?.HasOlderNodes == true
-                            ? "every node is upgraded"
-                            : "it changes; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"
-                    )
-            );
+            KeepLegacy(pod);
         return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
         {
             Build = build,
@@ -117,6 +109,17 @@ public static class ProjectConverter
                 .. source["depends_on"].Entries.Where(each => each["restart"].IsTrue).Select(each => each.Name),
             ],
         };
+    }
+
+    static void KeepLegacy(PodDraft pod)
+    {
+        string[] later = [NodeAccess.Ulimits, NodeAccess.PidsLimit, NodeAccess.DnsServers, NodeAccess.HostGateway];
+        var dropped = string.Concat(later.Where(pod.Annotations.Remove).Select(key => $", without {key.Split('/')[1]}"));
+        pod.Source.Warn(
+            $"keeps the mounts, image and restarts of release 0.2{dropped}, until "
+                + (pod.Project.Target.Cluster?.HasOlderNodes == true
+                    ? "every node is upgraded"
+                    : "it is recreated; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"));
     }
 
     static void Report(Setting key)

@@ -158,7 +158,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         var named = BaseImage()
             .Matches(text)
             .Select(match => match.Groups[1].Value)
-            .Concat(build.Args.Values)
+            .Concat(build.Args.Values).Concat(build.Contexts.Values.Select(each => each.Split("://")[^1]))
             .SelectMany(name => new[] { name, $"{name}:latest" })
             .ToHashSet();
         return all.Where(other =>
@@ -179,6 +179,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         {
             Context = build.Context,
             Tags = build.Tags,
+            Contexts = build.Contexts,
             Dockerfile = build.Dockerfile,
             DockerfileText = build.DockerfileText,
             Target = build.Target,
