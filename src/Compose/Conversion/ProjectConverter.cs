@@ -113,7 +113,7 @@ public static class ProjectConverter
 
     static void KeepLegacy(PodDraft pod)
     {
-        string[] later = [NodeAccess.Ulimits, NodeAccess.PidsLimit, NodeAccess.DnsServers, NodeAccess.HostGateway];
+        string[] later = [ProcessLimits.UlimitsAnnotation, ProcessLimits.PidsAnnotation, NodeAccess.DnsServers, NodeAccess.HostGateway];
         var dropped = string.Concat(later.Where(pod.Annotations.Remove).Select(key => $", without {key.Split('/')[1]}"));
         pod.Source.Warn(
             $"keeps the mounts, image and restarts of release 0.2{dropped}, until "
