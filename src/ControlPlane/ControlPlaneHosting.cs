@@ -8,6 +8,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Acme;
+using Orchestrator.ControlPlane.Backups;
 using Orchestrator.ControlPlane.Builds;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
@@ -59,6 +60,7 @@ public static class ControlPlaneHosting
             .AddSingleton<IClusterTrust, ClusterTrust>()
             .AddSingleton<GrpcAuthorization>()
             .AddRegistry()
+            .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, VolumeTask>()
@@ -81,6 +83,9 @@ public static class ControlPlaneHosting
             .AddSingleton<ReclaimLoop>()
             .AddSingleton<CertificateLoop>()
             .AddHostedService<LeaderLoops>()
+            .AddSingleton<StateBackups>()
+            .AddSingleton<ILeaderTask, ClusterBackupTask>()
+            .AddHostedService<LocalSnapshotLoop>()
             .AddHostedService<ServerRegistration>()
             .AddHostedService<EncryptionLoop>();
     }
@@ -94,11 +99,13 @@ public static class ControlPlaneHosting
         [
             endpoints.MapGrpcService<ClusterService>(),
             endpoints.MapGrpcService<PlannerService>(),
+            endpoints.MapGrpcService<VolumeInventoryService>(),
             endpoints.MapGrpcService<AccessService>(),
             endpoints.MapGrpcService<BuildsService>(),
             endpoints.MapGrpcService<VolumeDataService>(),
             endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
+            endpoints.MapGrpcService<ClusterBackupsService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<RoutesService>(),
             endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), // counted by the server that was asked first

@@ -53,6 +53,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskPlannerAsync<T>(Func<Planner.PlannerClient, Task<T>> ask) => FirstAsync(server => ask(new Planner.PlannerClient(At(server))));
 
+    /// <summary>The same of whole-cluster backups.</summary>
+    public Task<T> AskBackupsAsync<T>(Func<ClusterBackups.ClusterBackupsClient, AsyncUnaryCall<T>> ask) => FirstAsync(server => ask(new ClusterBackups.ClusterBackupsClient(At(server))).ResponseAsync);
+
     /// <summary>The same of who may come in.</summary>
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskAccessAsync<T>(Func<Access.AccessClient, Task<T>> ask) => FirstAsync(server => ask(new Access.AccessClient(At(server))));
@@ -65,6 +68,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <summary>The same of what nodes know about volumes.</summary>
     public Task<T> AskVolumeDataAsync<T>(Func<VolumeData.VolumeDataClient, Task<T>> ask) =>
         FirstAsync(server => ask(new VolumeData.VolumeDataClient(At(server))));
+
+    public Task<T> AskInventoryAsync<T>(Func<VolumeInventory.VolumeInventoryClient, AsyncUnaryCall<T>> ask) =>
+        FirstAsync(server => ask(new VolumeInventory.VolumeInventoryClient(At(server))).ResponseAsync);
 
     /// <summary>A new certificate for who asks, from the server that answered last.</summary>
     /// <returns>Null where there is none to replace.</returns>

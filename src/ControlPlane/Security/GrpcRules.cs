@@ -23,6 +23,7 @@ static class GrpcRules
             ("Cluster", "Apply" or "Delete" or "Patch" or "Transact" or "Rollback" or "Scale") => new(Users),
             ("Cluster", "Logs" or "Exec" or "Forward" or "HeldPorts") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
+            ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
             ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune") => new(Users),
@@ -33,10 +34,15 @@ static class GrpcRules
             ("Cluster", "CustomKinds") => new(Users, RequestAttributes.ForPath("get", "/apis")),
             ("Cluster", "ImportImage") => new(Users, new("create", "orchestrator", "images")),
             ("Maintenance", "Status" or "ListMembers") => new(UsersAndServers, ListNodes),
+            ("ClusterBackups", "GetStatus") => new(Users, ListNodes),
             ("Access", "GetAuthorityStatus") => new(Users, ListNodes),
 
             // Each of these leads to every Secret, or can take the cluster down.
             ("Access", "CreateToken" or "ListTokens" or "RevokeToken" or "RotateAuthority") => new(
+                Users,
+                RequestAttributes.Everything
+            ),
+            ("ClusterBackups", "Schedule" or "Start" or "Suspend" or "List") => new(
                 Users,
                 RequestAttributes.Everything
             ),

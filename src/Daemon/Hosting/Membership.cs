@@ -15,15 +15,25 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
     /// <summary>Noted beside the certificate of a machine that has come to a cluster, instead of making it.</summary>
     const string JoinedMark = "joined";
 
+    const string ServersFile = "servers";
+
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
 
     public bool HasJoined => Files.ReadSecret(JoinedMark) is not null;
+
+    /// <summary>For a machine that a restore has made the first server.</summary>
+    public static void ForgetOtherServers(CredentialFiles files)
+    {
+        files.ForgetSecret(JoinedMark);
+        files.ForgetSecret(ServersFile);
+        files.ForgetIncarnation();
+    }
 
     /// <exception cref="StartException">This machine can't be one of the cluster.</exception>
     public static async Task<Membership> PrepareAsync(ServerSettings settings, TimeProvider clock, Serilog.ILogger log, CancellationToken token)
     {
         var files = new CredentialFiles(settings.CredentialDirectory);
-        var servers = new KnownServers(Path.Combine(settings.CredentialDirectory, "servers"), settings.Server ? settings.ApiOf(settings.Advertise) : null);
+        var servers = new KnownServers(Path.Combine(settings.CredentialDirectory, ServersFile), settings.Server ? settings.ApiOf(settings.Advertise) : null);
         if (files.Known is { } known)
         {
             CheckSame(settings, known.Identity);
@@ -37,7 +47,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             }
 
             if (settings.Server && settings.Join.Count > 0 && servers.Count == 1 && !new Membership(files, servers, Founded: false).HasJoined && !settings.Join.Select(Joining.AddressOf).Any(servers.Contains))
-                throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data, or omit --join");
+                throw new StartException($"this machine created its own cluster and can't join {string.Join(", ", settings.Join)}: run `orchd reset` first, which deletes that cluster's data and this machine's volumes, or omit --join");
             // The servers may have moved. An agent tries --join by itself, and an ingress knows only this list.
             if (servers.Count == 0 || settings.Purpose == Purpose.Ingress) servers.Heard(servers.Union(settings.Join.Select(Joining.AddressOf)).Select(server => server.AbsoluteUri));
             if (servers.Count == 0) throw new StartException("this machine has joined a cluster but has lost its list of servers: start it with --join HOST:PORT");
@@ -99,7 +109,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         if (others.Count == 0)
         {
             return Founded || ClusterAuthority.IsBeingMade(Files) ? options : throw new StartException(
-                $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`");
+                $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`, which deletes this machine's volumes unless you add --keep-volumes");
         }
 
         List<string> silent = [];
@@ -158,7 +168,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
 
     static void CheckSame(ServerSettings settings, Identity known)
     {
-        if (known.Name != settings.Name) throw new StartException($"this machine joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or run `orchd reset` first");
+        if (known.Name != settings.Name) throw new StartException($"this machine joined its cluster as {known.Name}, not as {settings.Name}; start it with --name {known.Name}, or run `orchd reset` first, which deletes its data and volumes");
         var wanted = settings.Purpose;
         if (known.Purpose != wanted) throw new StartException($"this machine joined its cluster as {Identity.WordOf(known.Purpose)}; start `orchd {Identity.WordOf(known.Purpose)}`, or run `orchd reset --keep-volumes` and join with a token of role {Identity.WordOf(wanted)}");
     }

@@ -55,7 +55,10 @@ sealed class VolumeCalls(
                 var source = call.Volumes.Single();
                 return await backups.BackUpAsync(source, PathOf(source), call.Backup, channel, cancel);
             case Request.Restore:
-                await backups.RestoreAsync(call.Volumes.Single(), call.Restore, cancel);
+                await backups.RestoreAsync(call.Volumes.Single(), call.Restore, channel, cancel);
+                return report;
+            case Request.Verify:
+                await backups.VerifyAsync(call.Verify, channel, cancel);
                 return report;
             case Request.List:
                 report.Snapshots.AddRange(await backups.ListAsync(call.List, cancel));
@@ -78,6 +81,8 @@ sealed class VolumeCalls(
     // An empty copy or snapshot of a volume whose disk is not mounted would push good ones out.
     async Task RequireDataAsync(NodeVolume volume)
     {
+        if (volume.Path.Length == 0 && guard.Ledger.IdentityOf(volume.Name)?.Successor is { } newer)
+            throw new IOException($"volume {volume.Name} is outdated: its claim has newer data in {newer}");
         if (volume.Path.Length == 0)
             await directories.MountAsync(volume.Name);
         var path = PathOf(volume);
