@@ -32,6 +32,14 @@ static class NetworkFindings
             return new(service.Key, "no endpoints: it has no selector, and no EndpointSlice with a ready address");
         if (view.Hidden.Contains(Pod.KindName))
             return new(service.Key, "no ready endpoints");
+        // Without ports it is only a name, such as that of a Compose service that has done its work.
+        var all = view.In<Pod>(Pod.KindName, service.Namespace).Where(service.Chooses).ToList();
+        var isAtRest =
+            all.Count > 0 && all.TrueForAll(pod => pod.IsStoppedOnPurpose() || pod.Status.Phase == PodPhase.Succeeded);
+        if (isAtRest && service.Spec.Ports.Count == 0)
+            return null;
+        if (isAtRest && selected.Count > 0)
+            return new(service.Key, "no endpoints: its containers are stopped") { Advice = "orch compose start" };
         var workloads = view.All.Where(each => each.Namespace == service.Namespace && Selects(service, each)).ToList();
         if (selected.Count == 0 && workloads.Count == 0)
             return NoMatch(service, pods);

@@ -113,13 +113,24 @@ public static class ProjectConverter
 
     static void KeepLegacy(PodDraft pod)
     {
-        string[] later = [ProcessLimits.UlimitsAnnotation, ProcessLimits.PidsAnnotation, NodeAccess.DnsServers, NodeAccess.HostGateway];
-        var dropped = string.Concat(later.Where(pod.Annotations.Remove).Select(key => $", without {key.Split('/')[1]}"));
+        string[] later =
+        [
+            ProcessLimits.UlimitsAnnotation,
+            ProcessLimits.PidsAnnotation,
+            NodeAccess.DnsServers,
+            NodeAccess.HostGateway,
+        ];
+        var dropped = string.Concat(
+            later.Where(pod.Annotations.Remove).Select(key => $", without {key.Split('/')[1]}")
+        );
         pod.Source.Warn(
             $"keeps the mounts, image and restarts of release 0.2{dropped}, until "
-                + (pod.Project.Target.Cluster?.HasOlderNodes == true
-                    ? "every node is upgraded"
-                    : "it is recreated; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"));
+                + (
+                    pod.Project.Target.Cluster?.HasOlderNodes == true
+                        ? "every node is upgraded"
+                        : "it is recreated; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"
+                )
+        );
     }
 
     static void Report(Setting key)

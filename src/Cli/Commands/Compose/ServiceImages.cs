@@ -158,7 +158,8 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         var named = BaseImage()
             .Matches(text)
             .Select(match => match.Groups[1].Value)
-            .Concat(build.Args.Values).Concat(build.Contexts.Values.Select(each => each.Split("://")[^1]))
+            .Concat(build.Args.Values)
+            .Concat(build.Contexts.Values.Select(each => each.Split("://")[^1]))
             .SelectMany(name => new[] { name, $"{name}:latest" })
             .ToHashSet();
         return all.Where(other =>

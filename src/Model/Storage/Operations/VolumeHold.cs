@@ -46,7 +46,8 @@ public static class VolumeHold
                 ? $"may have data on {string.Join(", ", nodes)}, not seen since the cluster was restored; "
                     + "rejoin each, or give it up with `orch node rm`"
             : null;
-        return reason is null
+        return
+            reason is null
             || !VolumeChoice.WantsEarlierData(state, claim)
             || VolumeChoice.Offered(state, claim).Count > 0
             ? null
