@@ -165,9 +165,8 @@ public sealed record ProjectChanges(
             ? []
             :
             [
-                .. live.Where(each => each is not PersistentVolumeClaim)
+                .. live.Where(each => TemplateOf(each) is not null && !IsOneOff(each))
                     .Select(ServiceOf)
-                    .Except(live.Where(IsOneOff).Select(ServiceOf))
                     .OfType<string>()
                     .Except(project.Defined.Select(ComposeNames.LabelValue))
                     .Order(StringComparer.Ordinal),
