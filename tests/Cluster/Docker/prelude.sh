@@ -6,6 +6,7 @@ PROJECT=$(basename "$PWD")
 
 compose() { if [ "$ENGINE" = docker ]; then "$DOCKER_COMPOSE" "$@"; else "$ORCH" compose "$@"; fi; }
 quiet() { "$@" >&2; }
+# shellcheck disable=SC2120 # the scenarios pass options
 up() { quiet compose up -d "$@"; }
 # inside SERVICE SCRIPT
 inside() { compose exec -T "$1" sh -c "$2" </dev/null; }

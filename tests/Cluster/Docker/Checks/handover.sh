@@ -40,6 +40,7 @@ services:
     volumes: [./nginx.conf:/nginx.conf:ro]
 END
 rows=0
+export ENGINE
 for ENGINE in docker node docker; do
   up --wait
   eventually prints $((rows += 1000)) inside proxy 'wget -qO- 127.0.0.1/rows'

@@ -11,7 +11,7 @@ services:
   worker: {image: "bb:1"}
 volumes: {data: {}}
 END
-running() { echo running: $(compose ps --services --status running | sort); }
+running() { compose ps --services --status running | sort | xargs echo running:; }
 echo input | compose run --rm -T -e A='$x' -u app -w /tmp app sh -c 'cat; echo $A $(id -u) $PWD; echo hidden >&2; exit 7' || echo "run: $?"
 running
 compose run --rm --no-deps --entrypoint echo app -n -p @x --help

@@ -12,7 +12,7 @@ services:
     ports: ["18471:80"]
     profiles: [late]
 END
-echo host >who
+echo host >./who
 busybox httpd -f -p 18471 &
 programs=($!)
 dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --bind-interfaces --listen-address="$HOST_ADDRESS" --address=/outside.test/192.0.2.7 &

@@ -2,7 +2,8 @@
 # An image of another registry changes only with pull, and its VOLUME outlives that.
 echo "{version: 0.1, storage: {inmemory: {}}, http: {addr: '127.0.0.1:5055'}}" >registry.yml
 docker-registry serve registry.yml >registry.log 2>&1 &
-trap "kill $!; clean_up" EXIT
+registry=$!
+trap 'kill $registry; clean_up' EXIT
 publish() {
   printf 'FROM bb:1\nVOLUME /store\nENV V=%s\n' "$1" | quiet docker build -t "published:$ENGINE" -
   docker save -o image.tar "published:$ENGINE"
