@@ -27,7 +27,7 @@ public sealed class ComposeTests(SharedCluster shared) : IDisposable
             command: sh -c 'set -e; wget -O /pages/copied my_app:7000/seed; echo "$$(cat /note) $$WORD" >>/pages/notes; echo done'
             restart: on-failure
             env_file: words.env
-            volumes: ["pages:/pages", "./note:/note"]
+            volumes: ["pages:/pages", "./note:/note:ro"]
             depends_on:
               my_app: {condition: service_healthy}
         volumes:
