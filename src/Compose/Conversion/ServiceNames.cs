@@ -39,7 +39,7 @@ static class ServiceNames
         {
             var spec = Json.Object(
                 ("clusterIP", "None"),
-                ("publishNotReadyAddresses", true),
+                ("publishNotReadyAddresses", !service.IsSwarm),
                 ("selector", Json.Map(project.LabelsOf(service)))
             );
             project
