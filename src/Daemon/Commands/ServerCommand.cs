@@ -10,30 +10,78 @@ static class ServerCommand
     /// <summary>90 days, as SwarmKit's.</summary>
     const double MaxCertificateHours = 90 * 24;
 
-    const double MinLeaseSeconds = 2, MaxLeaseSeconds = 3600;
+    const double MinLeaseSeconds = 2,
+        MaxLeaseSeconds = 3600;
 
     /// <summary>The longest election has to fit into the time that a write waits for a leader.</summary>
-    const int MinElectionMilliseconds = 200, MaxElectionMilliseconds = 4000;
+    const int MinElectionMilliseconds = 200,
+        MaxElectionMilliseconds = 4000;
 
     public static Command Create()
     {
         var shared = new SharedOptions();
         var agent = new Option<bool>("--agent") { Description = "also run pods on this machine" };
         var ingress = new Option<bool>("--ingress") { Description = "also run an ingress on this machine" };
-        var learner = new Option<bool>("--learner") { Description = "join as a learner, which replicates but does not vote until `orch cluster promote`" };
-        var life = new Option<double>("--certificate-hours") { Description = "the lifetime in hours of the certificates that this server signs", DefaultValueFactory = _ => MaxCertificateHours };
-        var lease = new Option<double>("--node-lease") { Description = "seconds without a heartbeat after which a node is not ready and traffic leaves its pods; the same on all servers", DefaultValueFactory = _ => 3 };
-        var grace = new Option<double>("--restart-grace") { Description = "additional seconds for which a node's pods keep their traffic while its machine is reachable, as during a restart of orchd; the same on all servers", DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds };
-        var toleration = new Option<int>("--default-toleration") { Description = "seconds after which pods are evicted from a silent node, unless they set tolerationSeconds or can run nowhere else; the same on all servers", DefaultValueFactory = _ => (int)ControlPlaneOptions.UsualToleration.TotalSeconds };
-        var election = new Option<int>("--election-timeout") { Description = "the Raft election timeout in milliseconds; raise it for slow disks or high latency; the same on all servers", DefaultValueFactory = _ => MinElectionMilliseconds };
+        var learner = new Option<bool>("--learner")
+        {
+            Description = "join as a learner, which replicates but does not vote until `orch cluster promote`",
+        };
+        var life = new Option<double>("--certificate-hours")
+        {
+            Description = "the lifetime in hours of the certificates that this server signs",
+            DefaultValueFactory = _ => MaxCertificateHours,
+        };
+        var lease = new Option<double>("--node-lease")
+        {
+            Description =
+                "seconds without a heartbeat after which a node is not ready and traffic leaves its pods; the same on all servers",
+            DefaultValueFactory = _ => 3,
+        };
+        var grace = new Option<double>("--restart-grace")
+        {
+            Description =
+                "additional seconds for which a node's pods keep their traffic while its machine is reachable, as during a restart of orchd; the same on all servers",
+            DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds,
+        };
+        var toleration = new Option<int>("--default-toleration")
+        {
+            Description =
+                "seconds after which pods are evicted from a silent node, unless they set tolerationSeconds or can run nowhere else; the same on all servers",
+            DefaultValueFactory = _ => (int)ControlPlaneOptions.UsualToleration.TotalSeconds,
+        };
+        var election = new Option<int>("--election-timeout")
+        {
+            Description =
+                "the Raft election timeout in milliseconds; raise it for slow disks or high latency; the same on all servers",
+            DefaultValueFactory = _ => MinElectionMilliseconds,
+        };
         var addresses = new AddressOptions();
         // By the words that Calico has for it, "vxlanMode".
-        var vxlan = new Option<string>("--vxlan-mode") { Description = "cross-subnet: direct routes between nodes of one subnet and VXLAN between others; always: VXLAN only, for clouds that drop packets from pod addresses; the same on all servers", DefaultValueFactory = _ => "cross-subnet" };
+        var vxlan = new Option<string>("--vxlan-mode")
+        {
+            Description =
+                "cross-subnet: direct routes between nodes of one subnet and VXLAN between others; always: VXLAN only, for clouds that drop packets from pod addresses; the same on all servers",
+            DefaultValueFactory = _ => "cross-subnet",
+        };
         vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
         var sans = TlsSanOption.Create();
-        var command = new Command("server",
+        var command = new Command(
+            "server",
             "Run a control plane server. The first creates a cluster; others join it.\n"
-            + "Example: orchd server --name s1 --advertise 10.0.0.1 --agent --ingress") { agent, ingress, learner, life, lease, grace, toleration, election, vxlan, sans };
+                + "Example: orchd server --name s1 --advertise 10.0.0.1 --agent --ingress"
+        )
+        {
+            agent,
+            ingress,
+            learner,
+            life,
+            lease,
+            grace,
+            toleration,
+            election,
+            vxlan,
+            sans,
+        };
         command.Subcommands.Add(RestoreCommand.Create(shared));
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var quota = RegistryQuotaOption.Create();
@@ -44,25 +92,56 @@ static class ServerCommand
         var access = new AccessOptions();
         access.AddTo(command);
         shared.AddTo(command);
-        command.SetAction((parsed, token) =>
-        {
-            var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed))) with { Server = true, Agent = parsed.GetValue(agent), History = history.Read(parsed), TunnelsAll = parsed.GetValue(vxlan) == "always" };
-            var hours = parsed.GetValue(life);
-            if (hours is not (> 0 and <= MaxCertificateHours)) throw new StartException($"--certificate-hours {hours}: must be more than 0 and at most {MaxCertificateHours} (90 days)");
-            var seconds = parsed.GetValue(lease);
-            if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds)) throw new StartException($"--node-lease {seconds}: must be {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents send a heartbeat every second");
-            var longer = parsed.GetValue(grace);
-            if (longer is not (>= 0 and <= MaxLeaseSeconds)) throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
-            var tolerated = parsed.GetValue(toleration);
-            if (tolerated < 0) throw new StartException($"--default-toleration {tolerated}: must be 0 or more seconds");
-            var milliseconds = parsed.GetValue(election);
-            if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds)) throw new StartException($"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds");
-            settings = settings with { ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds), RestartGrace = TimeSpan.FromSeconds(longer), DefaultToleration = TimeSpan.FromSeconds(tolerated) };
-            settings = settings with { NodeLease = TimeSpan.FromSeconds(seconds), Learner = parsed.GetValue(learner), CertificateLife = TimeSpan.FromHours(hours), TlsSans = parsed.GetValue(sans) ?? [] };
-            settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
-            if (parsed.GetValue(ingress)) settings = shared.WithIngress(parsed, settings);
-            return OrchdHost.RunAsync(settings, token);
-        });
+        command.SetAction(
+            (parsed, token) =>
+            {
+                var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed))) with
+                {
+                    Server = true,
+                    Agent = parsed.GetValue(agent),
+                    History = history.Read(parsed),
+                    TunnelsAll = parsed.GetValue(vxlan) == "always",
+                };
+                var hours = parsed.GetValue(life);
+                if (hours is not (> 0 and <= MaxCertificateHours))
+                    throw new StartException(
+                        $"--certificate-hours {hours}: must be more than 0 and at most {MaxCertificateHours} (90 days)"
+                    );
+                var seconds = parsed.GetValue(lease);
+                if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds))
+                    throw new StartException(
+                        $"--node-lease {seconds}: must be {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents send a heartbeat every second"
+                    );
+                var longer = parsed.GetValue(grace);
+                if (longer is not (>= 0 and <= MaxLeaseSeconds))
+                    throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
+                var tolerated = parsed.GetValue(toleration);
+                if (tolerated < 0)
+                    throw new StartException($"--default-toleration {tolerated}: must be 0 or more seconds");
+                var milliseconds = parsed.GetValue(election);
+                if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds))
+                    throw new StartException(
+                        $"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds"
+                    );
+                settings = settings with
+                {
+                    ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds),
+                    RestartGrace = TimeSpan.FromSeconds(longer),
+                    DefaultToleration = TimeSpan.FromSeconds(tolerated),
+                };
+                settings = settings with
+                {
+                    NodeLease = TimeSpan.FromSeconds(seconds),
+                    Learner = parsed.GetValue(learner),
+                    CertificateLife = TimeSpan.FromHours(hours),
+                    TlsSans = parsed.GetValue(sans) ?? [],
+                };
+                settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
+                if (parsed.GetValue(ingress))
+                    settings = shared.WithIngress(parsed, settings);
+                return OrchdHost.RunAsync(settings, token);
+            }
+        );
         return command;
     }
 }
