@@ -34,7 +34,7 @@ public sealed class OutageInvariants
 
     [Theory]
     [InlineData(VolumeType.LocalClaim, "n2", "recreate: two writers", "compose: two writers", "rolling: stopped")]
-    [InlineData(VolumeType.NfsOnce, "n2", "recreate: two writers", "job: two writers", "selector: stopped")]
+    [InlineData(VolumeType.NfsOnce, "n2", "recreate: evicted", "job: evicted", "selector: stopped")]
     [InlineData(VolumeType.None, "s", "bare: stopped", "job: stopped", "rolling: no endpoints")]
     public void The_released_policy_breaks_them_in_a_short_cut(
         VolumeType volume,
@@ -116,14 +116,12 @@ public sealed class OutageInvariants
                 var mayBeEvicted =
                     mayBeMissed && shape.Toleration <= Math.Min(run.Elapsed, outage.Seconds + SlackSeconds);
 
-                // Nothing attaches NFS: a manifest that asks for eviction from it asks for a writer on another node.
-                var isGuarded =
-                    shape.IsReadWriteOnce
-                    && (volume != VolumeType.NfsOnce || its.DistinctBy(pod => pod.Spec.NodeName).Count() < its.Count);
                 Require(
                     shape,
                     "two writers",
-                    its.Count <= 1 || shape.GetsSubstitute || (mayBeEvicted && !shape.HasFence && !isGuarded)
+                    its.Count <= 1
+                        || shape.GetsSubstitute
+                        || (mayBeEvicted && !shape.HasFence && !shape.IsReadWriteOnce)
                 );
                 Require(shape, "evicted", mayBeEvicted || IsStored(original));
                 Require(
