@@ -96,6 +96,20 @@ public sealed class MountTests
     }
 
     [Fact]
+    public void Scaling_gives_each_replica_its_own_anonymous_volume_and_leaves_the_first_alone()
+    {
+        using TestProject project = new("services: {db: {image: db, volumes: [/data]}}");
+        var single = project.Convert(cluster: Remote);
+        project.Write("compose.yaml", "services: {db: {image: db, volumes: [/data], scale: 3}}");
+
+        var scaled = project.Convert(cluster: After(single));
+
+        Assert.Equal($"{single.Manifest("Deployment", "db")}", $"{scaled.Manifest("Deployment", "db")}");
+        Assert.Equal(["db.data", "db.data.replica-2", "db.data.replica-3"], After(scaled).Claims);
+        Assert.Equal("db.data.replica-3", Spec(scaled, "db.3").Volumes[0].PersistentVolumeClaim?.ClaimName);
+    }
+
+    [Fact]
     public void An_NFS_volume_is_mounted_with_its_options()
     {
         using TestProject project = new(

@@ -27,7 +27,7 @@ static class AnonymousVolumes
         )
         {
             // A Swarm task starts with a new one too.
-            if (pod.Service.IsLegacy || owner.IsSwarm || owner.Replicas > 1)
+            if (pod.Service.IsLegacy || owner.IsSwarm || EndWithTheirPods(pod.Project, owner))
                 pod.Source.Warn(
                     $"the image's volume {path} loses its data at each update; mount a named volume there to keep it"
                 );
@@ -39,7 +39,7 @@ static class AnonymousVolumes
     /// <returns>The pod's volume.</returns>
     public static string Mount(PodDraft pod, ServiceShape owner, Setting origin, string target, bool readOnly)
     {
-        if (owner.IsGlobal || owner.Replicas > 1)
+        if (owner.IsGlobal || EndWithTheirPods(pod.Project, owner))
         {
             origin.Warn(
                 "each replica has its own, which ends with its pod; to keep it, use a volume whose name has {{.Task.Slot}}"
@@ -60,6 +60,9 @@ static class AnonymousVolumes
         else if (isRenewed || (generation > 0 && !pod.Project.IsDeployed(owner)))
             generation = Math.Max(generation, 1) + 1;
         var name = NameOf(generation);
+        if (owner == pod.Service)
+            pod.AnonymousClaims[name] = generation;
+        var further = owner == pod.Service && owner.Replicas > 1 ? $", and {name}.replica-N" : "";
         Volumes.AddClaim(
             pod,
             name,
@@ -69,7 +72,7 @@ static class AnonymousVolumes
         );
         pod.Locate(
             target,
-            $"in the claim {name}{(newest is null || newest.Name == name ? "" : $"; its earlier data stays in {newest.Name}")}"
+            $"in the claim {name}{further}{(newest is null || newest.Name == name ? "" : $"; its earlier data stays in {newest.Name}")}"
         );
         return Volumes.MountClaim(pod, origin, target, name, readOnly, null);
 
@@ -78,4 +81,7 @@ static class AnonymousVolumes
 
     public static int GenerationOf(PersistentVolumeClaim claim) =>
         int.TryParse(claim.Metadata.Annotations.GetValueOrDefault(GenerationAnnotation), out var number) ? number : 0;
+
+    static bool EndWithTheirPods(ProjectScope project, ServiceShape owner) =>
+        owner.Replicas > 1 && !ReplicaDeployments.AreFor(project, owner);
 }

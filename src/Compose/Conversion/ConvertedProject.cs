@@ -22,9 +22,12 @@ public sealed record ConvertedProject(
         WorkloadOf(service)?.Written["spec"]?["template"]?["spec"];
 }
 
-/// <param name="Workloads">One, but for a global job, which has a Job for each node.</param>
+/// <param name="Workloads">One, but for a global job, and for replicas with anonymous volumes.</param>
 public sealed record ConvertedService(string Name, string Image, IReadOnlyList<ResourceKey> Workloads)
 {
+    /// <summary>False if the image's name is derived from the service's.</summary>
+    public bool NamesImage { get; init; }
+
     public ImageBuild? Build { get; init; }
 
     public FilesImage? Files { get; init; }

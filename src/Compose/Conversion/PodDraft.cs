@@ -51,6 +51,9 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
 
     public SortedSet<string> SlotVolumes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The generation of each claim of its own anonymous volumes.</summary>
+    public Dictionary<string, int> AnonymousClaims { get; } = [];
+
     public JsonNode PodAffinity => Affinity["podAffinity"] ??= new JsonObject();
 
     /// <summary>Keeps <c>$(NAME)</c> and <c>$$</c> from being expanded by the node.</summary>

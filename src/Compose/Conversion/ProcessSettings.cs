@@ -17,6 +17,9 @@ static partial class ProcessSettings
         Retries = 3,
         GraceSeconds = 10;
 
+    /// <summary>Swarm waits as long between withdrawing a task and signalling it, so that calls under way finish.</summary>
+    const int DrainSeconds = 2;
+
     /// <returns>How long after its start the health check may fail; null if there is none.</returns>
     public static TimeSpan? Convert(PodDraft pod)
     {
@@ -26,6 +29,11 @@ static partial class ProcessSettings
         var clears = entrypoint.Exists && entrypoint.Texts is [] or [""];
         if (clears && command.Count == 0)
             entrypoint.Error("an empty entrypoint needs a command");
+        var drains = pod.Service.IsSwarm && pod.Service.Deploy["update_config"].Exists && !source["pre_stop"].Exists;
+        var preStop = drains
+            ? Json.Object(("sleep", Json.Object(("seconds", DrainSeconds))))
+            : Hook(source["pre_stop"]);
+        var grace = (source["stop_grace_period"].Seconds ?? GraceSeconds) + (drains ? DrainSeconds : 0L);
         pod.Container.Set(
             ("command", Literals(clears ? command : entrypoint.Texts)),
             ("args", clears ? null : Literals(command)),
@@ -33,10 +41,10 @@ static partial class ProcessSettings
             ("stdin", Json.Flag(source["stdin_open"].IsTrue)),
             ("stdinOnce", Json.Flag(pod.Service.IsOneOff && source["stdin_open"].IsTrue)),
             ("tty", Json.Flag(source["tty"].IsTrue)),
-            ("lifecycle", Json.Object(("postStart", Hook(source["post_start"])), ("preStop", Hook(source["pre_stop"]))))
+            ("lifecycle", Json.Object(("postStart", Hook(source["post_start"])), ("preStop", preStop)))
         );
         pod.Spec.Set(
-            ("terminationGracePeriodSeconds", source["stop_grace_period"].Seconds ?? GraceSeconds),
+            ("terminationGracePeriodSeconds", grace),
             // The pause process reaps orphans, and the command is not PID 1, as with Docker's init.
             ("shareProcessNamespace", Json.Flag(source["init"].IsTrue && source["pid"].Text != "host")),
             // Variables such as DB_PORT=tcp://... break programs that have a setting of that name.

@@ -85,6 +85,7 @@ public static class ProjectConverter
             KeepLegacy(pod);
         return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
         {
+            NamesImage = source["image"].Text is not null,
             Build = build,
             Files = files,
             MustComplete = pod.Service.MustComplete,

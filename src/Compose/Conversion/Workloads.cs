@@ -52,7 +52,7 @@ static class Workloads
                 "the service has no virtual IP, so clients must resolve its name again after an update; endpoint_mode: dnsrr confirms that"
             );
         var isDeployment = service.Kind == Deployment.KindName;
-        var spec = Json.Object(
+        var spec = new JsonObject().Set(
             ("replicas", service.IsGlobal ? null : service.Replicas),
             ("selector", Json.Selector(pod.Project.LabelsOf(service))),
             (
@@ -71,14 +71,16 @@ static class Workloads
         var rollsBack = update["failure_action"].Text == "rollback";
         if (update["failure_action"].Text == "continue" || (rollsBack && !isDeployment))
             update["failure_action"].Warn("has no effect: the update pauses at pods that don't get ready");
+        var workloads = ReplicaDeployments.Split(pod, spec);
         // An older version may not understand what the newer one has written to a volume, so only when asked.
-        Add(
-            pod,
-            service.ObjectName,
-            spec,
-            isDeployment ? (RolloutAnnotations.AutoRollback, rollsBack ? "true" : "false") : null
-        );
-        return [new(service.Kind, pod.Project.Target.Namespace, service.ObjectName)];
+        foreach (var each in workloads)
+            Add(
+                pod,
+                each.Name,
+                each.Spec,
+                isDeployment ? (RolloutAnnotations.AutoRollback, rollsBack ? "true" : "false") : null
+            );
+        return workloads.ConvertAll(each => new ResourceKey(service.Kind, pod.Project.Target.Namespace, each.Name));
     }
 
     static DockerRestart RestartOf(ServiceShape service)
@@ -105,8 +107,8 @@ static class Workloads
         );
     }
 
-    static void AddSlots(PodDraft pod, JsonObject? spec) =>
-        spec?.Set(
+    static void AddSlots(PodDraft pod, JsonObject spec) =>
+        spec.Set(
             ("serviceName", pod.Service.ObjectName),
             ("podManagementPolicy", "Parallel"),
             ("ordinals", Json.Object(("start", 1))),

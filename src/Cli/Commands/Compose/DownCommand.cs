@@ -29,12 +29,22 @@ static class DownCommand
         {
             Description = "also remove services that are no longer in the file",
         };
-        var (yes, timeout) = (DataPrompt.Option(), LifecycleCommands.Timeout());
+        var (yes, timeout, rmi) = (DataPrompt.Option(), LifecycleCommands.Timeout(), ImageRemoval.Option());
         return options.OnServices(
-            new("down", "Stop and remove the project's services. Volumes are kept.") { volumes, orphans, timeout, yes },
+            new("down", "Stop and remove the project's services. Volumes are kept.")
+            {
+                volumes,
+                orphans,
+                rmi,
+                timeout,
+                yes,
+            },
             async (parsed, control, named, token) =>
             {
                 var (objects, isNamedOnly) = (control.Objects, options.IsNamedOnly(parsed));
+                if (isNamedOnly && parsed.GetValue(rmi) is not null)
+                    throw new CliException("--rmi needs the project's Compose file; name it with -f");
+                var images = ImageRemoval.Select(control, named, parsed.GetValue(rmi));
                 var live = await objects.AllAsync(token);
                 var removeOrphans = parsed.GetValue(orphans) || (named.Length == 0 && isNamedOnly);
                 var changes = ProjectChanges.OfDown(
@@ -61,6 +71,7 @@ static class DownCommand
                     token
                 );
                 await RemoveAsync(control, changes, token);
+                await ImageRemoval.RunAsync(objects, images, token);
                 var kept = live.Except(changes.Before).Except(changes.After).ToList();
                 if (named.Length == 0)
                     PrintKept(kept.OfType<PersistentVolumeClaim>(), parsed.GetValue(volumes));

@@ -48,14 +48,14 @@ sealed class ServiceWait(
     }
 
     List<ConvertedService> Restartable() =>
-        [.. services.Where(each => each.Workloads is [{ Kind: not Job.KindName } key] && !renewed.Contains(key))];
+        [.. services.Where(each => each.Workloads.Any(key => key.Kind != Job.KindName && !renewed.Contains(key)))];
 
     IEnumerable<ConvertedService> CausesOf(ConvertedService service) =>
         services.Where(other => other.Workloads.Any(renewed.Contains) && service.RestartsWith.Contains(other.Name));
 
     async Task RestartAsync(List<ConvertedService> due, CancellationToken token)
     {
-        foreach (var key in due.SelectMany(each => each.Workloads))
+        foreach (var key in due.SelectMany(each => each.Workloads).Where(key => !renewed.Contains(key)))
         {
             var annotation = $"\"{RolloutAnnotations.RestartedAt}\":\"{TimeProvider.System.GetUtcNow():O}\"";
             await objects.PatchAsync(

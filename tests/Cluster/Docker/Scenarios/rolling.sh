@@ -1,5 +1,5 @@
 # engines: node
-# During a start-first update, a stack's name never leads to a task that is not healthy yet.
+# During a start-first update, no call by a stack's name fails.
 mkdir out
 touch out/may-listen-1
 cat >compose.yaml <<'END'
@@ -7,7 +7,7 @@ version: "3.8"
 services:
   api:
     image: bb:1
-    command: sh -c 'echo ${V} | tee /tmp/v >/out/started; until [ -e /out/may-listen-${V} ]; do sleep 0.2; done; httpd -h /tmp; exec /idle'
+    command: sh -c 'echo ${V} | tee /tmp/v >/out/started; until [ -e /out/may-listen-${V} ]; do sleep 0.2; done; httpd -h /tmp; trap "touch /out/stopped-${V}; exit" TERM; sleep 3600 & wait'
     volumes: ["./out:/out"]
     healthcheck: {test: wget -qO- 127.0.0.1/v, interval: 1s, timeout: 1m, start_period: 10m}
     deploy: {endpoint_mode: dnsrr, update_config: {order: start-first}}
@@ -30,3 +30,5 @@ sort -u out/calls
 touch out/may-listen-2
 eventually grep -q 2 out/calls
 wait $!
+eventually test -e out/stopped-1
+sort -u out/calls
