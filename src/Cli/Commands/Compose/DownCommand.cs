@@ -192,7 +192,16 @@ static class DownCommand
             return;
         try
         {
-            if (volume == PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid)
+            // After a move, restore or rollback, a built-in volume is no longer named after its claim.
+            if (
+                volume == PersistentVolume.ProvisionedPrefix + claim.Metadata.Uid
+                || (
+                    await objects.FindAsync(new(PersistentVolume.KindName, "", volume), token) is PersistentVolume found
+                    && found.IsBoundTo(claim)
+                    && found.IsUsable()
+                    && !found.IsStatic()
+                )
+            )
             {
                 await objects.PatchAsync(
                     new(PersistentVolume.KindName, "", volume),
