@@ -30,7 +30,7 @@ public sealed class DevTests
         Assert.NotEmpty(host.Containers());
 
         var reset = await host.ResetAsync();
-        Assert.Equal((0, ""), (reset.ExitCode, reset.Error));
+        Assert.Equal((0, "Warning: this server's copy of the cluster's state, images and keys is deleted for good\n"), (reset.ExitCode, reset.Error));
         Assert.Empty(host.Containers());
         Assert.Empty(await Leftovers.OnHostAsync(host));
     }
