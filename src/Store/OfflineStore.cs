@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
@@ -77,10 +78,13 @@ public static class OfflineStore
         ArgumentNullException.ThrowIfNull(options);
         using var held = DataDirectoryLock.Take(options.DataDirectory);
         var members = MemberFile.Read(RaftStateLog.MembersPath(options));
+        // Stays bound, so that the kernel gives the port to nobody else. Raft can still listen there (SO_REUSEADDR).
+        using Socket reserved = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        reserved.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var alone = options with
         {
             DataDirectory = options.DataDirectory + $".look-{Guid.NewGuid():N}",
-            RaftEndpoint = new IPEndPoint(IPAddress.Loopback, FreePort()),
+            RaftEndpoint = (IPEndPoint)reserved.LocalEndPoint!, // just bound
             Join = false,
             MinFreeBytes = 0, // a full disk may be why somebody looks
         };
@@ -123,13 +127,6 @@ public static class OfflineStore
         if (!Directory.Exists(from)) return;
         foreach (var directory in Directory.EnumerateDirectories(from, "*", SearchOption.AllDirectories)) Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, directory)));
         foreach (var file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories)) File.Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)));
-    }
-
-    static int FreePort()
-    {
-        using var socket = new System.Net.Sockets.Socket(System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port; // it is bound
     }
 }
 
