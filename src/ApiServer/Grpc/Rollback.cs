@@ -137,7 +137,7 @@ static class Rollback
         };
     }
 
-    /// <summary>Claims of that time must not be collected with an owner that the rollback deletes or makes anew.</summary>
+    /// <summary>Claims of that time must not be collected with an owner that the rollback deletes or recreates.</summary>
     static void KeepClaims(ClusterState then, ClusterState now, List<Operation> operations)
     {
         var deleted = operations.OfType<Delete>().Select(each => each.Uid ?? "").ToHashSet();

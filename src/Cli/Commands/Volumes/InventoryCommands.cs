@@ -98,7 +98,7 @@ static class InventoryCommands
         var trash = new Option<bool>("--trash") { Description = "all of the namespace's volumes in the trash" };
         var (all, node, yes) = (AllNamespaces(), Node(), DataPrompt.Option());
         var dryRun = DryRun.Option("only show what would be deleted");
-        Command command = new("purge", "Delete volumes that have no claim, for good.")
+        Command command = new("purge", "Permanently delete volumes that have no claim.")
         {
             names,
             trash,
