@@ -20,6 +20,9 @@ public sealed class Lan : IAsyncDisposable
     readonly List<LanHost> _hosts = [];
     readonly List<string> _namespaces = [];
 
+    /// <summary>Keeps the kernel from giving a deleted namespace's id to another test, whose processes would pass for leftovers.</summary>
+    readonly List<IDisposable> _namespaceHandles = [];
+
     Lan(string id, NetworkNamespace outer) => (Id, Outer) = (id, outer);
 
     public string Id { get; }
@@ -44,7 +47,7 @@ public sealed class Lan : IAsyncDisposable
         {
             System.IO.Directory.CreateDirectory(lan.Directory);
             lan.WeighPods();
-            lan._namespaces.Add(await lan.Outer.IdAsync());
+            await lan.TrackAsync(lan.Outer);
             await lan.Outer.RunAsync("ip", "link", "add", "lan", "type", "bridge");
             await lan.Outer.RunAsync("ip", "address", "add", $"{OuterAddress}/24", "dev", "lan");
             await lan.Outer.RunAsync("ip", "link", "set", "lan", "up");
@@ -79,6 +82,7 @@ public sealed class Lan : IAsyncDisposable
         Leftovers.RemoveEmptyCgroup(CgroupRoot);
         Leftovers.RemoveEmptyCgroup(CgroupParent);
         left.AddRange(await Leftovers.FindAsync(Id, _namespaces));
+        _namespaceHandles.ForEach(handle => handle.Dispose());
         var tails = left.Count > 0 ? LogTails() : "";
         System.IO.Directory.Delete(Directory, recursive: true);
         if (left.Count == 0) return;
@@ -87,6 +91,12 @@ public sealed class Lan : IAsyncDisposable
         var report = $"{string.Join('\n', left)}\n{tails}";
         await File.AppendAllTextAsync(RepoRoot.Below("artifacts", "leftovers.log"), report);
         throw new LeftoverException(report);
+    }
+
+    async Task TrackAsync(NetworkNamespace network)
+    {
+        _namespaceHandles.Add(File.OpenHandle(network.Path));
+        _namespaces.Add(await network.IdAsync());
     }
 
     // On a machine of its own, a node's pods get more of the processors than its daemon. Here the threads of all daemons stand beside one cgroup with the pods of all hosts, which would starve among them
@@ -116,7 +126,7 @@ public sealed class Lan : IAsyncDisposable
         // As /run is on every machine: in memory, and gone with it.
         System.IO.Directory.CreateDirectory(host.RunDirectory);
         await Shell.RunAsync("mount", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", host.RunDirectory);
-        _namespaces.Add(await inside.IdAsync());
+        await TrackAsync(inside);
         await Outer.RunAsync("ip", "link", "add", host.Cable, "type", "veth", "peer", "name", "eth0", "netns", inside.Name);
         await Outer.RunAsync("ip", "link", "set", host.Cable, "master", "lan", "up");
         await inside.RunAsync("ip", "address", "add", $"{host.Address}/24", "dev", "eth0");
