@@ -11,6 +11,8 @@ static class S3Server
         SecretKey = "test-secret-key",
         Password = "test-repository-password";
 
+    static int _started;
+
     public static IReadOnlyList<string> Secrets { get; } = [AccessKey, SecretKey, Password];
 
     /// <summary>For whole-cluster backups.</summary>
@@ -30,6 +32,9 @@ static class S3Server
               "credentials": [{"accessKey": "{{AccessKey}}", "secretKey": "{{SecretKey}}"}]}]}
             """
         );
+        // SeaweedFS connects its parts by sockets in /tmp that are named by these ports. Two servers with equal ports
+        // would mix their data, also across network namespaces.
+        var grpc = 20_000 + (Environment.ProcessId % 256 * 32) + (Interlocked.Increment(ref _started) * 4);
         var server = RunningProgram.StartLogged(
             $"{directory}/log",
             cluster.Lan.Outer.Enter(
@@ -40,6 +45,12 @@ static class S3Server
                 "-master.volumeSizeLimitMB=1024",
                 "-master.telemetry=false",
                 "-volume.max=32",
+                $"-master.port.grpc={grpc}",
+                $"-volume.port.grpc={grpc + 1}",
+                $"-filer.port.grpc={grpc + 2}",
+                $"-s3.port.grpc={grpc + 3}",
+                $"-filer.localSocket={directory}/filer.sock",
+                $"-s3.localSocket={directory}/s3.sock",
                 "-s3",
                 $"-s3.port={Port}",
                 $"-s3.config={directory}/users.json"
