@@ -40,7 +40,7 @@ if $conformance; then
 elif [ ${#projects[@]} -eq 0 ] && [ ${#upgrades[@]} -eq 0 ]; then
   for file in tests/*/*.csproj; do
     project=$(basename "$file" .csproj)
-    [[ $project = Testing || $project = Conformance || $project = Load || $project = Backend || $project = StoreHost || $project = Load.NBomber ]] || projects+=("$project")
+    [[ $project =~ ^(Testing|Conformance|Load|Backend|ClientLibraries|StoreHost|Load.NBomber)$ ]] || projects+=("$project")
   done
 fi
 
@@ -63,6 +63,8 @@ if [ $level != quick ]; then
   need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io chromium || exit 1
   need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
   need_conda conda-s3 seaweedfs=4 || exit 1
+  need_conda conda-python python=3.12 python-kubernetes=35 kr8s=0.20.14 ruff || exit 1
+  [ ! -d artifacts/conda-python ] || artifacts/conda-python/bin/ruff check --quiet --no-cache tests/ClientLibraries || exit 1
   unpack firewalld || exit 1
   eng/vm-kernel.sh || exit 1
 fi
@@ -110,7 +112,8 @@ for ((lane = 0; lane < $(nproc) && lane < 4; lane++)); do
 done
 wait
 
-# The rest has the machine to itself, which the thresholds of Load.Tests need.
+# The rest has the machine to itself, which the thresholds of Load.Tests and an election timeout of 200 ms need.
+if [ $level != quick ] && selected Cluster; then run_tests Cluster-alone Cluster Run=alone; fi
 run_projects "${projects[@]}"
 for commit in "${upgrades[@]}"; do
   tree=$(tree_of "$commit")

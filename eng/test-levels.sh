@@ -16,19 +16,20 @@ quick_tests() { # PROJECT
   esac
 }
 
-# Prints the filter for `dotnet test`, or nothing if the project has no test at that level.
+# Prints the filter for `dotnet test`, or nothing if the project has no test at that level. test.sh runs the
+# tests with a Run trait by themselves.
 filter_of() { # PROJECT quick|extended|all
   local mode names name filter=""
   read -r mode names < <(quick_tests "$1")
   case $2-$mode in
-    all-*) echo 'Run!=upgrade' ;;
+    all-*) echo 'Run!=upgrade&Run!=alone' ;;
     quick-only | extended-except)
       for name in $names; do filter+="|FullyQualifiedName~$name"; done
-      [ -z "$filter" ] || echo "Run!=upgrade&(${filter:1})"
+      [ -z "$filter" ] || echo "Run!=upgrade&Run!=alone&(${filter:1})"
       ;;
     *)
       for name in $names; do filter+="&FullyQualifiedName!~$name"; done
-      echo "Run!=upgrade$filter"
+      echo "Run!=upgrade&Run!=alone$filter"
       ;;
   esac
 }

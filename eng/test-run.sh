@@ -58,6 +58,12 @@ results_of() { # TRX-FILE
     --value-of 'normalize-space(self::*[@outcome="NotExecuted"]//t:Message)' --nl "$1"
 }
 
+# The start of each failure's message. They are repeated at the end, because CI systems keep only the tail of a log.
+failures_of() { # TRX-FILE
+  xmlstarlet select --text -N t=http://microsoft.com/schemas/VisualStudio/TeamTest/2010 --template --match '//t:UnitTestResult[@outcome="Failed"]' \
+    --output '--- ' --value-of @testName --nl --value-of 'substring(.//t:Message, 1, 2000)' --nl --value-of 'substring(.//t:StackTrace, 1, 1000)' --nl "$1"
+}
+
 # Prints the slowest, the skipped and the failed tests, and the sum. Succeeds if something passed and nothing failed.
 summarize() {
   local log results all=$reports/results.tsv
@@ -72,6 +78,7 @@ summarize() {
   echo "the 20 slowest tests:"
   awk -F'\t' '{ split($2, t, ":"); sub(/^Orchestrator\./, "", $3); printf "%7.1f s  %.150s\n", t[1] * 3600 + t[2] * 60 + t[3], $3 }' "$all" |
     sort -rn | awk 'NR <= 20'
+  for log in "$reports"/*.trx; do [ ! -s "$log" ] || failures_of "$log"; done
   awk -F'\t' -v seconds="$SECONDS" '
     $1 == "Passed" { passed++; next }
     $1 == "NotExecuted" { skipped++; print "skipped: " $3 ": " $4; next }

@@ -6,7 +6,7 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster.Clients;
 
 /// <summary>With the default node lease and election timeout.</summary>
-[Collection(Alone.Name)]
+[Trait("Run", "alone")]
 public sealed class FloodTests
 {
     const string ConfigMaps = "/api/v1/namespaces/flooded/configmaps";
@@ -81,10 +81,4 @@ public sealed class FloodTests
         Assert.True(terms.Count == cluster.Hosts.Count, status);
         return terms;
     }
-}
-
-[CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class Alone
-{
-    public const string Name = "alone";
 }
