@@ -78,7 +78,7 @@ sealed class ApiServiceProxy(
             http.Request.Path.Value?.Replace("%", "%25", StringComparison.Ordinal)
         ).ToUriComponent();
         http.AllowSlowClient();
-        await ProxyRelay.RunAsync(http, SendAsync, location => location, ended.Token);
+        await ProxyRelay.RunAsync(http, SendAsync, relocate: null, ended.Token);
 
         async Task<HttpResponseMessage> SendAsync()
         {

@@ -97,6 +97,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
             Follow = request.Flag("follow"),
             Previous = request.Flag("previous"),
             Timestamps = request.Flag("timestamps"),
+            Nanoseconds = true,
             ConfirmOpen = true,
         };
         if (request.Query("stream") is not ("" or "All"))

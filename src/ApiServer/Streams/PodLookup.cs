@@ -45,7 +45,7 @@ static class PodLookup
     public static int? PortOf(string text) =>
         ushort.TryParse(text, System.Globalization.NumberStyles.None, null, out var port) && port > 0 ? port : null;
 
-    public static Contracts.Call ForwardCall(this Pod pod, int port) =>
+    public static Contracts.Call ForwardCall(this Pod pod, int port, bool toPodIp = false) =>
         new()
         {
             Forward = new Contracts.ForwardStart
@@ -53,6 +53,7 @@ static class PodLookup
                 Namespace = pod.Namespace,
                 Pod = pod.Name,
                 Port = (uint)port,
+                ToPodIp = toPodIp,
             },
         };
 }

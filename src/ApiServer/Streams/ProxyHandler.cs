@@ -42,7 +42,11 @@ sealed class ProxyHandler(RequestPipeline pipeline, ClusterStore store, INodeGat
         http.AllowSlowClient();
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
             size.MaxRequestBodySize = null; // it is streamed, never held
-        await using var call = await nodes.StartAsync(target.Pod.Node(), target.Pod.ForwardCall(target.Port), token);
+        await using var call = await nodes.StartAsync(
+            target.Pod.Node(),
+            target.Pod.ForwardCall(target.Port, toPodIp: true),
+            token
+        );
         using var client = new HttpMessageInvoker(HandlerOver(call));
         var path = new PathString(request.Tail.Length == 0 ? "/" : request.Tail).ToUriComponent();
         // The host is never resolved: the connection is the call to the node.

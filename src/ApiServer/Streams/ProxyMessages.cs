@@ -82,7 +82,7 @@ static class ProxyMessages
     }
 
     /// <exception cref="ApiException">The pod's response can't be passed on.</exception>
-    public static void CopyHeaders(HttpResponseMessage response, HttpContext http, Func<string, string> relocate)
+    public static void CopyHeaders(HttpResponseMessage response, HttpContext http, Func<string, string>? relocate)
     {
         var headers = http.Response.Headers;
         List<string> dropped = [.. HopByHop, .. response.Headers.Connection];
@@ -99,7 +99,7 @@ static class ProxyMessages
                     headers[name] = values.ToArray();
             }
 
-            if (headers.Location is [{ } location])
+            if (relocate is not null && headers.Location is [{ } location])
                 headers.Location = relocate(location);
         }
         catch (InvalidOperationException invalid)
@@ -109,7 +109,7 @@ static class ProxyMessages
         }
     }
 
-    /// <summary>A redirect within the pod's site has to keep the proxy's prefix.</summary>
+    /// <summary>A redirect or link within the pod's site has to keep the proxy's prefix.</summary>
     public static string ThroughProxy(string location, RestRequest request)
     {
         var path = location;

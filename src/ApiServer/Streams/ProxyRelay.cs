@@ -8,11 +8,11 @@ namespace Orchestrator.ApiServer.Streams;
 /// <summary>Streams a pod's response to the client, or both directions of an upgraded connection.</summary>
 static class ProxyRelay
 {
-    /// <param name="relocate">Rewrites the Location header.</param>
+    /// <param name="relocate">Rewrites the Location header and the links of a page.</param>
     public static async Task RunAsync(
         HttpContext http,
         Func<Task<HttpResponseMessage>> send,
-        Func<string, string> relocate,
+        Func<string, string>? relocate,
         CancellationToken token
     )
     {
@@ -21,7 +21,8 @@ static class ProxyRelay
             using var response = await send();
             await RespondAsync(http, response, relocate, token);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or WebhookException)
+        catch (Exception failure)
+            when (failure is HttpRequestException or IOException or InvalidDataException or WebhookException)
         {
             if (!http.Response.HasStarted)
                 http.Response.Clear();
@@ -32,7 +33,7 @@ static class ProxyRelay
     static async Task RespondAsync(
         HttpContext http,
         HttpResponseMessage response,
-        Func<string, string> relocate,
+        Func<string, string>? relocate,
         CancellationToken token
     )
     {
@@ -56,6 +57,12 @@ static class ProxyRelay
         http.Response.StatusCode = (int)response.StatusCode;
         if (HttpMethods.IsHead(http.Request.Method) || http.Response.StatusCode is 204 or 205 or 304)
             return;
+        if (relocate is not null && ProxyHtml.IsPage(response))
+        {
+            await ProxyHtml.CopyAsync(body, http.Response, relocate, token);
+            return;
+        }
+
         await http.Response.Body.FlushAsync(token);
         await body.CopyToAsync(http.Response.Body, token);
     }

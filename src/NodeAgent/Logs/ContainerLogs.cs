@@ -29,7 +29,7 @@ sealed class ContainerLogs(PodPlaces places, TimeProvider time)
     }
 
     public LogQuery QueryOf(LogsRequest request) => new(request.HasTailLines ? request.TailLines : null,
-        request.HasSinceUnixSeconds ? DateTimeOffset.FromUnixTimeSeconds(request.SinceUnixSeconds) : request.HasSinceSeconds ? time.GetUtcNow().AddSeconds(-request.SinceSeconds) : null, request.Timestamps, request.Follow);
+        request.HasSinceUnixSeconds ? DateTimeOffset.FromUnixTimeSeconds(request.SinceUnixSeconds) : request.HasSinceSeconds ? time.GetUtcNow().AddSeconds(-request.SinceSeconds) : null, request.Timestamps, request.Follow, request.Nanoseconds);
 
     static bool HasEnded(PodRunner runner, string container, int instance)
     {

@@ -9,7 +9,7 @@ namespace Orchestrator.NodeAgent.Logs;
 /// <param name="Since">Nothing older; null for everything.</param>
 /// <param name="Timestamps">Each line begins with its time.</param>
 /// <param name="Follow">Goes on with what is written later, until the container has ended.</param>
-public sealed record LogQuery(long? TailLines, DateTimeOffset? Since, bool Timestamps, bool Follow);
+public sealed record LogQuery(long? TailLines, DateTimeOffset? Since, bool Timestamps, bool Follow, bool Nanoseconds = false);
 
 /// <summary>
 /// Reads the log of one container instance over its rotated files, oldest first, and follows it across rotations.
@@ -80,7 +80,7 @@ sealed class LogText(LogQuery query)
 
     public ReadOnlyMemory<byte> Show(CriLine line)
     {
-        var stamp = query.Timestamps && !_within ? line.Time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z '", CultureInfo.InvariantCulture) : "";
+        var stamp = query.Timestamps && !_within ? line.Time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff", CultureInfo.InvariantCulture) + (query.Nanoseconds ? "00Z " : "Z ") : "";
         _within = !line.EndsLine;
         var text = new byte[stamp.Length + line.Text.Length + (line.EndsLine ? 1 : 0)];
         Encoding.ASCII.GetBytes(stamp, text);

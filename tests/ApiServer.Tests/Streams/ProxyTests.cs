@@ -1,5 +1,7 @@
+using System.IO.Compression;
 using System.Net;
 using System.Net.WebSockets;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Orchestrator.Testing;
@@ -60,12 +62,38 @@ public sealed class ProxyTests : RunningPod
         foreach (var name in (string[])["shop:80", "shop:http", "http:shop:80", ":shop:http"])
             Assert.Equal("hello", await Server.Api.Http.GetStringAsync($"{Services}/{name}/proxy/"));
 
-        Assert.All(Node.Calls, call => Assert.Equal("web", call.Forward.Pod));
+        Assert.All(Node.Calls, call => Assert.Equal(("web", true), (call.Forward.Pod, call.Forward.ToPodIp)));
         foreach (
             var (name, code) in ((string, int)[])
                 [("shop:81", 503), ("shop:82", 503), ("gone", 404), ("ftp:shop:80", 400)]
         )
             Assert.Equal(code, (await Server.Api.SendAsync("GET", $"{Services}/{name}/proxy/")).Code);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_links_of_a_page_stay_in_the_proxy(bool compressed)
+    {
+        var port = await ServeAsync(async http =>
+        {
+            http.Response.ContentType = "text/html; charset=utf-8";
+            http.Response.Headers.ContentEncoding = compressed ? "gzip" : null;
+            await using var body = compressed
+                ? new GZipStream(http.Response.Body, CompressionLevel.Fastest)
+                : http.Response.Body;
+            await body.WriteAsync(Encoding.UTF8.GetBytes(Page("")));
+        });
+        var proxy = $"{Samples.Pods}/web:{port}/proxy";
+
+        Assert.Equal(Page(proxy), await Server.Api.Http.GetStringAsync($"{proxy}/"));
+
+        static string Page(string prefix) =>
+            $"""
+                <a title="a > href=/b" href="{prefix}/next?a=1">ä</a> <IMG SRC={prefix}/a.png alt='/a'> href="/text"
+                <a href="relative"></a><a href="//elsewhere.example/"></a><!-- <a href="/comment"> -->
+                <script src='{prefix}/app.js'>write('<a href="/script">')</script><form action="{prefix}/">
+                """;
     }
 
     [Fact]
