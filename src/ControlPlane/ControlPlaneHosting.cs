@@ -63,6 +63,7 @@ public static class ControlPlaneHosting
             .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
+            .AddSingleton<ILeaderTask, DnsEndpoints>()
             .AddSingleton<ILeaderTask, VolumeTask>()
             .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()

@@ -164,6 +164,8 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 yield return new Work(Controller.Endpoints, resource.Namespace, resource.Name);
                 break;
             case EndpointSlice { Service: { } owner }:
+                if (KubernetesService.Keys.Contains(new(Service.KindName, resource.Namespace, owner)))
+                    foreach (var policy in Policies(state, each => each.Spec.Egress.Count > 0)) yield return policy;
                 if (HasPools(state)) yield return Balanced;
                 yield return new Work(Controller.Endpoints, resource.Namespace, owner);
                 break;

@@ -51,6 +51,7 @@ static class Rollback
         && !resource.Metadata.Labels.ContainsKey(EndpointsController) && Kinds.Find(resource.ApiVersion, resource.Kind)?.UserWritten != false
         && resource.Key.Kind is not (VolumeAttachment.StorageName or CsiNode.StorageName
             or CsiDriver.CapacityStorageName)
+        && !Reconcile.Services.DnsServiceReconciler.IsPart(resource)
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>

@@ -1,12 +1,13 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Prometheus;
 
-/// <summary>The whole cluster's metrics, from any server. It has a path of its own, so that RBAC grants it by itself.</summary>
-sealed class PrometheusEndpoint(ClusterStore store, IClusterMetrics metrics)
+/// <summary>This server's metrics, and the whole cluster's at a path of their own, which RBAC grants separately.</summary>
+sealed class PrometheusEndpoint(ClusterStore store, IClusterMetrics metrics, RequestMetrics requests)
 {
     public const string Path = "/metrics/cluster";
 
@@ -14,10 +15,17 @@ sealed class PrometheusEndpoint(ClusterStore store, IClusterMetrics metrics)
     {
         // The local copy: monitoring matters most while there is no quorum.
         var usage = await metrics.GatherAsync(http.RequestAborted);
-        MetricSource source = new(store.Current, usage);
+        await WriteAsync(http, MetricFamily.All, new(store.Current, usage));
+    }
+
+    public Task ServeOwnAsync(HttpContext http, ResourceRegistry registry, string gitVersion) =>
+        WriteAsync(http, ServerMetrics.Families(requests, registry, gitVersion), new(store.Current, new()));
+
+    static async Task WriteAsync(HttpContext http, IReadOnlyList<MetricFamily> families, MetricSource source)
+    {
         http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
         StringBuilder text = new();
-        foreach (var family in MetricFamily.All)
+        foreach (var family in families)
         {
             family.Write(text.Clear(), source);
             await http.Response.WriteAsync(text.ToString(), http.RequestAborted);

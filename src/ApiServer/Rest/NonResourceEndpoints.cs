@@ -28,6 +28,7 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, 
         return path switch
         {
             "/version" => response.WriteJsonAsync(Version()),
+            "/metrics" => metrics.ServeOwnAsync(http, registry, KubernetesVersion.Of(options.Version)),
             PrometheusEndpoint.Path => metrics.ServeAsync(http),
             "/readyz" when store.Leader is null => TextAsync(response, 503, "no leader is elected"),
             "/healthz" or "/livez" or "/readyz" => TextAsync(response, 200, "ok"),

@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Prometheus;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -17,6 +18,7 @@ sealed partial class RestApi(
     NonResourceEndpoints nonResource,
     ServedResources resources,
     FlowControl flow,
+    RequestMetrics metrics,
     IHostApplicationLifetime lifetime,
     ILogger<RestApi> log
 )
@@ -81,6 +83,7 @@ sealed partial class RestApi(
 
         var request = RequestPaths.Resolve(http, caller, registry, resource);
         var handler = handlers.FirstOrDefault(each => each.Handles(request)) ?? throw RequestPaths.NoSuchPath();
+        metrics.Track(http, RequestKind.Of(http.Request, request.Kind, access, handler.IsLongRunning));
         if (!handler.IsLongRunning)
         {
             await flow.RunAsync(http, caller, () => handler.HandleAsync(request with { Token = http.RequestAborted }));

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Services;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;
@@ -19,14 +20,10 @@ sealed partial class LoopbackRelay(ClusterStore store, ControlPlaneOptions optio
         FreeBind = 15; // ip(7)
 
     /// <summary>Null until this server's node has its pod addresses.</summary>
-    public static IPEndPoint? AddressIn(ClusterState state, ControlPlaneOptions options)
-    {
-        if (!IPNetwork.TryParse(state.Find<Node>(Node.KindName, "", options.ServerName)?.Spec.PodCidr, out var pods))
-            return null;
-        var gateway = pods.BaseAddress.GetAddressBytes();
-        gateway[^1]++;
-        return new(new IPAddress(gateway), options.ApiAddress.Port);
-    }
+    public static IPEndPoint? AddressIn(ClusterState state, ControlPlaneOptions options) =>
+        DnsServiceReconciler.GatewayOf(state.Find<Node>(Node.KindName, "", options.ServerName)) is { } gateway
+            ? new(gateway, options.ApiAddress.Port)
+            : null;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

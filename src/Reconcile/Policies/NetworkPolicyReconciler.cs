@@ -41,6 +41,7 @@ public static class NetworkPolicyReconciler
                    group pod by (open.Name, open.Protocol, open.Port) into same
                    orderby same.Key.Name, same.Key.Protocol, same.Key.Port
                    select new NamedPortAddresses { Name = same.Key.Name, Protocol = same.Key.Protocol, Port = same.Key.Port, Addresses = AddressesOf(same.Distinct()) },
+                .. ApiEgress.Allowed(state, rule),
             ],
         };
     }

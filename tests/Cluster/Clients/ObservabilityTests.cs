@@ -92,7 +92,7 @@ public sealed class ObservabilityTests(SharedCluster shared)
         await using var ns = await TestNamespace.CreateAsync(Cluster, "scraped");
         await ns.ApplyAsync(Site.Split("---")[0]);
         await ns.KubectlAsync("create serviceaccount prometheus");
-        await ns.KubectlAsync("create clusterrole scraped --verb=get --non-resource-url=/metrics/cluster");
+        await ns.KubectlAsync("create clusterrole scraped --verb=get --non-resource-url=/metrics/cluster,/metrics");
         await ns.KubectlAsync(
             "create clusterrolebinding scraped --clusterrole=scraped --serviceaccount=scraped:prometheus"
         );
@@ -110,6 +110,15 @@ public sealed class ObservabilityTests(SharedCluster shared)
                 authorization: {credentials_file: {{token}} }
                 tls_config: {ca_file: {{ca}} }
                 static_configs: [{targets: ["{{Cluster.Hosts[1].Address}}:6440"]}]
+              - job_name: apiserver
+                scrape_interval: 5s
+                scheme: https
+                authorization: {credentials_file: {{token}} }
+                tls_config: {ca_file: {{ca}} }
+                static_configs: [{targets: [{{string.Join(
+                ", ",
+                Cluster.Hosts.Select(host => $"'{host.Address}:6440'")
+            )}}]}]
             """
         );
         await using var prometheus = RunningProgram.Start(
@@ -133,6 +142,14 @@ public sealed class ObservabilityTests(SharedCluster shared)
               and on(node) kube_node_status_condition{condition="Ready",status="true"} == 1
               and on(node) node_cpu_usage_seconds_total > 0
               and on(namespace) kube_deployment_status_replicas_available{deployment="shop"} == 1
+            """
+        );
+        await YieldsAsync(
+            """
+            sum(apiserver_request_total{verb="POST",resource="serviceaccounts",subresource="token",code="201"}) > 0
+              and histogram_quantile(0.5, sum by(le) (apiserver_request_duration_seconds_bucket{verb="GET"})) > 0
+              and min(apiserver_storage_objects{resource="nodes"}) == 3
+              and sum(up{job="apiserver"}) == 3
             """
         );
         Assert.Contains("Forbidden", (await ns.TryKubectlAsync("get --raw /metrics/cluster --as=someone")).Error);
