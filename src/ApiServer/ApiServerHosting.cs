@@ -32,6 +32,7 @@ public static class ApiServerHosting
             .AddSingleton<IRestHandler, ProxyHandler>()
             .AddSingleton<IRestHandler, MetricsHandler>()
             .AddSingleton<PrometheusEndpoint>()
+            .AddSingleton<NodeLeases>()
             .AddSingleton<RequestMetrics>()
             .AddSingleton<WatchHandler>()
             .AddSingleton<IRestHandler, WatchSocketHandler>()

@@ -12,7 +12,7 @@ namespace Orchestrator.ApiServer.Tests;
 public sealed class LimitTests
 {
     [Theory]
-    [InlineData(null, 401)]
+    [InlineData(null, 403)]
     [InlineData("agent", 403)]
     [InlineData("server", 403)]
     [InlineData("ingress", 403)]

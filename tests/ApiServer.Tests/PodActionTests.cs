@@ -1,4 +1,5 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Samples;
 
 namespace Orchestrator.ApiServer.Tests;
@@ -32,6 +33,11 @@ public sealed class PodActionTests
         );
 
         Assert.Equal([201, 429, 429, 429], responses.Select(each => each.Code).Order());
+        Assert.EndsWith(
+            "needs 3 healthy pods and has 3 currently",
+            responses.First(each => each.Code == 429).Body.At("details.causes.0.message"),
+            StringComparison.Ordinal
+        );
         Assert.Single(server.Store.Current.All<Resource>("Pod"), pod => pod.Metadata.DeletionTimestamp is not null);
         Assert.Equal(
             (409, "Conflict"),

@@ -76,7 +76,7 @@ public sealed class DoorTests(JoiningServer cluster)
         var version = System.Version.Parse(http);
         foreach (var (name, caller) in await CallersAsync())
         {
-            Assert.Equal((name, name switch { User => 200, NoCertificate => 401, _ => 403 }), (name, await caller.StatusAsync(Api, Secrets, version)));
+            Assert.Equal((name, name == User ? 200 : 403), (name, await caller.StatusAsync(Api, Secrets, version)));
             Assert.Equal(200, await caller.StatusAsync(Api, "/version", version));
         }
 

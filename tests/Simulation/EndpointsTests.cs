@@ -75,13 +75,12 @@ public sealed class EndpointsTests
         _api.Apply(ServiceWith(""));
         Assert.Empty(_api.List(Kind));
 
-        _api.Apply(
-            JsonNode.Parse(
-                """
-                {"apiVersion":"v1","kind":"Endpoints","metadata":{"name":"web"},"subsets":[{"ports":[{"name":"http","port":5432}],
-                 "addresses":[{"ip":"192.0.2.7"},{"ip":"127.0.0.1"},{"ip":"169.254.1.1"},{"ip":"192.0.2"}],"notReadyAddresses":[{"ip":"192.0.2.8"}]}]}
-                """
-            )!
+        // As orch apply, since the Kubernetes API rejects such addresses.
+        _cluster.Apply(
+            """
+            {"apiVersion":"v1","kind":"Endpoints","metadata":{"name":"web"},"subsets":[{"ports":[{"name":"http","port":5432}],
+             "addresses":[{"ip":"192.0.2.7"},{"ip":"127.0.0.1"},{"ip":"169.254.1.1"},{"ip":"192.0.2"}],"notReadyAddresses":[{"ip":"192.0.2.8"}]}]}
+            """
         );
         var slice = Assert.Single(Slices());
         Assert.Equal(

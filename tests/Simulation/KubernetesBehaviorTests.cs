@@ -226,12 +226,8 @@ public sealed class KubernetesBehaviorTests
         _api.Apply($"{new AppManifest("StatefulSet", "app") { Replicas = 1, Spec = HasClaim }}");
         var claim = new ResourceKey("PersistentVolumeClaim", Namespace.Default, "data-app-0");
         var volume = _cluster.State.All<Resource>("PersistentVolume").Single().Key;
-        _api.Merge(claim.Kind, claim.Name, """{"metadata":{"finalizers":["kubernetes.io/pvc-protection"]}}""");
-        _api.Merge(
-            volume.Kind,
-            volume.Name,
-            """{"metadata":{"finalizers":["kubernetes.io/pv-protection","example.com/hold"]}}"""
-        );
+        Hold(_cluster.State.Find(claim)!, "kubernetes.io/pvc-protection");
+        Hold(_cluster.State.Find(volume)!, "kubernetes.io/pv-protection", "example.com/hold");
         _cluster.Write(Delete.Asked(claim), Delete.Asked(volume));
         _cluster.Settle();
         Assert.Single(_cluster.State.Find(claim)!.Metadata.Finalizers);
@@ -240,6 +236,9 @@ public sealed class KubernetesBehaviorTests
         _api.Merge("StatefulSet", "app", """{"spec":{"replicas":0}}""");
         Assert.Null(_cluster.State.Find(claim));
         Assert.Equal(["example.com/hold"], _cluster.State.Find(volume)!.Metadata.Finalizers);
+
+        void Hold(Resource held, params string[] finalizers) =>
+            _cluster.Write(new Update(held with { Metadata = held.Metadata with { Finalizers = finalizers } }));
     }
 
     [Fact]

@@ -35,7 +35,11 @@ public sealed class FieldSelector
             else if (resource.SelectableFields.TryGetValue(label, out var path))
                 terms.Add(new(label, path, isNegated, value, ZeroAt(path, resource)));
             else
-                throw ApiException.BadRequest($"field label not supported: {label}");
+                throw ApiException.BadRequest(
+                    resource is { IsBuiltIn: true, SelectableFields.Count: 0 }
+                        ? $"\"{label}\" is not a known field selector: only \"metadata.name\", \"metadata.namespace\""
+                        : $"field label not supported: {label}"
+                );
         }
         return new(terms);
     }

@@ -119,7 +119,10 @@ public sealed class AdmissionChain
         step.Operation switch
         {
             Create create => step with { Operation = new Create(AdmitCreate(step, create.Resource)) },
-            Update update => step with { Operation = new Update(AdmitUpdate(step, update.Resource)) },
+            Update update => step with
+            {
+                Operation = SystemFields.WithGeneration(_draft, AdmitUpdate(step, update.Resource)),
+            },
             Delete delete => AdmitDelete(step, delete),
             _ => step,
         };
@@ -179,7 +182,14 @@ public sealed class AdmissionChain
             Report(
                 step,
                 key,
-                [("", $"namespace {key.Name} is a system namespace and can't be deleted")],
+                [
+                    (
+                        "",
+                        _draft.Origin == Origin.Kubernetes
+                            ? "this namespace may not be deleted"
+                            : $"namespace {key.Name} is a system namespace and can't be deleted"
+                    ),
+                ],
                 ProblemKind.Forbidden
             );
         if (key.Kind == Service.KindName)

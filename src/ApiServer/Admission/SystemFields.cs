@@ -7,6 +7,7 @@ using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Admission;
@@ -73,6 +74,23 @@ static class SystemFields
             ManagedFields = live.Metadata.ManagedFields,
         };
         return WithOwnership(draft, updated with { Metadata = metadata }, live);
+    }
+
+    /// <summary>For Kubernetes clients, a Deployment's annotations and an EndpointSlice's labels count as its spec does.</summary>
+    public static Update WithGeneration(Draft draft, Resource updated)
+    {
+        if (
+            draft.Origin != Origin.Kubernetes
+            || updated is not (Deployment or EndpointSlice)
+            || draft.State.Find(updated.Key) is not { } live
+            || Counted(updated).ToHashSet().SetEquals(Counted(live))
+        )
+            return new Update(updated);
+        var metadata = updated.Metadata with { Generation = live.Metadata.Generation + 1 };
+        return new Update(updated.WithStatusOf(live) with { Metadata = metadata }) { Verbatim = true };
+
+        static IReadOnlyDictionary<string, string> Counted(Resource each) =>
+            each is Deployment ? each.Metadata.Annotations : each.Metadata.Labels;
     }
 
     static Resource WithOwnership(Draft draft, Resource updated, Resource live)

@@ -72,13 +72,31 @@ static class DerivedFields
                 AddToService(service.Spec, At(json, "spec"));
                 break;
             case Pod pod:
-                At(json, "spec").TryAdd("priority", 0);
-                At(json, "spec").TryAdd("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
-                At(json, "status").TryAdd("qosClass", Quality.Of(pod.Spec).ToString());
-                if (pod.Status.HostIp is { } address)
-                    At(json, "status").TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
+                AddToPod(pod, At(json, "spec"), At(json, "status"));
                 break;
         }
+    }
+
+    static void AddToPod(Pod pod, JsonObject spec, JsonObject status)
+    {
+        spec.TryAdd("priority", 0);
+        spec.TryAdd("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
+        status.TryAdd("qosClass", Quality.Of(pod.Spec).ToString());
+        if (pod.Status.HostIp is { } address)
+            status.TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
+        if (pod.Spec.SchedulingGates.Count == 0 || pod.Status.Conditions.Find(PodConditions.PodScheduled) is not null)
+            return;
+        var gated = new Condition
+        {
+            Type = PodConditions.PodScheduled,
+            Status = ConditionStatus.False,
+            Reason = "SchedulingGated",
+            Message = "Scheduling is blocked due to non-empty scheduling gates",
+            LastTransitionTime = pod.Metadata.CreationTimestamp,
+        };
+        (status["conditions"] ??= new JsonArray())
+            .AsArray()
+            .Add(JsonSerializer.SerializeToNode(gated, ModelJson.SchemaOf<Condition>()));
     }
 
     // Provisioners read the one, and volume populators the other.

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -5,22 +6,18 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Gives the findings of our validation the cause types that Kubernetes clients know.</summary>
 static class FieldErrors
 {
-    public static FieldError From(string path, string message) =>
-        message switch
-        {
-            "is required" => FieldError.Required(path),
-            _ when UpstreamReason(message) is { } reason => new(reason, path, message),
-            _ when message.StartsWith("can't be changed", StringComparison.Ordinal) => FieldError.Invalid(
-                path,
-                "Invalid value: field is immutable" // operators and Helm look for these words
-            ),
-            _ when message.EndsWith("each must be different", StringComparison.Ordinal) => new(
-                "FieldValueDuplicate",
-                path,
-                $"Duplicate value: {message}"
-            ),
-            _ => FieldError.Invalid(path, $"Invalid value: {message}"),
-        };
+    /// <param name="document">The object, whose values are quoted; null if it is not known.</param>
+    public static List<FieldError> From(IEnumerable<(string Path, string Message)> findings, JsonObject? document) =>
+        [.. findings.Select(each => From(each.Path, each.Message, document)).Distinct()];
+
+    public static FieldError From(string path, string message, JsonObject? document = null)
+    {
+        var found = new Finding(path, message, document);
+        var reason = UpstreamReason(message);
+        var isReworded = reason is null || (reason == "FieldValueForbidden" && found.Kind == "Pod");
+        return (isReworded ? UpstreamWording.Of(found) : null)
+            ?? (reason is null ? found.Invalid(found.Value as JsonValue, message) : new(reason, path, message));
+    }
 
     /// <summary>Of a message that has upstream's form already.</summary>
     static string? UpstreamReason(string message) =>

@@ -9,6 +9,7 @@ using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.ApiServer.Documents;
 
@@ -31,6 +32,9 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         var metadata = (document["metadata"] ??= new JsonObject()).AsObject();
         if (resource.Metadata.ResourceVersion is not null)
             metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
+        if (resource is Pod)
+            DefaultTolerations.Add(document);
+        ProtectionFinalizers.Add(metadata, resource);
         if (!served.HasGeneration)
             metadata.Remove("generation");
         else if (resource.Key.Kind == Crds.StorageName)
@@ -50,18 +54,24 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             return StoreCustom(document, live?.Resource);
         var wanted = Convert(document, _stored);
         var before = live is null ? null : Convert(live.Value.Document, _stored);
+        string[] implied = [];
+        if (live is (Pod pod, var shown))
+        {
+            implied = DefaultTolerations.ImpliedIn(pod, shown);
+            (wanted, before) = (
+                DefaultTolerations.Trimmed(wanted, implied),
+                DefaultTolerations.Trimmed(shown, implied)
+            );
+        }
+
         var liveJson = live is null ? [] : ModelJson.Encode(live.Value.Resource);
         var json = live is null
             ? wanted
             : KeepUnchanged(wanted, before!, Raw(live.Value.Resource, liveJson), _stored.Schema); // both or neither
-        var name = (string?)document["metadata"]?["name"] ?? "";
+        DefaultTolerations.Remove(json, implied);
+        ProtectionFinalizers.Remove(json, live?.Resource);
         var read = StoredForm.Check(json, _stored, out var problems)
-            ?? throw ApiException.Invalid(
-                served.Group,
-                served.Kind,
-                name,
-                [.. problems.Select(each => FieldErrors.From(each.Path, each.Message))]
-            );
+            ?? throw Invalid(wanted, problems.Select(each => (each.Path, each.Message)));
         var record = _stored.RecordOf();
         if (record.Type == typeof(Unstructured))
             return Deserialize(read);
@@ -76,12 +86,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         var typed = Deserialize(read);
         var typedJson = ModelJson.Encode(typed);
         if (ExactValues.MayBeIn(typedJson) && ExactValues.ReservedIn(wanted, record).FirstOrDefault() is { } reserved)
-            throw ApiException.Invalid(
-                served.Group,
-                served.Kind,
-                name,
-                [FieldErrors.From(reserved, "this field name is reserved; rename the field")]
-            );
+            throw Invalid(wanted, [(reserved, "this field name is reserved; rename the field")]);
         var stored = Parse(typedJson);
         return ExactValues.Note(stored, Show(typed, Raw(typed, typedJson)), wanted, record, ["metadata", .. untouched])
             ? Deserialize(stored)
@@ -89,6 +94,16 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
 
         Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(record)!; // it is an object
     }
+
+    internal JsonObject ToStorageVersion(JsonObject document) => Convert(document, _stored);
+
+    ApiException Invalid(JsonObject document, IEnumerable<(string Path, string Message)> findings) =>
+        ApiException.Invalid(
+            served.Group,
+            served.Kind,
+            document["metadata"].StringIn("name"),
+            FieldErrors.From(findings, document)
+        );
 
     static JsonObject Parse(byte[] record) => JsonNode.Parse(record)!.AsObject(); // a record is an object
 

@@ -181,7 +181,20 @@ sealed class WriteAdmission(
                 ChangeIndex = old.ChangeIndex,
                 CreationTimestamp = old.CreationTimestamp,
                 DeletionTimestamp = old.DeletionTimestamp,
-                Generation = old.Generation + (isFinal && !written.SameSpecAs(_live) ? 1 : 0),
+                Generation =
+                    old.Generation
+                    + (
+                        isFinal
+                        && (
+                            !written.SameSpecAs(_live)
+                            || (
+                                Step.Operation is Update { Verbatim: true }
+                                && written.Metadata.Generation > old.Generation
+                            )
+                        )
+                            ? 1
+                            : 0
+                    ),
             },
         };
     }

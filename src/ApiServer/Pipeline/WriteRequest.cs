@@ -45,6 +45,9 @@ public sealed record WriteOutcome(
 public sealed class RejectedException(IReadOnlyList<WriteProblem> problems) : Exception(problems[0].Message)
 {
     public IReadOnlyList<WriteProblem> Problems => problems;
+
+    /// <summary>With the rejected objects.</summary>
+    public IReadOnlyList<WriteStep> Steps { get; init; } = [];
 }
 
 /// <summary>The state machine did not apply the command. Nothing was written.</summary>

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.ApiServer.Rest;
@@ -20,18 +21,23 @@ static class EncodedObjects
     static readonly ConditionalWeakTable<Resource, Encoded> Cache = [];
 
     /// <param name="version">In place of the object's own.</param>
-    public static byte[] Of(ObjectCodec codec, Resource resource, ResourceVersion? version)
+    public static byte[] Of(ObjectCodec codec, Resource resource, ResourceVersion? version, DateTimeOffset now)
     {
+        var heartbeat = NodeHeartbeats.StatusTime(resource, now);
         var shown = version ?? (resource.Metadata.ResourceVersion is null ? null : ResourceVersion.Of(resource));
         if (
             Cache.TryGetValue(resource, out var known)
             && ReferenceEquals(known.Kind, codec.Served)
             && known.Version == shown
+            && known.Heartbeat == heartbeat
         )
             return known.Json;
-        var json = Encode(codec.Present(resource, version));
+        var document = codec.Present(resource, version);
+        if (heartbeat is { } time)
+            NodeHeartbeats.AddStatusTime(document, time);
+        var json = Encode(document);
         if (json.Length <= MaxCachedBytes)
-            Cache.AddOrUpdate(resource, new Encoded(codec.Served, shown, json));
+            Cache.AddOrUpdate(resource, new Encoded(codec.Served, shown, heartbeat, json));
         return json;
     }
 
@@ -53,5 +59,5 @@ static class EncodedObjects
         return bytes.WrittenSpan.ToArray();
     }
 
-    sealed record Encoded(ResourceDefinition Kind, ResourceVersion? Version, byte[] Json);
+    sealed record Encoded(ResourceDefinition Kind, ResourceVersion? Version, DateTimeOffset? Heartbeat, byte[] Json);
 }

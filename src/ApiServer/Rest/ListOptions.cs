@@ -49,7 +49,7 @@ static class ListOptions
     }
 
     public static ApiException Invalid(string field, string message) =>
-        ApiException.Invalid("meta.k8s.io", "ListOptions", "", [FieldError.Invalid(field, message)]);
+        ApiException.Invalid("meta.k8s.io", "ListOptions", "", [FieldErrors.From(field, message)]);
 }
 
 /// <summary>Where a paged list goes on. Opaque to clients.</summary>

@@ -1,13 +1,10 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Tables;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -24,8 +21,7 @@ sealed class ObjectView
     readonly TimeProvider _clock;
     readonly string _as;
     readonly string _metaVersion;
-    readonly IReadOnlyList<Column> _columns;
-    readonly IReadOnlyList<PrinterColumn>? _customColumns;
+    readonly TableView? _table;
     readonly VersionConverter _converter;
 
     /// <exception cref="ApiException">406.</exception>
@@ -46,8 +42,7 @@ sealed class ObjectView
             );
         (_request, _clock, _metaVersion) = (request, clock, $"meta.k8s.io/{wanted.Version}");
         _as = wanted.As.StartsWith(MetadataKind, StringComparison.Ordinal) ? MetadataKind : wanted.As;
-        _columns = _as == TableKind ? Table.Of(request.Kind.StorageName) : [];
-        _customColumns = _as == TableKind && request.Kind.Custom is { } custom ? PrinterColumn.Of(custom) : null;
+        _table = _as == TableKind ? new TableView(request.Codec) : null;
         _converter = converter;
         request.Http.Response.Warn(request.Kind.Custom?.Warnings ?? []);
         if (_as == TableKind && request.Query("includeObject") is not ("" or "None" or "Metadata" or "Object"))
@@ -76,11 +71,11 @@ sealed class ObjectView
     public byte[] Encode(Resource resource, ResourceVersion? version = null) =>
         _as switch
         {
-            TableKind => EncodedObjects.Encode(
-                TableOf(version ?? ResourceVersion.Of(resource), Row(resource, version))
+            _ when _table is not null => EncodedObjects.Encode(
+                TableOf(version ?? ResourceVersion.Of(resource), Row(_table, resource, version))
             ),
-            MetadataKind => EncodedObjects.Encode(MetadataOf(resource, version)),
-            _ => EncodedObjects.Of(_request.Codec, resource, version),
+            MetadataKind => EncodedObjects.Encode(MetadataOf(_request.Codec.Present(resource, version))),
+            _ => EncodedObjects.Of(_request.Codec, resource, version, _clock.GetUtcNow()),
         };
 
     /// <summary>An object that carries nothing but a position.</summary>
@@ -112,10 +107,10 @@ sealed class ObjectView
         writer.WriteString("apiVersion", IsWhole ? _request.Kind.ApiVersion : _metaVersion);
         writer.WritePropertyName("metadata");
         metadata.WriteTo(writer);
-        if (_as == TableKind)
+        if (_table is not null)
         {
             writer.WritePropertyName("columnDefinitions");
-            ColumnDefinitions().WriteTo(writer);
+            _table.Definitions().WriteTo(writer);
         }
 
         writer.WriteStartArray(_as == TableKind ? "rows" : "items");
@@ -137,13 +132,13 @@ sealed class ObjectView
 
     byte[] Item(Resource resource)
     {
-        var json = _as == TableKind ? EncodedObjects.Encode(Row(resource, null)) : Encode(resource);
+        var json = _table is not null ? EncodedObjects.Encode(Row(_table, resource, null)) : Encode(resource);
         return IsWhole && _request.Kind.IsBuiltIn ? EncodedObjects.WithoutType(json) : json;
     }
 
-    JsonObject MetadataOf(Resource resource, ResourceVersion? version)
+    JsonObject MetadataOf(JsonObject document)
     {
-        _request.Codec.Present(resource, version).Remove("metadata", out var metadata);
+        document.Remove("metadata", out var metadata);
         return new JsonObject
         {
             ["kind"] = MetadataKind,
@@ -158,42 +153,20 @@ sealed class ObjectView
             ["kind"] = TableKind,
             ["apiVersion"] = _metaVersion,
             ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
-            ["columnDefinitions"] = ColumnDefinitions(),
+            ["columnDefinitions"] = _table?.Definitions(),
             ["rows"] = new JsonArray(rows),
         };
 
-    JsonArray ColumnDefinitions() =>
-        new([
-            .. _customColumns?.Select(column => column.ToDefinition())
-                ?? _columns.Select(column => new JsonObject
-                {
-                    ["name"] =
-                        column.Name == "IP"
-                            ? "IP"
-                            : CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
-                    ["type"] = "string",
-                    ["format"] = column.Name == "NAME" ? "name" : "",
-                    ["description"] = "",
-                    ["priority"] = column.Wide ? 1 : 0,
-                }),
-        ]);
-
-    JsonObject Row(Resource resource, ResourceVersion? version)
+    JsonObject Row(TableView table, Resource resource, ResourceVersion? version)
     {
-        var now = _clock.GetUtcNow();
-        var cells =
-            _customColumns is not null && _request.Codec.Present(resource, version) is var document
-                ? _customColumns.Select(column => column.Cell(document, now))
-                : _columns.Select(column => (JsonNode?)column.Cell(resource, now));
-        return new JsonObject
+        var document = _request.Codec.Present(resource, version);
+        var row = table.Row(resource, document, _clock.GetUtcNow());
+        row["object"] = _request.Query("includeObject") switch
         {
-            ["cells"] = new JsonArray([.. cells]),
-            ["object"] = _request.Query("includeObject") switch
-            {
-                "None" => null,
-                "Object" => _request.Codec.Present(resource, version),
-                _ => MetadataOf(resource, version),
-            },
+            "None" => null,
+            "Object" => document,
+            _ => MetadataOf(document),
         };
+        return row;
     }
 }

@@ -66,7 +66,17 @@ sealed class PodActionHandler(RequestPipeline pipeline) : IRestHandler
                 "Cannot evict pod as it would violate the pod's disruption budget."
             )
             {
-                Causes = [new FieldError("DisruptionBudget", "", "too few of the budget's pods are healthy")],
+                Causes =
+                [
+                    .. from budget in state.In<PodDisruptionBudget>(PodDisruptionBudget.KindName, pod.Namespace)
+                    where budget.Covers(pod)
+                    let count = Budgets.Count(state, budget)
+                    select new FieldError(
+                        "DisruptionBudget",
+                        "",
+                        $"The disruption budget {budget.Name} needs {count.Desired} healthy pods and has {count.Healthy} currently"
+                    ),
+                ],
             };
 
         // Two evictions at once must not spend the same budget, so each holds only while the others' pods stay as they are.

@@ -9,7 +9,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Get and list. All pages of a list are of one revision.</summary>
-sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverter converter) : IRestHandler
+sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverter converter, NodeLeases leases)
+    : IRestHandler
 {
     public bool Handles(RestRequest request) =>
         request
@@ -18,7 +19,11 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
                 Subresource: "" or "status" or "approval" or "scale" or "ephemeralcontainers" or "resize"
             };
 
-    public Task HandleAsync(RestRequest request) => request.Verb == "get" ? GetAsync(request) : ListAsync(request);
+    public async Task HandleAsync(RestRequest request)
+    {
+        await leases.RenewAsync(request);
+        await (request.Verb == "get" ? GetAsync(request) : ListAsync(request));
+    }
 
     async Task GetAsync(RestRequest request)
     {
@@ -42,7 +47,7 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
         {
             var expired = ApiException
                 .Expired(
-                    "the continue token is too old for a consistent list; start again, or go on with the token in this response"
+                    "The provided continue parameter is too old to display a consistent list result. Start again, or go on with the token in this response"
                 )
                 .ToStatus();
             expired["metadata"] = new JsonObject

@@ -26,6 +26,9 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
         ["application/apply-patch+yaml"] = PatchType.Apply,
     };
 
+    /// <summary>A message for each key that a YAML body repeats.</summary>
+    public IReadOnlyList<string> RepeatedKeys { get; init; } = [];
+
     /// <exception cref="ApiException">It is something else.</exception>
     public JsonObject AsObject() =>
         Json as JsonObject ?? throw ApiException.BadRequest("the request body must be an object");
@@ -73,7 +76,10 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
         && text.StartsWith("{"u8)
         && text[1..].TrimStart(" \t\r\n"u8).StartsWith("\""u8)
             ? FromJson(bytes)
-            : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes), out var duplicates), duplicates);
+            : new RequestBody(YamlBody.Parse(Encoding.UTF8.GetString(bytes), out var repeated), [])
+            {
+                RepeatedKeys = repeated,
+            };
 
     static string MediaTypeOf(RestRequest request) =>
         (request.Http.Request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Errors;
@@ -19,7 +20,7 @@ public static class RestErrors
         failure switch
         {
             ApiException api => api,
-            RejectedException rejected => Of(rejected.Problems, registry),
+            RejectedException rejected => Of(rejected.Problems, rejected.Steps, registry),
             NotAppliedException refused => Of(refused.Result, registry),
             CompactedException compacted => ApiException.Expired(
                 $"too old resource version: the oldest one is {ResourceVersion.EndOf(compacted.Oldest)}"
@@ -45,7 +46,11 @@ public static class RestErrors
             _ => null,
         };
 
-    static ApiException Of(IReadOnlyList<WriteProblem> problems, ResourceRegistry registry)
+    static ApiException Of(
+        IReadOnlyList<WriteProblem> problems,
+        IReadOnlyList<WriteStep> steps,
+        ResourceRegistry registry
+    )
     {
         var first = problems.FirstOrDefault(each =>
             each.Kind is ProblemKind.MissingNamespace or ProblemKind.TerminatingNamespace
@@ -61,14 +66,19 @@ public static class RestErrors
                 kind.Group,
                 kind.Kind,
                 key.Name,
-                [.. same.Select(each => FieldErrors.From(each.Path, each.Message))]
+                FieldErrors.From(
+                    same.Select(each => (each.Path, each.Message)),
+                    Present(steps.FirstOrDefault(each => each.Key == key)?.Resource, kind, registry)
+                )
             ),
             ProblemKind.Forbidden => ApiException.Forbidden(
                 kind,
                 key.Name,
                 string.Join(
                     "; ",
-                    same.Select(each => each.Path.Length == 0 ? each.Message : $"{each.Path}: {each.Message}")
+                    same.Select(each =>
+                        each.Path is "" or "spec.runtimeClassName" ? each.Message : $"{each.Path}: {each.Message}"
+                    )
                 )
             ),
             ProblemKind.Outdated => ApiException.Conflict(kind, key.Name, first.Message),
@@ -91,6 +101,10 @@ public static class RestErrors
             },
         };
     }
+
+    // A custom resource may need a conversion webhook, and its findings quote their values already.
+    static JsonObject? Present(Resource? rejected, ResourceDefinition kind, ResourceRegistry registry) =>
+        rejected is not null && kind.Custom is null ? new ObjectCodec(registry, kind).Present(rejected) : null;
 
     static ApiException Of(ApplyResult result, ResourceRegistry registry) =>
         result switch

@@ -12,8 +12,13 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Rest;
 
 /// <summary>Watch. It reads the store's buffer at the client's pace, so a client that stops reading holds nothing.</summary>
-sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConverter converter, ServedResources resources)
-    : IRestHandler
+sealed class WatchHandler(
+    ClusterStore store,
+    TimeProvider clock,
+    VersionConverter converter,
+    ServedResources resources,
+    NodeLeases leases
+) : IRestHandler
 {
     /// <summary>For a client that names no timeout, and the most that one may ask for.</summary>
     static readonly TimeSpan UsualTimeout = TimeSpan.FromHours(1),
@@ -42,6 +47,7 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
         var timeout = request.Number("timeoutSeconds") is > 0 and var seconds
             ? TimeSpan.FromSeconds(Math.Min(seconds, MaxTimeout.TotalSeconds))
             : UsualTimeout;
+        await leases.RenewAsync(request);
         var state = await request.ReadAsync(store);
         var position =
             !sendsInitial && request.Version() is { } given && given != default
@@ -69,7 +75,8 @@ sealed class WatchHandler(ClusterStore store, TimeProvider clock, VersionConvert
                 if (request.Flag("sendInitialEvents"))
                     stream.Bookmark(position, endsInitialEvents: true);
                 await stream.FlushAsync();
-                await FollowAsync(filter, stream, position, definition.Changed, ended.Token);
+                var following = FollowAsync(filter, stream, position, definition.Changed, ended.Token);
+                await leases.RenewDuringAsync(request, following, ended.Token);
             }
             catch (CompactedException compacted)
             {

@@ -24,7 +24,7 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock, VersionC
         var write = request.Write(await DecoderAsync(request));
         var outcome = await pipeline.WriteAsync(write, request.Token);
         var step = outcome.Decision.Steps[0];
-        var written = outcome.Stored[0] ?? step.Resource!; // gone with its last finalizer; each of these steps has an object
+        var written = outcome.Stored[0] ?? Finalized(step, outcome.Before);
         if (write.DryRun)
             written = WithVersionOf(written, outcome.Before.Find(written.Key));
         request.Http.Response.Warn(step.Warnings);
@@ -50,6 +50,19 @@ sealed class WriteHandler(RequestPipeline pipeline, TimeProvider clock, VersionC
             { Verb: "create" } => draft => new DocumentWriter(draft, target).Create(json),
             _ => draft => new DocumentWriter(draft, target).Replace(json),
         };
+    }
+
+    /// <summary>An object that went with its last finalizer, as it would have been stored.</summary>
+    static Resource Finalized(WriteStep step, ClusterState before)
+    {
+        var last = step.Resource!; // each of these steps has an object
+        return
+            step.Operation is Update { Verbatim: false } && before.Find(last.Key) is { } live && !last.SameSpecAs(live)
+            ? last with
+            {
+                Metadata = last.Metadata with { Generation = live.Metadata.Generation + 1 },
+            }
+            : last;
     }
 
     /// <summary>A dry run makes no new version.</summary>

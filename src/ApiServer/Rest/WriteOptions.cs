@@ -1,5 +1,6 @@
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Writers;
 
@@ -61,6 +62,7 @@ static class WriteOptions
         {
             Subresource = request.Subresource,
             DuplicateFields = body.DuplicateFields,
+            RepeatedKeys = body.RepeatedKeys,
             Force = request.Flag("force"),
             Validation = request.Query("fieldValidation") switch
             {
@@ -85,7 +87,7 @@ static class WriteOptions
             "patch" => "PatchOptions",
             _ => "DeleteOptions",
         };
-        return ApiException.Invalid("meta.k8s.io", options, "", [FieldError.Invalid(field, message)]);
+        return ApiException.Invalid("meta.k8s.io", options, "", [FieldErrors.From(field, message)]);
     }
 
     static string ProgramOf(RestRequest request) =>

@@ -13,6 +13,12 @@ sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Sch
 {
     public List<string> Warnings { get; } = [];
 
+    /// <summary>Null unless the body repeats a key and validation is strict.</summary>
+    public string? StrictYamlError =>
+        target is { Validation: FieldValidation.Strict, RepeatedKeys.Count: > 0 }
+            ? $"yaml: unmarshal errors:\n  {string.Join("\n  ", target.RepeatedKeys)}"
+            : null;
+
     /// <exception cref="ApiException">It is of another type or name, or does not fit the schema.</exception>
     public JsonObject Decode(JsonObject body) => Named(DecodeFields(body));
 
@@ -56,15 +62,20 @@ sealed class BodyDecoder(WriteTarget target, string apiVersion, string kind, Sch
             decoded["metadata"]?["managedFields"] = new JsonArray(); // resets them, whereas absent ones stay
         List<string> findings =
         [
-            .. target.DuplicateFields.Select(path => $"duplicate field \"{path}\""),
-            .. unknown.Select(path => $"unknown field \"{path}\""),
+            .. target
+                .DuplicateFields.Select(path => (Path: path, Problem: "duplicate"))
+                .Concat(unknown.Select(path => (Path: path, Problem: "unknown")))
+                .OrderBy(each => DocumentOrder.Of(body, each.Path), StringComparer.Ordinal)
+                .Select(each => $"{each.Problem} field \"{each.Path}\""),
         ];
+        if (StrictYamlError is { } yaml)
+            findings.Insert(0, yaml);
         if (findings.Count > 0 && target.Validation == FieldValidation.Strict)
             throw ApiException.BadRequest(
                 $"{kind} in version \"{apiVersion.Split('/')[^1]}\" cannot be handled as a {kind}: strict decoding error: {string.Join(", ", findings)}"
             );
         if (target.Validation == FieldValidation.Warn)
-            Warnings.AddRange(findings);
+            Warnings.AddRange([.. target.RepeatedKeys, .. findings]);
         return decoded;
     }
 

@@ -121,6 +121,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 
     internal void AddUpdate(Resource live, JsonObject before, JsonObject after)
     {
+        if (live is Pod)
+            DefaultTolerations.Add(after);
         // Writing a custom resource back unchanged is how it is migrated to a new storage version.
         var isOutdated = Kind.Custom is not null && live.ApiVersion != (Kind.StoredAs ?? Kind.ApiVersion);
         if (!isOutdated && JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
@@ -139,6 +141,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
 
     void Apply(JsonObject configuration)
     {
+        if (_decoder.StrictYamlError is { } yaml)
+            throw ApiException.BadRequest($"error strict decoding YAML: error converting YAML to JSON: {yaml}");
         if (draft.State.Find(target.Key) is null && target.Subresource.Length == 0)
         {
             var created = _decoder.Decode(FieldTracking.Apply(null, configuration, Kind, Owner, target.Force));

@@ -15,6 +15,9 @@ public sealed record WriteTarget(ResourceDefinition Kind, string Namespace, stri
     /// <summary>The keys that were repeated in the body.</summary>
     public IReadOnlyList<string> DuplicateFields { get; init; } = [];
 
+    /// <summary>A message for each key that a YAML body repeats.</summary>
+    public IReadOnlyList<string> RepeatedKeys { get; init; } = [];
+
     /// <summary>For an apply: take over the fields of other managers.</summary>
     public bool Force { get; init; }
 

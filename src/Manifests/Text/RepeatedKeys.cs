@@ -17,6 +17,17 @@ static class RepeatedKeys
             _ => node,
         };
 
+    /// <summary>The entries that replace an earlier one.</summary>
+    public static IEnumerable<MappingEntry> In(Node node) =>
+        node switch
+        {
+            MappingNode mapping => mapping
+                .Entries.GroupBy(entry => entry.Key, StringComparer.Ordinal)
+                .SelectMany(same => In(same.Last().Value).Concat(same.Skip(1))),
+            SequenceNode list => list.Items.SelectMany(In),
+            _ => [],
+        };
+
     static IEnumerable<MappingEntry> Distinct(MappingNode mapping, string path, List<Problem> warnings)
     {
         foreach (var same in mapping.Entries.GroupBy(entry => entry.Key, StringComparer.Ordinal))

@@ -13,9 +13,9 @@ public static class YamlBody
     /// <exception cref="ApiException">It is not one YAML document.</exception>
     public static JsonNode? Parse(string text) => Parse(text, out _);
 
-    /// <param name="duplicateFields">The paths of repeated keys, of which the last one wins.</param>
+    /// <param name="repeatedKeys">Upstream's message for each repeated key. The last value wins.</param>
     /// <exception cref="ApiException">It is not one YAML document.</exception>
-    public static JsonNode? Parse(string text, out IReadOnlyList<string> duplicateFields)
+    public static JsonNode? Parse(string text, out IReadOnlyList<string> repeatedKeys)
     {
         List<Problem> problems = [];
         var documents = YamlText.Read("body", text, problems);
@@ -25,9 +25,14 @@ public static class YamlBody
             throw ApiException.BadRequest($"expected one YAML document, found {documents.Count}");
         if (NodeJson.DepthOf(document) > JsonBody.MaxDepth)
             throw ApiException.BadRequest($"the body is nested more than {JsonBody.MaxDepth} levels deep");
-        List<Problem> repeated = [];
-        var json = NodeJson.From(RepeatedKeys.Remove(document, "", repeated));
-        duplicateFields = [.. repeated.Select(each => each.Path).Distinct().Take(MaxDuplicates)];
-        return json;
+        repeatedKeys =
+        [
+            .. RepeatedKeys
+                .In(document)
+                .Select(each => $"line {each.Value.Place.Line}: key \"{each.Key}\" already set in map")
+                .Distinct()
+                .Take(MaxDuplicates),
+        ];
+        return NodeJson.From(RepeatedKeys.Remove(document, "", []));
     }
 }

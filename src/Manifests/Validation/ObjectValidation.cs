@@ -21,6 +21,7 @@ static class ObjectValidation
     {
         var findings = new Findings();
         if (asUpstream) KubernetesMetadata.Check(findings, resource);
+        if (asUpstream) UnstructuredValidation.Check(findings, resource);
         Metadata(findings, resource, namespaced);
         RolloutValidation.Check(findings, resource);
         FailoverValidation.Check(findings, resource);

@@ -26,6 +26,9 @@ sealed partial class Comparison : IAsyncDisposable
     /// <summary>What else is compared of each response.</summary>
     public Func<ApiResponse, string>? Detail { get; set; }
 
+    /// <summary>What is compared of a successful response, in place of all of it.</summary>
+    public Func<ApiResponse, JsonNode>? Projection { get; set; }
+
     /// <summary>Waits until both servers respond as wanted. Controllers of both write in their own time.</summary>
     public async Task UntilAsync(string path, Func<ApiResponse, bool> holds)
     {
@@ -108,7 +111,7 @@ sealed partial class Comparison : IAsyncDisposable
     }
 
     /// <summary>Of a failure its reason and subject; of an object all but the values that each server makes up.</summary>
-    static JsonNode Comparable(ApiResponse response)
+    JsonNode Comparable(ApiResponse response)
     {
         if (response.Code >= 400)
             return new JsonObject
@@ -116,7 +119,7 @@ sealed partial class Comparison : IAsyncDisposable
                 ["reason"] = response.Body.At("reason"),
                 ["kind"] = response.Code == 422 ? null : response.Body.At("details.kind"),
             };
-        var body = JsonNode.Parse(Uid().Replace(response.Text, "UID"))!; // it is an object
+        var body = JsonNode.Parse(Uid().Replace(Projection?.Invoke(response).ToJsonString() ?? response.Text, "UID"))!; // it is an object
         Mask(body);
         return body;
     }

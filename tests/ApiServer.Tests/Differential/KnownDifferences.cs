@@ -7,21 +7,16 @@ static class KnownDifferences
 {
     static readonly (string Kind, string Difference)[] All =
     [
-        // Lost nodes are handled by the node monitor, within seconds, and not by these taints.
-        ("Pod", @"\.spec\.tolerations: "),
+        // No node gets the not-ready taint.
         ("Node", @"\.spec\.taints: only upstream"),
-        // Volumes in use are protected without finalizers, and a free one is Available at once.
-        (
-            "PersistentVolume|PersistentVolumeClaim|VolumeAttributesClass",
-            @"\.metadata\.(finalizers|deletion\w+): only upstream"
-        ),
+        // An unused claim or volume is deleted at once, and a free volume is Available at once.
+        ("PersistentVolume|PersistentVolumeClaim", @"\.metadata\.deletion\w+: only upstream"),
+        ("VolumeAttributesClass", @"\.metadata\.(finalizers|deletion\w+): only upstream"),
         ("PersistentVolume", @"\.status\.(phase|lastPhaseTransitionTime): "),
         // Columns have no generated descriptions, and discovery has no hashes of storage versions.
         ("Table|APIResource", @"\.description: .*ours """"$|\.storageVersionHash: only upstream"),
         // Controllers have no entries in the managed fields.
         ("CustomResourceDefinition", @"managedFields\.kube-apiserver/Update/status/.*: only upstream"),
-        // Only a change of the spec is a new generation.
-        ("Deployment|EndpointSlice", @"\.metadata\.generation: "),
         // The annotation deprecated.daemonset.template.generation is not set.
         (
             "DaemonSet",
@@ -35,7 +30,7 @@ static class KnownDifferences
         ("Service", @"\.spec\.healthCheckNodePort: upstream 3\d{4}\b"),
         // Deprecated AppArmor annotations are not copied to fields.
         ("Pod", @"securityContext(\.appArmorProfile)?: only upstream, .*(appArmorProfile|localhostProfile)"),
-        // The scheduler sets this condition, a moment later.
+        // The condition goes with the last gate. Upstream keeps it until a scheduler replaces it.
         ("Pod", @"\.status\.conditions: only upstream, .*SchedulingGated"),
         // What upstream's server adds to kinds that have no effect here.
         ("APIService", @"\.status\.conditions: only upstream"),

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.Testing.Kubernetes.ApiClient;
@@ -148,6 +150,18 @@ public sealed class PodSpecTests(ReferenceServer reference)
     public async Task A_runtime_class_is_admitted_and_applied_alike()
     {
         await using var both = await Comparison.StartAsync(reference);
+        both.Projection = response =>
+        {
+            // The default tolerations come after those of the class here.
+            var body = response.Body;
+            body["spec"]?["tolerations"] = new JsonArray([
+                .. body["spec"]
+                    .ObjectsIn("tolerations")
+                    .OrderBy(each => each.At("key"))
+                    .Select(each => each.DeepClone()),
+            ]);
+            return body;
+        };
         const string OfClass = """ ,"runtimeClassName":"$NS" """;
         Assert.Equal(403, (await both.SendAsync("POST", Pods, Pod("a", "", OfClass))).Code);
         await both.SendAsync("POST", Classes, """{"metadata":{"name":"$NS"},"handler":"No/label"}""");

@@ -21,8 +21,7 @@ public sealed class ScriptedTests(ReferenceServer reference)
             var kind in both.Server.Pipeline.Registry.All.Where(kind => kind.IsBuiltIn && kind.Verbs.Contains("update"))
         )
         {
-            var collection =
-                $"{(kind.Group.Length == 0 ? "/api" : "/apis")}/{kind.ApiVersion}{(kind.Namespaced ? "/~" : "")}/{kind.Plural}";
+            var collection = CaseFile.CollectionOf(kind);
             var minimal = MinimalObjects.Of(kind, $"minimal-{kind.Version}");
             if (kind is { Kind: "Event" })
                 minimal[kind.Group.Length == 0 ? "involvedObject" : "regarding"]!["namespace"] = both.Namespace; // it has one
@@ -182,6 +181,34 @@ public sealed class ScriptedTests(ReferenceServer reference)
     }
 
     [CondaFact(ReferenceApiServer.Program)]
+    public async Task Default_tolerations_are_added_and_kept_alike()
+    {
+        await using var both = await Comparison.StartAsync(reference);
+        string[] own =
+        [
+            "",
+            """{"key":"a"}""",
+            """{"operator":"Exists"}""",
+            """{"key":"node.kubernetes.io/unreachable","operator":"Exists"}""",
+        ];
+        foreach (var (i, toleration) in own.Index())
+        {
+            var (path, pod) = ($"/api/v1/~/pods/p{i}", Pod($"p{i}", i == 0 ? "" : $",\"tolerations\":[{toleration}]"));
+            await both.SendAsync("PATCH", $"{path}?fieldManager=helm", pod, ApplyPatch);
+            await both.SendAsync("PATCH", $"{path}?fieldManager=helm", pod, ApplyPatch);
+            await both.SendAsync(
+                "PATCH",
+                path,
+                """[{"op":"add","path":"/spec/tolerations/-","value":{"key":"b"}}]""",
+                JsonPatch
+            );
+            await both.ReplaceAsync(path, """{"spec":{"activeDeadlineSeconds":9}}""");
+        }
+
+        both.AssertSame();
+    }
+
+    [CondaFact(ReferenceApiServer.Program)]
     public async Task Status_and_scale_are_written_alike()
     {
         await using var both = await Comparison.StartAsync(reference);
@@ -210,6 +237,7 @@ public sealed class ScriptedTests(ReferenceServer reference)
             """{"spec":{"strategy":{"$retainKeys":["type"],"type":"Recreate"}}}""",
             StrategicPatch
         );
+        await both.SendAsync("PATCH", Web, """{"metadata":{"annotations":{"a":"b"}}}""", MergePatch);
         await both.SendAsync("GET", Web);
         both.AssertSame();
     }
@@ -241,6 +269,11 @@ public sealed class ScriptedTests(ReferenceServer reference)
             "POST",
             "/api/v1/~/services",
             """{"metadata":{"name":"headless"},"spec":{"clusterIP":"None"}}"""
+        );
+        await both.SendAsync(
+            "POST",
+            "/api/v1/~/services",
+            """{"metadata":{"name":"spaced"},"spec":{"type":"LoadBalancer","loadBalancerSourceRanges":[" 192.0.2.0/24 "],"ports":[{"port":80}]}}"""
         );
         both.AssertSame();
     }

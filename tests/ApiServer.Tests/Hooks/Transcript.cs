@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Orchestrator.ApiServer.Tests.Differential;
 using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.ApiServer.Tests.Hooks;
@@ -7,9 +6,9 @@ namespace Orchestrator.ApiServer.Tests.Hooks;
 /// <summary>What one server responded to a script, and what it sent to its webhook.</summary>
 sealed class Transcript(ApiClient api, TestWebhook webhook, string @namespace)
 {
-    /// <summary>Made up by each server, or among the <see cref="KnownDifferences"/>.</summary>
+    /// <summary>Made up by each server.</summary>
     static readonly string[] Varying = ["uid", "resourceVersion", "creationTimestamp", "time"],
-        Ignored = ["userInfo", "tolerations"];
+        Ignored = ["userInfo"];
 
     readonly JsonObject _entries = [];
 

@@ -1,0 +1,53 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.CustomResources;
+using Orchestrator.ApiMachinery.Tables;
+using Orchestrator.ApiServer.Documents;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Tables;
+
+namespace Orchestrator.ApiServer.Rest;
+
+/// <summary>The table of a kind: its CRD's columns, upstream's, or else those of <c>orch get</c>.</summary>
+sealed class TableView(ObjectCodec codec)
+{
+    readonly IReadOnlyList<PrinterColumn>? _custom = codec.Served.Custom is { } custom
+        ? PrinterColumn.Of(custom)
+        : null;
+    readonly IReadOnlyList<BuiltInColumn>? _builtIn = codec.Served.IsBuiltIn
+        ? BuiltInColumn.Of(codec.Served.Kind)
+        : null;
+
+    IReadOnlyList<Column> Own => field ??= Table.Of(codec.Served.StorageName);
+
+    public JsonArray Definitions() =>
+        new([
+            .. _custom?.Select(each => each.ToDefinition())
+                ?? _builtIn?.Select(each => each.ToDefinition())
+                ?? Own.Select(DefinitionOf),
+        ]);
+
+    /// <param name="document">The resource as the codec presents it.</param>
+    public JsonObject Row(Resource resource, JsonObject document, DateTimeOffset now)
+    {
+        var source = new TableSource(_builtIn is null ? null : codec.ToStorageVersion(document), now);
+        var cells = _custom?.Select(each => each.Cell(document, now))
+            ?? _builtIn?.Select(each => each.Cell(source))
+            ?? Own.Select(each => (JsonNode?)each.Cell(resource, now));
+        var row = new JsonObject { ["cells"] = new JsonArray([.. cells]) };
+        if (resource is Pod && PodTable.RowConditions(source) is { } conditions)
+            row["conditions"] = conditions;
+        return row;
+    }
+
+    static JsonObject DefinitionOf(Column column) =>
+        new()
+        {
+            ["name"] = CultureInfo.InvariantCulture.TextInfo.ToTitleCase(column.Name.ToLowerInvariant()),
+            ["type"] = "string",
+            ["format"] = column.Name == "NAME" ? "name" : "",
+            ["description"] = "",
+            ["priority"] = column.Wide ? 1 : 0,
+        };
+}

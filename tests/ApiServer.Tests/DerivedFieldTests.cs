@@ -1,0 +1,97 @@
+using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.ApiServer.Tests.Hooks;
+using Orchestrator.Model.Meta;
+using Orchestrator.Testing.Kubernetes;
+using static Orchestrator.ApiServer.Tests.Samples;
+
+namespace Orchestrator.ApiServer.Tests;
+
+public sealed class DerivedFieldTests
+{
+    const string NotReady = "node.kubernetes.io/not-ready",
+        Unreachable = "node.kubernetes.io/unreachable";
+
+    [Fact]
+    public async Task A_webhook_appends_to_the_default_tolerations_which_stay_out_of_the_record()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await using var webhook = await TestWebhook.StartAsync();
+        webhook.Responses["m"] = Registrations.Adds("/spec/tolerations/-", "{'key':'gpu','operator':'Exists'}");
+        await using var registrations = new Registrations(server.Api);
+        await registrations.WebhooksAsync(
+            Registrations.Mutating,
+            "default",
+            webhook.Entry("m", $$"""{"rules":[{{Registrations.Rule("pods", "CREATE")}}]}""")
+        );
+
+        await server.Api.PostAsync(Pods, Pod("kubectl"));
+        await server.OrchApplyAsync(Pod("orch"));
+        await server.OrchApplyAsync(Pod("orch").Replace("web:1", "web:2", StringComparison.Ordinal));
+
+        foreach (var name in (string[])["kubectl", "orch"])
+        {
+            var shown = await server.Api.PatchAsync($"{Pods}/{name}", """{"spec":{"activeDeadlineSeconds":9}}""");
+            Assert.Equal(
+                [NotReady, Unreachable, "gpu"],
+                shown["spec"].ObjectsIn("tolerations").Select(each => each.At("key"))
+            );
+            Assert.Equal([("gpu", null)], Stored(server, name));
+        }
+    }
+
+    [Fact]
+    public async Task Only_a_toleration_that_a_user_sets_or_changes_is_stored()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.OrchApplyAsync(
+            Pod("plain"),
+            Pod(
+                "own",
+                $$""","tolerations":[{"key":"{{Unreachable}}","operator":"Exists","effect":"NoExecute","tolerationSeconds":300}]"""
+            )
+        );
+        foreach (var path in (string[])[$"{Pods}/plain", $"{Pods}/own"])
+        {
+            var changed = (await server.Api.GetAsync(path))
+                .ToJsonString()
+                .Replace("web:1", "web:2", StringComparison.Ordinal);
+            (await server.Api.SendAsync("PUT", path, changed)).Succeeded();
+        }
+
+        await server.OrchApplyAsync(Pod("plain"));
+        Assert.Empty(Stored(server, "plain"));
+        Assert.Equal([(Unreachable, 300)], Stored(server, "own"));
+
+        await server.Api.PatchAsync(
+            $"{Pods}/plain",
+            """[{"op":"replace","path":"/spec/tolerations/1/tolerationSeconds","value":5}]""",
+            ApiClient.JsonPatch
+        );
+        Assert.Equal([(Unreachable, 5)], Stored(server, "plain"));
+    }
+
+    [Fact]
+    public async Task A_claim_shows_its_protection_finalizer_until_only_others_hold_it()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        const string Claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+        await server.Api.PostAsync(
+            Claims,
+            """{"metadata":{"name":"a"},"spec":{"resources":{"requests":{"storage":"1Gi"}},"accessModes":["ReadWriteOnce"]}}"""
+        );
+        var held = await server.Api.PatchAsync(
+            $"{Claims}/a",
+            """[{"op":"add","path":"/metadata/finalizers/-","value":"example.com/a"}]""",
+            ApiClient.JsonPatch
+        );
+        Assert.Equal(["kubernetes.io/pvc-protection", "example.com/a"], held["metadata"].StringsIn("finalizers"));
+
+        var deleted = (await server.Api.SendAsync("DELETE", $"{Claims}/a")).Succeeded();
+        Assert.Equal(["example.com/a"], deleted["metadata"].StringsIn("finalizers"));
+    }
+
+    static IEnumerable<(string?, long?)> Stored(TestApiServer server, string name) =>
+        server
+            .Store.Current.Find<Model.Pods.Pod>("Pod", Namespace.Default, name)!
+            .Spec.Tolerations.Select(each => (each.Key, each.TolerationSeconds));
+}
