@@ -1,6 +1,7 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Pods;
 using Orchestrator.Reconcile.ServiceAccounts;
 
@@ -16,7 +17,7 @@ public static class PodAdmission
     public static Pod Mutate(ClusterState state, Pod pod)
     {
         var priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName));
-        pod = RuntimeClassAdmission.Mutate(state, pod);
+        pod = RuntimeClassAdmission.Mutate(state, pod.FollowsKubernetes() ? LabelKeys.Merge(pod) : pod);
         return Limits.Filled(
             Model.Pods.Dependencies.Gated(priorities.Given(TokenMount.Add(state, pod))),
             Limits.Of(state, pod.Namespace)

@@ -17,6 +17,7 @@ public sealed class CustomResourceTests
           - name: v1
             served: true
             storage: true
+            subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}
             additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}, {name: Color, type: string, jsonPath: .spec.color}]
             schema:
               openAPIV3Schema:
@@ -47,6 +48,9 @@ public sealed class CustomResourceTests
         await cluster.OrchAsync("label widget a tier=web");
         Assert.Contains("size: 3", await cluster.OrchAsync("describe widgets a"));
         Assert.Contains("spec.size", await cluster.OrchAsync("history widget/a"));
+
+        await cluster.OrchAsync("scale widget/a --replicas 4");
+        Assert.Matches("a +4 +red", await cluster.OrchAsync("get wd"));
 
         await cluster.OrchAsync($"rollback widget/a --to {first}");
         Assert.Matches("a +1 +blue", await cluster.OrchAsync("get wd"));

@@ -40,6 +40,14 @@ public sealed class JobPolicyTests : ControllerScenario
         Assert.Equal((1, throughKubernetes ? 1 : 0), (Work.Status.Active, Work.Status.Failed));
     }
 
+    [Fact]
+    public void Conditions_have_a_probe_time()
+    {
+        Start(true, "suspend: true", parallelism: 1, "lingering");
+
+        Assert.Matches(@"'lastProbeTime':'\d", Shown("Job", "work", "status"));
+    }
+
     [Theory]
     [MemberData(nameof(Apis))]
     public void By_default_it_is_replaced_while_it_terminates(bool throughKubernetes)

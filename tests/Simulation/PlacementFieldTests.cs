@@ -108,6 +108,25 @@ public sealed class PlacementFieldTests : ControllerScenario
         Assert.Equal(survivors, string.Join(' ', Cluster.Ready.Select(pod => pod.Name)));
     }
 
+    [Theory]
+    [InlineData("Pod", true)]
+    [InlineData("Deployment", true)]
+    [InlineData("Pod", false)]
+    public void Label_keys_are_merged_once_into_pods_of_the_Kubernetes_API(string kind, bool throughKubernetes)
+    {
+        const string Spec =
+            "topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, "
+            + "whenUnsatisfiable: DoNotSchedule, labelSelector: {}, matchLabelKeys: [app]}]";
+        const string Bare =
+            "{apiVersion: v1, kind: Pod, metadata: {name: web, labels: {app: web}}, "
+            + $"spec: {{containers: [{{name: a, image: a}}], {Spec}}}}}";
+
+        Apply(throughKubernetes, kind == "Pod" ? Bare : $"{new AppManifest(kind, "web") { PodSpec = Spec }}");
+
+        var merged = Cluster.Ready[0].Spec.TopologySpreadConstraints[0].LabelSelector?.MatchExpressions ?? [];
+        Assert.Equal(throughKubernetes ? "web" : "", string.Concat(merged.SelectMany(each => each.Values)));
+    }
+
     [Fact]
     public void Adding_label_keys_rolls_a_workload_of_orch_apply()
     {

@@ -106,7 +106,7 @@ public sealed class ServiceFieldTests : ControllerScenario
     {
         Api.Apply(Service("one"), "{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {ports: [{port: 80}]}}");
         Api.Apply(
-            "{apiVersion: v1, kind: Endpoints, metadata: {name: db}, subsets: [{addresses: [{ip: 192.0.2.9}], ports: [{port: 80, appProtocol: http}]}]}"
+            "{apiVersion: v1, kind: Endpoints, metadata: {name: db}, subsets: [{addresses: [{ip: 192.0.2.9, targetRef: {kind: Node, name: n1}}], ports: [{port: 80, appProtocol: http}]}]}"
         );
 
         Api.Merge("Service", "one", """{"metadata":{"labels":{"team":"a"}}}""");
@@ -114,6 +114,7 @@ public sealed class ServiceFieldTests : ControllerScenario
 
         Assert.Equal(("a", EndpointSlice.ManagedByController), LabelsOf("one-0"));
         Assert.Equal(("b", EndpointSlice.ManagedByMirror), LabelsOf("db-0"));
+        Assert.Equal("n1", Stored<EndpointSlice>("db-0").Endpoints.Single().TargetRef?.Name);
         Assert.Contains("'appProtocol':'http'", Shown("EndpointSlice", "db-0", "ports"), StringComparison.Ordinal);
 
         (string, string) LabelsOf(string slice) =>

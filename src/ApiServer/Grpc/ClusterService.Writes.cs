@@ -149,7 +149,7 @@ public sealed partial class ClusterService
     static void DecodeScale(Draft draft, ResourceKey key, ScaleRequest request)
     {
         var live = draft.State.Find(key) ?? throw RpcErrors.NotFound(key);
-        var scale = Model.Workloads.Scale.Of(live)
+        var scale = Model.Workloads.Scale.Of(draft.State, key)
             ?? throw RpcErrors.Invalid(
                 $"a {live.Kind.ToLowerInvariant()} can't be scaled; scale a deployment, a statefulset or a replicaset"
             );

@@ -27,7 +27,7 @@ static class PodNames
         Func<Pod, bool> isIts = owner switch
         {
             Deployment deployment => pod => deployment.Spec.Selector.Matches(pod.Metadata.Labels),
-            ReplicaSet or ReplicationController or StatefulSet or DaemonSet or Job => pod =>
+            ReplicaSet or ReplicationController or StatefulSet or DaemonSet or Job or Unstructured => pod =>
                 pod.Metadata.Controller()?.Uid == owner.Metadata.Uid,
             Service { Spec.Selector: { Count: > 0 } selector } => pod => selector.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value),
             _ => throw new CliException($"a {owner.Kind.ToLowerInvariant()} has no pods; name a pod or a workload, such as a deployment or a job"),

@@ -34,5 +34,6 @@ sealed class Withdrawal(ClusterStore store, Spread spread, TimeProvider clock)
     }
 
     static bool IsListed(ClusterState state, string podUid, bool gone) => state.All<EndpointSlice>(EndpointSlice.KindName)
+        .Where(slice => slice.Metadata.Labels.GetValueOrDefault(EndpointSlice.ManagedByLabel) != EndpointSlice.ManagedByMirror) // only its user takes the pod out
         .Any(slice => slice.Endpoints.Any(endpoint => endpoint.TargetRef?.Uid == podUid && (gone ? EndpointSliceReconciler.IsReady(endpoint) || EndpointSliceReconciler.IsLastResort(endpoint) : EndpointSliceReconciler.IsReady(endpoint) && endpoint.Conditions.Terminating != true)));
 }

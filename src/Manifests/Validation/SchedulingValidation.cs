@@ -122,7 +122,8 @@ static class SchedulingValidation
         for (var i = 0; i < constraint.MatchLabelKeys.Count; i++)
         {
             var key = constraint.MatchLabelKeys[i];
-            var twice = constraint.LabelSelector?.MatchLabels.ContainsKey(key) == true || constraint.LabelSelector?.MatchExpressions.Any(each => each.Key == key) == true;
+            var twice = constraint.LabelSelector?.MatchLabels.ContainsKey(key) == true || constraint.LabelSelector?.MatchExpressions.Where(each => each.Key == key).ToList()
+                is not (null or [] or [{ Operator: Model.Values.LabelOperator.In, Values.Count: 1 }]); // the last is a pod's merged key
             findings.Require(!twice, $"{path}.matchLabelKeys[{i}]", $"{key} is in the labelSelector already");
         }
 

@@ -83,4 +83,7 @@ public sealed record OwnerReference : Extensible
     public bool? Controller { get; init; }
 
     public bool? BlockOwnerDeletion { get; init; }
+
+    /// <summary>Whether the owner's kind is outside Kubernetes' own groups, which have no dot or end in .k8s.io.</summary>
+    public bool IsCustom() => ApiVersion.Split('/') is [var group, _] && group.Contains('.') && !group.EndsWith(".k8s.io", StringComparison.Ordinal);
 }

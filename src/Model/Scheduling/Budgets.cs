@@ -30,8 +30,16 @@ public sealed class Budgets
         var expected = budget.Spec.MinAvailable is { Text: null } ? pods.Count : Expected(state, pods);
         var healthy = pods.Count(pod =>
             pod.IsReady() && !pod.IsBeingDeleted() && budget.Status.DisruptedPods?.ContainsKey(pod.Name) != true);
-        return (expected, healthy, budget.DesiredHealthy(expected));
+        return (expected, healthy, UncountableOwner(state, budget) is null ? budget.DesiredHealthy(expected) : Math.Max(expected, healthy));
     }
+
+    /// <summary>
+    /// A custom owner without a scale subresource, where the budget is relative to the replicas. Its missing pods can't be counted, so none may go, as upstream.
+    /// </summary>
+    public static ResourceKey? UncountableOwner(ClusterState state, PodDisruptionBudget budget) =>
+        budget.Spec is { MaxUnavailable: null, MinAvailable: null or { Text: null } } ? null
+        : state.In<Pod>(Pod.KindName, budget.Namespace).Where(pod => !pod.IsTerminal() && budget.Covers(pod) && pod.Metadata.Controller()?.IsCustom() == true)
+            .Select(pod => KeeperOf(state, pod)).Distinct().FirstOrDefault(key => key is { } owner && Scale.Of(state, owner) is null);
 
     /// <summary>
     /// Whether these pods may go together. One that runs and is not ready costs nothing, but stays while others are missing, too: it may be about to serve. Source: Kubernetes,
@@ -62,6 +70,7 @@ public sealed class Budgets
     {
         if (pod.Metadata.Controller() is not { } owner) return null;
         var key = new ResourceKey(Kinds.StorageName(owner.ApiVersion, owner.Kind), pod.Namespace, owner.Name);
+        if (owner.IsCustom()) return state.Find(key) is null && state.Find(key with { Namespace = "" }) is { } global ? global.Key : key;
         return state.Find(key)?.Metadata.Controller() is { Kind: Deployment.KindName } above ? new ResourceKey(above.Kind, pod.Namespace, above.Name) : key;
     }
 

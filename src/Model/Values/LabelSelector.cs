@@ -25,6 +25,7 @@ public sealed record LabelSelector : Extensible
         IReadOnlyList<string> keys, LabelOperator @operator, IReadOnlyDictionary<string, string> labels)
     {
         var added = keys.Where(labels.ContainsKey)
+            .Where(key => !MatchExpressions.Any(each => each.Key == key && each.Operator == @operator && each.Values.Count == 1)) // merged when the pod was created
             .Select(key => new LabelRequirement { Key = key, Operator = @operator, Values = [labels[key]] });
         return keys.Count == 0 ? this : this with { MatchExpressions = [.. MatchExpressions, .. added] };
     }

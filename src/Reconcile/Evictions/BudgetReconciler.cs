@@ -38,7 +38,9 @@ static class BudgetReconciler
             CurrentHealthy = healthy,
             DesiredHealthy = Math.Max(0, desired),
             ExpectedPods = expected,
-            Conditions = budget.Status.Conditions.With(Allowance(budget, allowed > 0, now)),
+            Conditions = budget.Status.Conditions.With(
+                Allowance(budget, allowed > 0, Budgets.UncountableOwner(state, budget), now)
+            ),
         };
         return new Plan(
             ModelJson.Same(status, budget.Status) ? [] : [new UpdateStatus(budget with { Status = status })],
@@ -68,12 +70,23 @@ static class BudgetReconciler
     static IEnumerable<PodDisruptionBudget> In(ClusterState state, Resource neighbor) =>
         state.In<PodDisruptionBudget>(PodDisruptionBudget.KindName, neighbor.Namespace);
 
-    static Condition Allowance(PodDisruptionBudget budget, bool isAllowed, DateTimeOffset now) =>
+    static Condition Allowance(
+        PodDisruptionBudget budget,
+        bool isAllowed,
+        ResourceKey? uncountable,
+        DateTimeOffset now
+    ) =>
         new()
         {
             Type = PodDisruptionBudgetStatus.DisruptionAllowed,
             Status = isAllowed ? ConditionStatus.True : ConditionStatus.False,
-            Reason = isAllowed ? "SufficientPods" : "InsufficientPods",
+            Reason =
+                isAllowed ? "SufficientPods"
+                : uncountable is null ? "InsufficientPods"
+                : "SyncFailed",
+            Message = uncountable is null
+                ? null
+                : $"{uncountable} has no scale subresource; set minAvailable to a number",
             LastTransitionTime = now,
             OtherFields = JsonFields.Build(json =>
                 json.WriteNumber("observedGeneration", budget.Metadata.Generation ?? 1)

@@ -224,6 +224,11 @@ public static class JobReconciler
                     Reason = reason,
                     Message = message,
                     LastTransitionTime = now,
+                    OtherFields =
+                        _conditions.Find(type) is { } before && _conditions.IsTrue(type) == holds ? before.OtherFields
+                        : job.FollowsKubernetes()
+                            ? JsonFields.Build(json => json.WriteString("lastProbeTime", JsonFields.Timestamp(now)))
+                        : null,
                 }
             );
 

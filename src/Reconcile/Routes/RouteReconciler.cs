@@ -111,7 +111,7 @@ public static class RouteReconciler
             .. from each in EndpointSliceReconciler.Taking([.. there], static each => each.Endpoint)
                from address in each.Endpoint.Addresses
                orderby address
-               select new Destination(each.Endpoint.TargetRef?.Uid ?? address, IpFamilies.WithPort(address, each.Port), CanaryPercent(state, service.Namespace, each.Endpoint)),
+               select new Destination(each.Endpoint.TargetRef is { Kind: Pod.KindName, Uid: { } uid } ? uid : address, IpFamilies.WithPort(address, each.Port), CanaryPercent(state, service.Namespace, each.Endpoint)),
         ];
     }
 

@@ -58,7 +58,7 @@ public static class EndpointSliceReconciler
             var slice = Slice(state, service, family, i, wanted[i], old, ids);
             if (old is not null && old.SameSpecAs(slice) && Same(old.Metadata.Labels, slice.Metadata.Labels)
                 && Same(old.Metadata.Annotations, slice.Metadata.Annotations)) continue;
-            operations.AddRange(AddedBy(slice, old, state));
+            if (service.Spec.Selector.Count > 0) operations.AddRange(AddedBy(slice, old, state));
             operations.Add(old is null ? new Create(slice) : new Update(slice));
         }
 
@@ -135,8 +135,9 @@ public static class EndpointSliceReconciler
 
         bool IsServing(Pod pod) => pod.IsReady() || (hasNoneReady && Nodes.EvictionBrake.PresumesReady(state, pod));
 
-        // Traffic leaves a silent node here too, if it has somewhere to go. A StatefulSet's peers keep their names.
-        bool IsPublished(Pod pod) => service.Spec.PublishNotReadyAddresses && !(hasReachable && IsUnreachable(pod) && !Nodes.Fencing.RunsAtMostOnce(pod));
+        // Traffic leaves a silent node here too, if it has somewhere to go. A StatefulSet's or an operator's peers keep their names.
+        bool IsPublished(Pod pod) => service.Spec.PublishNotReadyAddresses && !(hasReachable && IsUnreachable(pod) && !Nodes.Fencing.RunsAtMostOnce(pod)
+            && pod.Metadata.Controller()?.IsCustom() != true);
 
         bool IsUnreachable(Pod pod) => Nodes.NodeFailurePolicy.NodeOf(state, pod) is { } node && Nodes.NodeHealth.IsSilent(node) && !node.Serves();
     }

@@ -4,6 +4,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Services;
 
@@ -39,6 +40,7 @@ static class EndpointsMirror
             var allowed = Addresses(subset)
                 .Where(each => EndpointAddresses.IsAllowed(each.Addresses[0], family))
                 .Take(room)
+                .Select(each => KeepsTarget(state, service, each) ? each : each with { TargetRef = null })
                 .ToList();
             room -= allowed.Count;
             if (allowed.Count > 0)
@@ -69,7 +71,16 @@ static class EndpointsMirror
             .Select(each => EndpointOf(each, ready: true))
             .Concat(subset.Field("notReadyAddresses").Items().Select(each => EndpointOf(each, ready: false)));
 
-    // Without targetRef: the withdrawal of a pod waits until no slice lists it.
+    // Webhook calls and the proxy go to the pod that is named, so a wrong reference would take them from the address.
+    static bool KeepsTarget(ClusterState state, Service service, Endpoint endpoint) =>
+        service.FollowsKubernetes()
+        && (
+            endpoint.TargetRef is not { Kind: Pod.KindName } target
+            || state
+                .Find<Pod>(Pod.KindName, service.Namespace, target.Name)
+                ?.Status.AddressOf(IpFamilies.Of(endpoint.Addresses[0])) == endpoint.Addresses[0]
+        );
+
     static Endpoint EndpointOf(JsonElement address, bool ready) =>
         new()
         {
@@ -77,6 +88,17 @@ static class EndpointsMirror
             Conditions = new EndpointConditions { Ready = ready },
             Hostname = address.Text("hostname") is { } name && IsDnsLabel(name) ? name : null,
             NodeName = address.Text("nodeName"),
+            TargetRef =
+                address.Field("targetRef") is { } target
+                && (target.Text("kind"), target.Text("name")) is ({ } kind, { } named)
+                    ? new()
+                    {
+                        Kind = kind,
+                        Name = named,
+                        Namespace = target.Text("namespace"),
+                        Uid = target.Text("uid"),
+                    }
+                    : null,
         };
 
     /// <summary>The other fields of a slice's port.</summary>

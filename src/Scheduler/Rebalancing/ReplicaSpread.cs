@@ -26,7 +26,11 @@ public static class ReplicaSpread
         var workloads = state
             .All<Pod>(Pod.KindName)
             .Where(pod => !pod.IsTerminal() && !pod.IsBeingDeleted())
-            .Where(pod => ReplicaOwner.IsReplica(pod) || pod.Metadata.Controller()?.Kind == StatefulSet.KindName)
+            .Where(pod =>
+                ReplicaOwner.IsReplica(pod)
+                || pod.Metadata.Controller()?.Kind == StatefulSet.KindName
+                || pod.Metadata.Controller()?.IsCustom() == true
+            )
             .GroupBy(pod => pod.Metadata.Controller()?.Uid);
         foreach (var pods in workloads.Select(group => group.ToList()))
         {

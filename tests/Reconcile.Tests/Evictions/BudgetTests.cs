@@ -49,6 +49,17 @@ public sealed class BudgetTests
         ReplicaSet.KindName,
         Eviction.Ask(Pod(0, ReplicaSet.KindName), Given.Now), Eviction.Ask(Pod(1, ReplicaSet.KindName), Given.Now), Pod(2, ReplicaSet.KindName), Pod(3, ReplicaSet.KindName), Pod(4, ReplicaSet.KindName)).Count);
 
+    [Fact]
+    public void Pods_of_a_custom_owner_without_a_scale_go_only_by_an_absolute_minimum()
+    {
+        OwnerReference owner = new() { ApiVersion = "example.com/v1", Kind = "Herd", Name = "db", Uid = "db", Controller = true };
+        Pod[] pods = [.. Enumerable.Range(0, 2).Select(i => Pod(i, "Herd")).Select(pod => pod with { Metadata = pod.Metadata with { OwnerReferences = [owner] } })];
+        var absolute = Budget with { Spec = Budget.Spec with { MaxUnavailable = null, MinAvailable = 1 } };
+
+        Assert.False(Budgets.Of(Given.State([Budget, .. pods])).Allow(pods[..1]));
+        Assert.True(Budgets.Of(Given.State([absolute, .. pods])).Allow(pods[..1]));
+    }
+
     static List<Delete> Going(string kind, params Pod[] pods)
     {
         var meta = new ObjectMeta { Name = "db", Namespace = "default", Uid = "db" };
