@@ -1,12 +1,13 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Certificates;
 using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.CustomResources;
 using Orchestrator.ApiServer.Pipeline;
 
 namespace Orchestrator.ApiServer;
 
-/// <summary>Registers what serves CustomResourceDefinitions.</summary>
+/// <summary>Registers what serves CustomResourceDefinitions, and the built-in kinds of other projects.</summary>
 static class CustomResourceHosting
 {
     public static IServiceCollection AddCustomResources(this IServiceCollection services) =>
@@ -15,5 +16,9 @@ static class CustomResourceHosting
             .AddSingleton<IAdmissionPlugin, CrdAdmission>()
             .AddSingleton<IAdmissionPlugin, CustomObjectAdmission>()
             .AddSingleton<IAdmissionPlugin, BuiltInControllerAdmission>()
+            .AddSingleton<IAdmissionPlugin, CertificateAdmission>()
+            .AddSingleton<ILeaderTask, CertificateController>()
+            .AddSingleton<ILeaderTask>(each => ActivatorUtilities.CreateInstance<SigningTask>(each, false))
+            .AddSingleton<ILeaderTask>(each => ActivatorUtilities.CreateInstance<SigningTask>(each, true))
             .AddSingleton<ILeaderTask, CrdController>();
 }

@@ -118,6 +118,7 @@ public sealed partial class ManifestReader
 
         var check = new SchemaCheck(_problems, _warnings, kind);
         var json = kind.Custom is { } custom ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
+        if (json is not null && !kind.IsBuiltIn) json["apiVersion"] = kind.ApiVersion; // the Gateway API's versions have the same fields
         if (json?["metadata"] is JsonObject metadata && !kind.Namespaced) metadata.Remove("namespace"); // charts set it everywhere
         if (json is null || _problems.Count > before) Findings(mapping, path, json, kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
         else Accept(mapping, path, json, kind);
@@ -173,6 +174,7 @@ public sealed partial class ManifestReader
         var name = Said("kind");
         if (version is null || name is null) return null;
         if (_registry.FindByKind(version.Text, name.Text) is { Custom: not null } custom) return custom;
+        if (_registry.FindByKind(version.Text, name.Text) is { IsBuiltIn: false, StoredAs: { } same }) return _registry.FindByKind(same, name.Text);
         var stored = _registry.All.Where(each => each.Kind == name.Text && _registry.FindByStorageName(each.StorageName) == each).ToList();
         var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();
         if (kind is null && KindNames.IsLeftOut(name.Text))

@@ -17,6 +17,8 @@ public static class BuiltInObjects
             : [NamespaceOf(Namespace.Default)];
         if (ServerFeatures.AllHave(state, ServerFeatures.VolumeOperations))
             wanted = [.. wanted, SizedClass()];
+        if (Routes.GatewayClasses.IsWanted(state))
+            wanted = [.. wanted, Routes.GatewayClasses.Own()];
         return new Plan([
             .. wanted
                 .Where(each => state.Find(each.Key) is null)
@@ -26,10 +28,18 @@ public static class BuiltInObjects
 
     /// <summary>Whether one may be missing after this change.</summary>
     public static bool Concerns(Change change) =>
-        change.Key.Kind is Namespace.KindName or Routes.IngressClasses.Kind or StorageClass.KindName
+        change.Key.Kind
+            is Namespace.KindName
+                or Routes.IngressClasses.Kind
+                or StorageClass.KindName
+                or Routes.GatewayClasses.Kind
+                or Crds.StorageName
             ? change.After is null
-            : change.Key.Kind == Record.KindName
-                && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal);
+            : change.Key == ControllerSwitches.Key
+                || (
+                    change.Key.Kind == Record.KindName
+                    && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+                );
 
     static Namespace NamespaceOf(string name) =>
         new()

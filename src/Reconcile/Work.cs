@@ -89,10 +89,10 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         if (Adoption.Concerns(change)) yield return new Work(Controller.Adoption, resource.Namespace, "");
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
-        if (change.Key == ControllerSwitches.Key) yield return Balanced;
+        if (ControllerSwitches.Concerns(change)) yield return Balanced;
         foreach (var routes in RouteAdmission.Concerns(change, state) ? (Work[])[Ingresses, Gateways] : []) yield return routes;
         if (change.Key == ControllerSwitches.Key || change.Key.Kind is Crds.StorageName or RouteRestrictions.BackendTlsPolicy
-            or GrpcRoutes.StorageName or ReferenceGrants.Kind) yield return Gateways;
+            or GrpcRoutes.StorageName or ReferenceGrants.Kind or GatewayClasses.Kind) yield return Gateways;
         switch (resource)
         {
             case Model.Meta.Namespace when change is not { Before: { } had, After: { Metadata.DeletionTimestamp: null } has } || !had.Metadata.Labels.ToHashSet().SetEquals(has.Metadata.Labels):

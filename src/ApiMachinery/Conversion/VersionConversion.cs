@@ -28,6 +28,13 @@ public static class VersionConversion
         if (from == toApiVersion)
             return obj;
 
+        if (Registry.BuiltInResources.Registry.FindByKind(from, kind) is { IsBuiltIn: false })
+        {
+            var same = obj.DeepClone().AsObject(); // the Gateway API's versions have the same fields
+            same["apiVersion"] = toApiVersion;
+            return same;
+        }
+
         Action<JsonObject> convert = (kind, from, toApiVersion) switch
         {
             ("Event", "v1", "events.k8s.io/v1") => each => Rename(each, RenamedEventFields),

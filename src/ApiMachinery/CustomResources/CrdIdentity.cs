@@ -26,7 +26,11 @@ public static partial class CrdIdentity
             errors.RequireOneOf("spec.scope", crd.Spec["scope"], "Cluster", "Namespaced");
         CheckNames(errors, crd.Names);
         CheckVersions(errors, crd.Versions);
-        foreach (var own in registry.BuiltIn.All.Where(each => each.Group == crd.Group && !each.IsBuiltIn))
+        foreach (
+            var own in registry.BuiltIn.All.Where(each =>
+                each.Group == crd.Group && each is { IsBuiltIn: false, StoredAs: null }
+            )
+        )
             CheckAgainst(errors, crd, own);
     }
 
@@ -84,6 +88,8 @@ public static partial class CrdIdentity
             errors.Forbidden("spec.names", $"{because}, with the kind {own.Kind}");
         if (own.Namespaced != crd.IsNamespaced)
             errors.Forbidden("spec.scope", $"{because}, with the other scope");
+        if (BuiltInResources.WasCustom(own))
+            return; // 0.2 served their CRDs with any versions, and those must stay served
         if (crd.FindVersion(own.ApiVersion) is not { IsServed: true })
             errors.Forbidden("spec.versions", $"{because}, so version {own.Version} must be served");
         if (crd.ConvertsByWebhook && crd.Versions.Count > 1)

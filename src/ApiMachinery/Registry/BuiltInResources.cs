@@ -12,6 +12,10 @@ public static class BuiltInResources
     /// <summary>Building it loads no schema.</summary>
     public static ResourceRegistry Registry { get; } = new([.. Upstream(), .. OfOtherProjects()]);
 
+    /// <summary>Whether 0.2 had this built-in kind only from its CRD. What worked with that must keep working.</summary>
+    public static bool WasCustom(ResourceDefinition kind) =>
+        kind.Kind is "Certificate" or "Issuer" or "GatewayClass" or "L2Advertisement";
+
     static List<ResourceDefinition> Upstream()
     {
         var definitions = new List<ResourceDefinition>();
@@ -60,19 +64,20 @@ public static class BuiltInResources
     static ResourceDefinition[] OfOtherProjects() =>
         [
             Custom("acme.cert-manager.io", "v1", "Challenge", "challenges", namespaced: true),
-            Custom("cert-manager.io", "v1", "ClusterIssuer", "clusterissuers", namespaced: false),
-            Custom("gateway.networking.k8s.io", "v1", "Gateway", "gateways", namespaced: true, "gtw"),
-            Custom("gateway.networking.k8s.io", "v1", "GRPCRoute", "grpcroutes", namespaced: true),
-            Custom("gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes", namespaced: true),
-            Custom(
-                "gateway.networking.k8s.io",
-                "v1beta1",
-                "ReferenceGrant",
-                "referencegrants",
-                namespaced: true,
-                "refgrant"
-            ),
+            CertManager("Certificate", "certificates", namespaced: true, "cert", "certs"),
+            CertManager("ClusterIssuer", "clusterissuers", namespaced: false, "ciss"),
+            CertManager("Issuer", "issuers", namespaced: true, "iss"),
+            GatewayApi("v1", "GatewayClass", "gatewayclasses", "gc"),
+            GatewayApi("v1", "Gateway", "gateways", "gtw"),
+            GatewayApi("v1", "GRPCRoute", "grpcroutes"),
+            GatewayApi("v1", "HTTPRoute", "httproutes"),
+            GatewayApi("v1", "ReferenceGrant", "referencegrants", "refgrant"),
+            GatewayApi("v1beta1", "GatewayClass", "gatewayclasses", "gc"),
+            GatewayApi("v1beta1", "Gateway", "gateways", "gtw"),
+            GatewayApi("v1beta1", "HTTPRoute", "httproutes"),
+            GatewayApi("v1beta1", "ReferenceGrant", "referencegrants", "refgrant"),
             Custom("metallb.io", "v1beta1", "IPAddressPool", "ipaddresspools", namespaced: true),
+            Custom("metallb.io", "v1beta1", "L2Advertisement", "l2advertisements", namespaced: true),
             Custom("scheduling.x-k8s.io", "v1alpha1", "PodGroup", "podgroups", namespaced: true, "pg"),
             Custom("storage.orchestrator", "v1", "BackupLocation", "backuplocations", namespaced: false),
             Custom("storage.orchestrator", "v1", "VolumeBackup", "volumebackups", namespaced: true),
@@ -80,6 +85,24 @@ public static class BuiltInResources
             Custom("storage.orchestrator", "v1", "VolumeMove", "volumemoves", namespaced: true),
             Custom("storage.orchestrator", "v1", "VolumeRestore", "volumerestores", namespaced: true),
         ];
+
+    static ResourceDefinition CertManager(string kind, string plural, bool namespaced, params string[] shortNames) =>
+        Custom("cert-manager.io", "v1", kind, plural, namespaced, shortNames) with
+        {
+            Categories = ["cert-manager"],
+        };
+
+    // A chart that finds a version in discovery uses any kind that the version has upstream.
+    static ResourceDefinition GatewayApi(string version, string kind, string plural, params string[] shortNames)
+    {
+        const string Group = "gateway.networking.k8s.io";
+        var stored = kind == "ReferenceGrant" ? "v1beta1" : "v1";
+        return Custom(Group, version, kind, plural, namespaced: kind != "GatewayClass", shortNames) with
+        {
+            Categories = ["gateway-api"],
+            StoredAs = version == stored ? null : $"{Group}/{stored}",
+        };
+    }
 
     static ResourceDefinition Custom(
         string group,

@@ -44,7 +44,14 @@ public sealed class CustomDefinition
     public bool ConvertsByWebhook => Spec["conversion"].StringIn("strategy") == "Webhook";
 
     /// <summary>Whether it is the real definition of a kind that is also implemented here, such as Gateway.</summary>
-    public bool ExtendsBuiltIn => Model.Kinds.Find($"{Group}/", Names.Kind) is not null;
+    public bool ExtendsBuiltIn =>
+        Model.Kinds.Find($"{Group}/", Names.Kind) is not null
+        || (
+            StoredVersions.ToList() is [var only] // objects without a record keep the version that they were stored in
+            && BuiltInResources.Registry.FindByKind($"{Group}/{only}", Names.Kind)
+                is { IsBuiltIn: false, StoredAs: null }
+            && !(ConvertsByWebhook && Versions.Count > 1)
+        );
 
     /// <summary>Every version that objects may be stored in.</summary>
     public IEnumerable<string> StoredVersions =>

@@ -28,7 +28,7 @@ public static class KindLookup
         );
         // A word keeps its built-in meaning when another group defines a kind of the same name.
         if (registry != registry.BuiltIn && registry.BuiltIn.FindByWord(word) is { } own)
-            found = registry.FindByKind(own.ApiVersion, own.Kind);
+            found = registry.FindByKind(own.ApiVersion, own.Kind) ?? found;
         return found is null ? null : registry.StoredVersionOf(found);
     }
 

@@ -7,6 +7,7 @@ using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.ApiServer.CustomResources;
 
@@ -22,6 +23,11 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
                 Check(draft.State, switches)
                     .Select(each => new WriteProblem(write.Index, each.Path, each.Message) { Key = write.Key })
             );
+        if (
+            MetalLb.WarningsOf(draft.State, resource).Take(InputLimits.MaxProblems).ToList() is [_, ..] ignored
+            && ControllerSwitches.IsOn(draft.State, ControllerSwitches.MetalLb)
+        )
+            return write with { Warnings = [.. write.Warnings, .. ignored] };
         if (resource is Unstructured other && IsOtherRouteOfOurs(draft.State, other))
             return write with { Warnings = [.. write.Warnings, .. WarningsOf(other)] };
         if (

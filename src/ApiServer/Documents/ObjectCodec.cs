@@ -47,7 +47,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
     public Resource Store(JsonObject document, (Resource Resource, JsonObject Document)? live)
     {
         if (served.Custom is not null || SourceForm.IsIn(live?.Resource)) // the latter has outlived its CRD
-            return StoreCustom(document, live?.Resource);
+            return StoreCustom(served.Custom is null ? Convert(document, _stored) : document, live?.Resource);
         var wanted = Convert(document, _stored);
         var before = live is null ? null : Convert(live.Value.Document, _stored);
         var liveJson = live is null ? [] : ModelJson.Encode(live.Value.Resource);

@@ -50,6 +50,9 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
     static string RouteRole(string name, string aggregate, string verbs, string resources) =>
         AggregatedRole(name, aggregate, verbs, ControllerSwitches.GatewayApi, resources);
 
+    static string CertificateRole(string name, string aggregate, string verbs) =>
+        AggregatedRole(name, aggregate, verbs, ControllerSwitches.CertManager, """["certificates","issuers"]""");
+
     static string AggregatedRole(string name, string aggregate, string verbs, string group, string resources) =>
         $$"""
             {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
@@ -120,6 +123,8 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
                 )
             )
             .Append(RouteRole("route-editor", "edit", Writing, """["grpcroutes","httproutes","referencegrants"]"""))
+            .Append(CertificateRole("certificate-viewer", "view", Reading))
+            .Append(CertificateRole("certificate-editor", "edit", Writing))
             .Append(ImageRole("image-puller", """["get","list"]"""))
             .Append(ImageRole("image-pusher", """["create","get","list"]"""))
             .Select(json => (Unstructured)ModelJson.DecodeResource(Encoding.UTF8.GetBytes(json)));

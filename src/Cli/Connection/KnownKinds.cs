@@ -53,7 +53,9 @@ static class KnownKinds
     public static string NameOf(string storageName, string name)
     {
         var kind = BuiltInResources.Registry.FindByStorageName(storageName);
-        return $"{(kind is null ? storageName.ToLowerInvariant() : Unambiguous(kind, kind.Singular))}/{name}";
+        return kind is null || BuiltInResources.WasCustom(kind)
+            ? $"{storageName.ToLowerInvariant()}/{name}"
+            : $"{Unambiguous(kind, kind.Singular)}/{name}";
     }
 
     /// <summary>The word, with the version behind it if it would mean another kind without.</summary>

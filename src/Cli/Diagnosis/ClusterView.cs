@@ -41,7 +41,16 @@ sealed class ClusterView
         // Bounded, because owner references may form a cycle.
         for (var depth = 0; depth < 4 && resource.Metadata.Controller() is { } owner; depth++)
         {
-            if (Find(new(owner.Kind, resource.Namespace, owner.Name)) is not { } found)
+            if (
+                Find(
+                    new(
+                        owner.IsCustom() ? Model.Kinds.StorageName(owner.ApiVersion, owner.Kind) : owner.Kind,
+                        resource.Namespace,
+                        owner.Name
+                    )
+                )
+                is not { } found
+            )
                 break;
             resource = found;
         }

@@ -49,8 +49,12 @@ sealed class Diagnoser(ClusterView view, DateTimeOffset now)
     /// <summary>Each problem once, at the top of its chain. Nodes always stand by themselves, and first.</summary>
     public IReadOnlyList<Finding> Problems()
     {
-        // A healthy owner has replaced or retried what failed below it.
-        var all = view.All.Where(each => view.RootOf(each) == each).Select(Explain).OfType<Finding>().ToList();
+        // A healthy owner has replaced or retried what failed below it, but a route looks healthy without its Certificate.
+        var all = view
+            .All.Where(each => view.RootOf(each) == each || each.Key.Kind == CustomFindings.Certificates)
+            .Select(Explain)
+            .OfType<Finding>()
+            .ToList();
         var causes = all.SelectMany(each => each.WithCauses().Skip(1))
             .SelectMany(each => each.Alike.Append(each.Subject))
             .ToHashSet();
@@ -84,6 +88,7 @@ sealed class Diagnoser(ClusterView view, DateTimeOffset now)
                 policy.Key,
                 $"allows nothing, because it {problem}"
             ),
+            Unstructured custom => CustomFindings.Of(this, custom),
             EndpointSlice or StorageClass => null,
             _ => StatusFindings.Of(resource),
         };

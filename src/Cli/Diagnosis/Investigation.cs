@@ -34,6 +34,7 @@ sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
         Ingress.KindName,
         Gateway.KindName,
         HttpRoute.KindName,
+        CustomFindings.Certificates,
         PersistentVolumeClaim.KindName,
         PersistentVolume.KindName,
         StorageClass.KindName,

@@ -26,9 +26,10 @@ static class StatusFindings
             return null;
         if ($"{status["phase"]}" == "Failed")
             return new(resource.Key, $"failed: {status["message"] ?? status["reason"] ?? "no reason was reported"}");
+        var shouldHold = resource.Key.Kind == CustomFindings.Certificates ? ["Ready", "Issuing"] : ShouldHold; // a failing renewal
         var problems = (status["conditions"] as JsonArray ?? [])
             .OfType<JsonObject>()
-            .Where(each => ($"{each["status"]}" == "True" ? ShouldNotHold : ShouldHold).Contains($"{each["type"]}"))
+            .Where(each => ($"{each["status"]}" == "True" ? ShouldNotHold : shouldHold).Contains($"{each["type"]}"))
             .Where(each => $"{each["reason"]}" != "ScalingDisabled") // an autoscaler of a workload that is scaled to zero
             .Select(each => $"{each["type"]} is {each["status"]}: {each["message"] ?? each["reason"]}")
             .ToList();

@@ -2,13 +2,10 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiServer.Certificates;
+using Orchestrator.Reconcile.Certificates;
 
 namespace Orchestrator.ControlPlane.Acme;
-
-/// <summary>A certificate as it is stored.</summary>
-/// <param name="Chain">PEM, its own first.</param>
-/// <param name="Key">PEM (PKCS#8).</param>
-sealed record Issued(string Chain, string Key, DateTimeOffset NotBefore, DateTimeOffset NotAfter);
 
 /// <summary>What an authority wants to hear on port 80 of a name.</summary>
 sealed record Asked(string Name, string Token, string Answer);
@@ -20,29 +17,31 @@ sealed class OpenOrder
 }
 
 /// <summary>One certificate, from the order to the chain (RFC 8555, section 7.1: the flow).</summary>
-sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
+/// <param name="plan">Chooses the key; null for an Ingress, which gets P-256.</param>
+sealed class AcmeIssue(AcmeClient client, CertificatePlan? plan, TimeProvider clock)
 {
     const string Http = "http-01";
     const int MostLooks = 90;
+    const int MaxTokenLength = 512;
 
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), LongestPause = TimeSpan.FromSeconds(30);
 
     /// <param name="names">What it is for.</param>
     /// <param name="publish">Sees to it that every ingress answers so; the authority looks as soon as this is done.</param>
     /// <exception cref="AcmeException">The authority does not give it.</exception>
-    public async Task<Issued> RunAsync(
+    public async Task<KeyPair> RunAsync(
         IReadOnlyList<string> names, string? replaces, OpenOrder open, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         if (open.Finalized is not var (place, pem))
         {
             var made = await client.NewOrderAsync(names, replaces, token);
             place = made.Location ?? throw new AcmeException("the ACME server returned no order URL");
-            await ShowAsync(AcmeClient.Parse(made.Text), publish, token);
-            pem = key.ExportPkcs8PrivateKeyPem();
+            await ShowAsync(AcmeClient.Parse(made.Text), names, publish, token);
+            using var fresh = plan is null ? ECDsa.Create(ECCurve.NamedCurves.nistP256) : await PrivateKeys.ForAsync(plan, token);
+            pem = fresh.ExportPkcs8PrivateKeyPem();
         }
 
-        key.ImportFromPem(pem);
+        using var key = KeyPair.ImportKey(pem);
         try
         {
             var order = await AwaitAsync(place, static status => status is "ready" or "valid", token);
@@ -77,7 +76,7 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
         }
     }
 
-    async Task ShowAsync(JsonNode order, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
+    async Task ShowAsync(JsonNode order, IReadOnlyList<string> names, Func<IReadOnlyList<Asked>, Task> publish, CancellationToken token)
     {
         List<(string Authorization, string Challenge, Asked Asked)> open = [];
         foreach (var place in (order["authorizations"] as JsonArray ?? []).Select(each => (string?)each).OfType<string>())
@@ -85,9 +84,11 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
             var authorization = AcmeClient.Parse((await client.ReadAsync(place, token)).Text);
             if ((string?)authorization["status"] == "valid") continue; // shown not long ago
             var name = (string?)authorization["identifier"]?["value"] ?? "";
+            // A team's own server could otherwise have the ingress answer a real CA's challenge for another team's host.
+            if (!names.Contains(name, StringComparer.OrdinalIgnoreCase) || open.Count == names.Count) throw new AcmeException($"the ACME server asks to validate {name}, which was not ordered");
             var challenge = (authorization["challenges"] as JsonArray ?? []).FirstOrDefault(each => (string?)each?["type"] == Http) ?? throw new AcmeException($"the ACME server offers no http-01 challenge for {name}");
             var (word, url) = ((string?)challenge["token"], (string?)challenge["url"]);
-            if (word is null || url is null || !word.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')) throw new AcmeException($"the ACME challenge for {name} is malformed");
+            if (word is not { Length: <= MaxTokenLength } || url is null || !word.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')) throw new AcmeException($"the ACME challenge for {name} is malformed");
             open.Add((place, url, new Asked(name, word, client.AnswerTo(word))));
         }
 
@@ -119,23 +120,21 @@ sealed class AcmeIssue(AcmeClient client, TimeProvider clock)
         return AcmeClient.ProblemOf(error) is { } said ? $": {said}" : "";
     }
 
-    static byte[] SigningRequest(IReadOnlyList<string> names, ECDsa key)
+    static byte[] SigningRequest(IReadOnlyList<string> names, AsymmetricAlgorithm key)
     {
-        var request = new CertificateRequest("", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(new X500DistinguishedName(""), new PublicKey(key), HashAlgorithmName.SHA256);
         var all = new SubjectAlternativeNameBuilder();
         foreach (var name in names) all.AddDnsName(name);
         request.CertificateExtensions.Add(all.Build());
-        return request.CreateSigningRequest();
+        return request.CreateSigningRequest(PrivateKeys.SignerOf(key));
     }
 
     // What comes is for our key, or it is of no use to any ingress.
-    static Issued Checked(string chain, ECDsa key)
+    static KeyPair Checked(string chain, AsymmetricAlgorithm key)
     {
         try
         {
-            using var certificate = X509Certificate2.CreateFromPem(chain);
-            using var both = certificate.CopyWithPrivateKey(key);
-            return new Issued(chain, key.ExportPkcs8PrivateKeyPem(), certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
+            return new KeyPair(chain, key.ExportPkcs8PrivateKeyPem(), "");
         }
         catch (Exception bad) when (bad is CryptographicException or ArgumentException)
         {

@@ -1,13 +1,12 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Certificates;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.Store;
@@ -15,12 +14,12 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Acme;
 
 /// <summary>
-/// Asks authorities for the certificates of Ingresses and renews them in time, while this server leads. What an authority wants to hear is an object like any other, which the ingresses are told
+/// Asks authorities for the certificates of Ingresses and Certificates and renews them in time, while this server leads. What an authority wants to hear is an object like any other, which the ingresses are told
 /// of with their routes; it is asked to look when all of them know it.
 /// </summary>
 sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log)
 {
-    public const string Author = "certificates";
+    public const string Author = CertificateWriter.Author;
 
     /// <summary>Before an authority is asked again for what it did not give, doubled each time: authorities count failures, and shut out who has many.</summary>
     static readonly TimeSpan FirstPause = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromHours(6);
@@ -33,23 +32,24 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     /// <summary>The longest window of Let's Encrypt's rate limits.</summary>
     static readonly TimeSpan MaxRetryAfter = TimeSpan.FromDays(7);
 
-    public async Task RunAsync(LeaderWriter writer, CancellationToken token)
+    /// <param name="scope">The namespace of the Issuers, until it has none; empty for ClusterIssuers.</param>
+    async Task RunQueueAsync(string scope, LeaderWriter writer, CancellationToken token)
     {
         Dictionary<string, Attempt> attempts = [];
         Dictionary<string, RenewalAdvice> advice = [];
         List<string> served = []; // namespaces, the most recent last: one with many orders must not hold up the others
-        await ForgetAsync(store.Current.All<Challenge>(Challenge.KindName).Where(each => each.IsOurs()).Select(each => each.Key).ToList(), writer, token); // of a leader before
-        while (true)
+        var registrations = new AcmeRegistrations(scope, writer, clock);
+        while (scope.Length == 0 || store.Current.In<Resource>(CertManagerApi.Issuers, scope).Any())
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
-            await CheckRenewalsAsync(state, advice, token);
-            var (due, next) = CertificateOrders.Due(state, now, order => advice.GetValueOrDefault(order.Name)?.RenewAt);
+            await CheckRenewalsAsync(state, scope, advice, token);
+            var (due, next) = CertificateOrders.Due(state, now, order => advice.GetValueOrDefault(order.Name)?.RenewAt, scope);
             foreach (var (name, attempt) in attempts)
             {
                 if (!due.Any(order => Same(order, attempt.Order)) || attempt.Inputs != InputsOf(state, attempt.Order, state)) attempts.Remove(name);
             }
 
-            var isReported = await ReportAsync(attempts, writer, token);
+            var isReported = await ReportAsync(scope, attempts, registrations, writer, token);
             if (due.Where(order => !(attempts.GetValueOrDefault(order.Name)?.Until > now)).MinBy(order => served.IndexOf(order.Namespace)) is { } ready)
             {
                 served.Remove(ready.Namespace);
@@ -58,21 +58,18 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
                 continue;
             }
 
+            if (await registrations.RegisterNextAsync(state, token)) continue;
             DateTimeOffset?[] times =
-                [next, isReported ? null : now + FirstPause, .. attempts.Values.Select(each => each.Until), .. advice.Values.Select(each => each.NextCheck)];
+                [next, registrations.NextRetry, isReported ? null : now + FirstPause, .. attempts.Values.Select(each => each.Until), .. advice.Values.Select(each => each.NextCheck)];
             await AwaitAsync(state.Revision, times.Min(), token);
         }
     }
 
-    static bool Same(CertificateOrder left, CertificateOrder right) => left.Name == right.Name && left.Issuer == right.Issuer && left.Hosts.SequenceEqual(right.Hosts, StringComparer.Ordinal);
+    static bool Same(CertificateOrder left, CertificateOrder right) => left.Name == right.Name && left.Issuer == right.Issuer && left.Hosts.SequenceEqual(right.Hosts, StringComparer.Ordinal)
+        && left.Plan?.Spec.Digest == right.Plan?.Spec.Digest;
 
-    // JsonNode throws InvalidOperationException for a response of the wrong shape.
-    static bool IsFailure(Exception failure, CancellationToken token) =>
-        failure is AcmeException or HttpRequestException or StoreUnavailableException or CryptographicException or FormatException or InvalidOperationException
-        || (failure is OperationCanceledException && !token.IsCancellationRequested);
-
-    static AcmeIssuer IssuerOf(ClusterState state, CertificateOrder order) =>
-        state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", order.Issuer)?.Spec.Acme ?? throw new AcmeException($"issuer {order.Issuer} was deleted");
+    static IssuerView IssuerOf(ClusterState state, CertificateOrder order) =>
+        IssuerView.Find(state, order.Scope, order.Issuer) ?? throw new AcmeException($"issuer {order.Issuer} was deleted");
 
     static Secret? SecretOf(ClusterState state, CertificateOrder order) => state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName);
 
@@ -80,15 +77,14 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     /// <param name="after">Has the account's key, which the attempt itself may have stored.</param>
     static string InputsOf(ClusterState before, CertificateOrder order, ClusterState after)
     {
-        var acme = IssuerOf(before, order);
-        return $"{Encoding.UTF8.GetString(Model.ModelJson.Encode(acme))} {AcmeAccounts.SecretOf(after, acme.PrivateKeySecretRef.Name)?.Metadata.ResourceVersion}"
-            + $" {AcmeAccounts.SecretOf(before, acme.ExternalAccountBinding?.KeySecretRef.Name)?.Metadata.ResourceVersion}";
+        var issuer = IssuerOf(before, order);
+        return $"{AcmeSession.InputsOf(before, issuer)} {AcmeSession.AccountOf(after, issuer)?.Metadata.ResourceVersion}";
     }
 
     /// <summary>Asks the authorities when each issued certificate should be renewed.</summary>
-    async Task CheckRenewalsAsync(ClusterState state, Dictionary<string, RenewalAdvice> advice, CancellationToken token)
+    async Task CheckRenewalsAsync(ClusterState state, string scope, Dictionary<string, RenewalAdvice> advice, CancellationToken token)
     {
-        var issued = (from order in CertificateOrders.Wanted(state)
+        var issued = (from order in CertificateOrders.Wanted(state, scope)
                       let secret = SecretOf(state, order)
                       where secret is not null && CertificateOrders.Fits(secret, order)
                       let id = RenewalAdvice.IdOf(secret)
@@ -106,13 +102,11 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
             if (unreachable.Contains(order.Issuer)) continue;
             try
             {
-                var acme = IssuerOf(state, order);
-                using var http = AcmeAccounts.HttpClientOf(acme);
-                var client = new AcmeClient(http, new Uri(acme.Server), clock);
-                await client.DiscoverAsync(token);
-                if (await client.RenewalInfoAsync(id, token) is { } response) advice[order.Name] = RenewalAdvice.Read(id, response, clock.GetUtcNow());
+                using var session = new AcmeSession(state, IssuerOf(state, order), clock);
+                await session.Client.DiscoverAsync(token);
+                if (await session.Client.RenewalInfoAsync(id, token) is { } response) advice[order.Name] = RenewalAdvice.Read(id, response, clock.GetUtcNow());
             }
-            catch (Exception failure) when (IsFailure(failure, token))
+            catch (Exception failure) when (AcmeSession.IsFailure(failure, token))
             {
                 RenewalInfoFailed(order.Name, order.Issuer, failure.Message);
                 if (failure is not (AcmeException { IsTemporary: false } or FormatException)) unreachable.Add(order.Issuer);
@@ -127,7 +121,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token);
         try
         {
-            await store.ChangeAsync(revision, static change => change.Key.Kind is Ingress.KindName or ClusterIssuer.KindName or Secret.KindName || change.Key == ControllerSwitches.Key, limit.Token);
+            await store.ChangeAsync(revision, CertManagerApi.Concerns, limit.Token);
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
@@ -146,7 +140,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
             Came(order.Name, string.Join(", ", order.Hosts), order.Issuer);
             return new Attempt(order, InputsOf(state, order, store.Current), pause, clock.GetUtcNow() + pause, new OpenOrder(), null);
         }
-        catch (Exception failure) when (IsFailure(failure, token))
+        catch (Exception failure) when (AcmeSession.IsFailure(failure, token))
         {
             NotCame(order.Name, order.Issuer, failure.Message);
             var asked = Math.Min((failure as AcmeException)?.RetryAfter?.Ticks ?? 0, MaxRetryAfter.Ticks);
@@ -158,17 +152,15 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
     async Task IssueAsync(ClusterState state, CertificateOrder order, OpenOrder open, LeaderWriter writer, CancellationToken token)
     {
-        var acme = IssuerOf(state, order);
-        using var key = await AcmeAccounts.KeyAsync(store.Current, acme, writer, token);
-        using var http = AcmeAccounts.HttpClientOf(acme);
-        var client = new AcmeClient(http, new Uri(acme.Server), clock);
-        await client.OpenAsync(key, acme.Email, AcmeAccounts.BindingOf(state, acme), token);
+        using var session = new AcmeSession(store.Current, IssuerOf(state, order), clock);
+        await session.OpenAsync(writer, token);
         var replaces = RenewalAdvice.IdOf(SecretOf(state, order));
         List<ResourceKey> shown = [];
         try
         {
-            var issued = await new AcmeIssue(client, clock).RunAsync(order.Hosts, replaces, open, asked => PublishAsync(order, asked, shown, writer, token), token);
-            await StoreAsync(order, issued, writer, token);
+            var issued = await new AcmeIssue(session.Client, order.Plan, clock).RunAsync(order.Hosts, replaces, open, asked => PublishAsync(order, asked, shown, writer, token), token);
+            if (order.Plan is null) await StoreAsync(order, issued, writer, token);
+            else if (!await new CertificateWriter(store, each => writer.WriteAsync(each, Author, token)).StoreAsync(order.Plan, issued)) throw new AcmeException("the Secret was modified concurrently");
         }
         finally
         {
@@ -205,7 +197,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         }
     }
 
-    async Task StoreAsync(CertificateOrder order, Issued issued, LeaderWriter writer, CancellationToken token)
+    async Task StoreAsync(CertificateOrder order, KeyPair issued, LeaderWriter writer, CancellationToken token)
     {
         var present = store.Current.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName);
         var secret = new Secret
@@ -230,7 +222,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     }
 
     /// <returns>False if the store was unavailable. A conflict is a change, which wakes the loop.</returns>
-    async Task<bool> ReportAsync(Dictionary<string, Attempt> attempts, LeaderWriter writer, CancellationToken token)
+    async Task<bool> ReportAsync(string scope, Dictionary<string, Attempt> attempts, AcmeRegistrations registrations, LeaderWriter writer, CancellationToken token)
     {
         Dictionary<string, string> failures = [];
         foreach (var (name, attempt) in attempts)
@@ -240,7 +232,10 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
         try
         {
-            foreach (var update in CertificateConditions.Updates(store.Current, failures, clock.GetUtcNow())) await writer.WriteAsync([update], Author, token);
+            var (state, now) = (store.Current, clock.GetUtcNow());
+            var updates = CertificateStatus.OfFailedOrders(state, scope, failures, now).Concat(registrations.Updates(state))
+                .Concat(scope.Length == 0 ? CertificateConditions.Updates(state, failures, now) : []);
+            foreach (var update in updates) await writer.WriteAsync([update], Author, token);
             return true;
         }
         catch (StoreUnavailableException)

@@ -19,7 +19,7 @@ static class StoredVersions
             (document.Find("apiVersion"), document.Find("kind"))
                 is not
                 (ScalarNode { Text: var version }, ScalarNode { Text: var kind })
-            || BuiltInResources.Registry.FindByKind(version, kind)?.StoredAs is not { } stored
+            || BuiltInResources.Registry.FindByKind(version, kind) is not { IsBuiltIn: true, StoredAs: { } stored }
         )
             return document;
         try

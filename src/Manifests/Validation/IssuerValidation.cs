@@ -12,10 +12,12 @@ static class IssuerValidation
     {
         if (spec.Acme is not { } acme)
         {
-            findings.Add("spec.acme", "is required: only ACME issuers are supported");
+            findings.Require(spec.Ca is null != spec.SelfSigned is null, "spec", "must have exactly one of acme, ca and selfSigned");
+            if (spec.Ca is { } ca) Names.Subdomain(findings, "spec.ca.secretName", ca.SecretName);
             return;
         }
 
+        if (spec.Ca is not null || spec.SelfSigned is not null) findings.Warnings.Add(("spec", "ca and selfSigned have no effect beside acme"));
         findings.Require(Uri.TryCreate(acme.Server, UriKind.Absolute, out var server) && server.Scheme == Uri.UriSchemeHttps, "spec.acme.server",
             $"\"{acme.Server}\" must be the https URL of an ACME directory, such as https://acme-v02.api.letsencrypt.org/directory");
         Names.Subdomain(findings, "spec.acme.privateKeySecretRef.name", acme.PrivateKeySecretRef.Name);
@@ -30,7 +32,7 @@ static class IssuerValidation
         }
 
         for (var i = 0; i < acme.Solvers.Count; i++)
-            findings.Require(acme.Solvers[i].Http01?.Ingress is not null, $"spec.acme.solvers[{i}]", "must be http01: {ingress: {}}, or omitted; other solvers are not supported");
+            findings.Require(acme.Solvers[i].Http01 is not null, $"spec.acme.solvers[{i}]", "must be http01: {ingress: {}}, or omitted; other solvers are not supported");
     }
 
     static bool HoldsCertificates(string bundle)

@@ -3,7 +3,7 @@ using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Model.Certificates;
 
-/// <summary>An authority that certificates for Ingresses are asked of, by ACME (RFC 8555). Source: cert-manager, cert-manager.io/v1 ClusterIssuer.</summary>
+/// <summary>Issues certificates for every namespace. Source: cert-manager, cert-manager.io/v1 ClusterIssuer.</summary>
 public sealed record ClusterIssuer() : Resource<ClusterIssuerSpec, ClusterIssuerStatus>("cert-manager.io/v1", KindName)
 {
     public const string KindName = "ClusterIssuer";
@@ -12,10 +12,32 @@ public sealed record ClusterIssuer() : Resource<ClusterIssuerSpec, ClusterIssuer
     public const string Annotation = "cert-manager.io/cluster-issuer";
 }
 
-[KnownUpstream("ca", "selfSigned", "vault", "venafi")]
+[KnownUpstream("vault", "venafi")]
 public sealed record ClusterIssuerSpec : Extensible
 {
     public AcmeIssuer? Acme { get; init; }
+
+    public CaIssuer? Ca { get; init; }
+
+    public SelfSignedIssuer? SelfSigned { get; init; }
+}
+
+public sealed record SelfSignedIssuer : Extensible
+{
+    public IReadOnlyList<string> CrlDistributionPoints { get; init => field = value ?? []; } = [];
+}
+
+public sealed record CaIssuer : Extensible
+{
+    /// <summary>Has the CA's certificate and key, in the namespace cert-manager or default.</summary>
+    public string SecretName { get; init => field = value ?? ""; } = "";
+
+    public IReadOnlyList<string> CrlDistributionPoints { get; init => field = value ?? []; } = [];
+
+    public IReadOnlyList<string> OcspServers { get; init => field = value ?? []; } = [];
+
+    [System.Text.Json.Serialization.JsonPropertyName("issuingCertificateURLs")]
+    public IReadOnlyList<string> IssuingCertificateUrls { get; init => field = value ?? []; } = [];
 }
 
 [KnownUpstream("disableAccountKeyGeneration", "enableDurationFeature", "preferredChain", "profile", "skipTLSVerify")]

@@ -42,7 +42,7 @@ public static class Table
         VolumeRestore.KindName => [.. VolumeOperationColumns.Restore, Age],
         VolumeBackupSchedule.KindName => [.. VolumeOperationColumns.Schedule, Age],
         BackupLocation.KindName => [.. VolumeOperationColumns.Location, Age],
-        Certificates.ClusterIssuer.KindName => [new Column("READY", static (resource, _) => ((Certificates.ClusterIssuer)resource).Status.Conditions.Find(Certificates.ClusterIssuerStatus.Ready)?.Status.ToString() ?? ""), Age],
+        _ when AddOnColumns.Of(kind) is { } columns => [.. columns, Age],
         Configuration.Secret.KindName => [ConfigurationColumns.SecretType, ConfigurationColumns.SecretData, Age],
         Services.Service.KindName => [ServiceColumns.Type, ServiceColumns.ClusterIp, ServiceColumns.ExternalIp, ServiceColumns.Ports, Age],
         Services.EndpointSlice.KindName => [ServiceColumns.Addresses, Age],

@@ -13,7 +13,6 @@ public static class CertificateConditions
 {
     public const string Ready = "CertificateReady";
 
-    const string NamespacedIssuer = "cert-manager.io/issuer";
     const int MaxListed = 5;
 
     /// <param name="failures">Why the last attempt failed, by the name of the order.</param>
@@ -39,7 +38,7 @@ public static class CertificateConditions
 
         foreach (var issuer in isOn ? state.All<ClusterIssuer>(ClusterIssuer.KindName) : [])
         {
-            if (Of(state, issuer, orders, failures, now) is not var (reason, message))
+            if (issuer.Spec.Acme is null || Of(state, issuer, orders, failures, now) is not var (reason, message))
                 continue;
             var status = new ClusterIssuerStatus
             {
@@ -63,17 +62,25 @@ public static class CertificateConditions
     )
     {
         var annotations = ingress.Metadata.Annotations;
-        if (!annotations.TryGetValue(ClusterIssuer.Annotation, out var issuer))
-            return annotations.ContainsKey(NamespacedIssuer)
-                ? ("NoIssuer", $"{NamespacedIssuer} is not supported; use {ClusterIssuer.Annotation}")
-                : null;
-        if (state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", issuer) is not { Spec.Acme: not null })
-            return ("NoIssuer", $"there is no ClusterIssuer {issuer} with a supported spec.acme");
+        var isShared = annotations.TryGetValue(ClusterIssuer.Annotation, out var named);
+        if ((named ?? annotations.GetValueOrDefault(RouteCertificateShim.IssuerAnnotation)) is not { } issuer)
+            return null;
+        var scope =
+            isShared || annotations.GetValueOrDefault(CertManagerApi.IssuerKind) == ClusterIssuer.KindName
+                ? ""
+                : ingress.Namespace;
+        if (IssuerView.Find(state, scope, issuer) is not { Problem: null } found)
+            return (
+                "NoIssuer",
+                $"there is no {(scope.Length == 0 ? "Cluster" : "")}Issuer {issuer} with a supported spec"
+            );
         if (!ingress.Spec.Tls.Any(tls => tls.SecretName.Length > 0))
             return ("NotIssued", "spec.tls names no Secret for a certificate");
         var problems = ingress
             .Spec.Tls.Where(tls => tls.SecretName.Length > 0)
-            .SelectMany(ProblemsOf)
+            .SelectMany(tls =>
+                isShared && found.Acme is not null ? ProblemsOf(tls) : OfCertificate(state, ingress, tls)
+            )
             .Distinct()
             .ToList();
         return problems.Count == 0
@@ -106,6 +113,19 @@ public static class CertificateConditions
             else if (order is not null && (secret is null || !CertificateOrders.Fits(secret, order)))
                 yield return (true, $"Secret {tls.SecretName} is being issued");
         }
+    }
+
+    static IEnumerable<(bool IsPending, string Text)> OfCertificate(ClusterState state, Ingress ingress, IngressTls tls)
+    {
+        if (!CertificateOrders.HostsOf(ingress, tls).Any())
+            return [(false, $"Secret {tls.SecretName} has no hosts to be issued for")];
+        var status = state.Find<Resource>(CertManagerApi.Certificates, ingress.Namespace, tls.SecretName) is { } found
+            ? new StatusEditor(found)
+            : null;
+        return status?.Get(CertificateStatus.Issuing, "status") == "False"
+                ? [(false, $"Secret {tls.SecretName}: {status.Get(CertificateStatus.Issuing, "message")}")]
+            : status?.IsTrue(CertificateStatus.Ready) == true ? []
+            : [(true, $"Secret {tls.SecretName} is being issued")];
     }
 
     /// <summary>Null while nothing is known: it has no orders, or one is still to be tried.</summary>

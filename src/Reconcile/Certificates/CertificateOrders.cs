@@ -9,10 +9,16 @@ namespace Orchestrator.Reconcile.Certificates;
 
 /// <summary>A certificate that an authority is to be asked for.</summary>
 /// <param name="Hosts">Sorted; none is a wildcard, which an answer over HTTP shows nothing of.</param>
-/// <param name="Issuer">The ClusterIssuer.</param>
+/// <param name="Issuer">The name of the issuer.</param>
 public sealed record CertificateOrder(string Namespace, string SecretName, IReadOnlyList<string> Hosts, string Issuer)
 {
     public string Name => $"{Namespace}/{SecretName}";
+
+    /// <summary>Null for the order of an Ingress.</summary>
+    public CertificatePlan? Plan { get; init; }
+
+    /// <summary>The namespace of its Issuer; empty for a ClusterIssuer.</summary>
+    public string Scope => Plan?.Issuer?.Resource.Namespace ?? "";
 }
 
 /// <summary>
@@ -29,11 +35,11 @@ public static class CertificateOrders
     /// <returns>What is due now, and when something will be if nothing changes.</returns>
     /// <param name="advised">An earlier time of renewal that the authority asks for.</param>
     public static (IReadOnlyList<CertificateOrder> Due, DateTimeOffset? Next) Due(
-        ClusterState state, DateTimeOffset now, Func<CertificateOrder, DateTimeOffset?>? advised = null)
+        ClusterState state, DateTimeOffset now, Func<CertificateOrder, DateTimeOffset?>? advised = null, string scope = "")
     {
         List<CertificateOrder> due = [];
         DateTimeOffset? next = null;
-        foreach (var order in Wanted(state))
+        foreach (var order in Wanted(state, scope))
         {
             if (RenewalOf(state, order) is not { } renewal) continue;
             if (advised?.Invoke(order) is { } earlier && earlier < renewal) renewal = earlier;
@@ -47,6 +53,7 @@ public static class CertificateOrders
     /// <summary>When it is to be asked for again; null for a Secret that is not ours.</summary>
     public static DateTimeOffset? RenewalOf(ClusterState state, CertificateOrder order)
     {
+        if (order.Plan is { } plan) return plan.DueAt;
         if (state.Find<Secret>(Secret.KindName, order.Namespace, order.SecretName) is not { } secret) return DateTimeOffset.MinValue;
         if (!IsManaged(secret)) return null;
         var annotations = secret.Metadata.Annotations;
@@ -55,21 +62,30 @@ public static class CertificateOrders
     }
 
     public static bool IsManaged(Secret secret) =>
-        secret.Metadata.Annotations.ContainsKey(ClusterIssuer.Annotation) && secret.Metadata.Annotations.ContainsKey(Names);
+        (secret.Metadata.Annotations.ContainsKey(ClusterIssuer.Annotation) && secret.Metadata.Annotations.ContainsKey(Names))
+        || secret.Metadata.Annotations.ContainsKey(CertificatePlan.SpecDigest);
 
     /// <summary>Whether it is from the order's issuer and for its hosts.</summary>
-    public static bool Fits(Secret secret, CertificateOrder order) =>
+    public static bool Fits(Secret secret, CertificateOrder order) => order.Plan is { } plan ? plan.Outdated is null :
         secret.Metadata.Annotations.GetValueOrDefault(ClusterIssuer.Annotation) == order.Issuer
         && secret.Metadata.Annotations.GetValueOrDefault(Names) == string.Join(',', order.Hosts);
 
+    /// <param name="scope">The namespace of the Issuers; empty for ClusterIssuers.</param>
+    public static IEnumerable<CertificateOrder> Wanted(ClusterState state, string scope = "") =>
+        (from plan in CertificatePlan.All(state)
+         where plan is { CanIssue: true, Issuer.Acme: not null } && plan.Issuer.Resource.Namespace == scope
+         select new CertificateOrder(plan.Certificate.Namespace, plan.Spec.SecretName, plan.Spec.Names.Hosts, plan.Spec.IssuerName) { Plan = plan })
+        .UnionBy(scope.Length == 0 ? OfIngresses(state) : [], order => order.Name);
+
     // Of Ingresses that share a Secret all names are in it, and the oldest says where it comes from.
-    public static IEnumerable<CertificateOrder> Wanted(ClusterState state) =>
+    public static IEnumerable<CertificateOrder> OfIngresses(ClusterState state) =>
         from wanted in from ingress in ControllerSwitches.IsOn(state, ControllerSwitches.CertManager) ? RouteReconciler.OldestFirst(state) : []
                        let issuer = ingress.Metadata.Annotations.GetValueOrDefault(ClusterIssuer.Annotation)
                        where issuer is not null && state.Find<ClusterIssuer>(ClusterIssuer.KindName, "", issuer) is { Spec.Acme: not null }
                        from tls in ingress.Spec.Tls
                        where tls.SecretName.Length > 0
                        select (Key: (ingress.Namespace, tls.SecretName), Issuer: issuer, Hosts: HostsOf(ingress, tls))
+        where !CertificatePlan.Holds(state, wanted.Key.Namespace, wanted.Key.SecretName)
         group wanted by wanted.Key into shared
         let hosts = shared.SelectMany(each => each.Hosts).Where(host => !host.Contains('*')).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList()
         where hosts.Count > 0

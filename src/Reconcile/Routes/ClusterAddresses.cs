@@ -24,7 +24,7 @@ public sealed record ClusterAddresses(IReadOnlyList<IPNetwork> Internal, IReadOn
         : [];
 
     /// <summary>The namespace's grants, and the address itself if it is that of one of its own pods or Services.</summary>
-    internal static string[] AllowedFor(ClusterState state, string @namespace, string host)
+    public static string[] AllowedFor(ClusterState state, string @namespace, string host)
     {
         var isOwn =
             EndpointAddresses.Parse(host) is not null

@@ -16,7 +16,7 @@ public static class GatewayReconciler
 
     public static Plan Reconcile(ClusterState state, DateTimeOffset now)
     {
-        List<Operation> operations = [];
+        List<Operation> operations = [.. GatewayClasses.Updates(state, now)];
         List<GatewayAddress> addresses =
         [
             .. state.All<Node>(Node.KindName).Where(node => node.Metadata.Labels.ContainsKey(Node.IngressRole)).Select(node => node.Status.InternalIp()).OfType<string>()
@@ -62,9 +62,9 @@ public static class GatewayReconciler
             Addresses = addresses,
             Conditions = gateway.Status.Conditions
                 .With(unserved.Count > 0
-                    ? Holds(GatewayStatus.Accepted, servesAny, "ListenersNotValid", string.Join("; ", unserved), now)
-                    : Holds(GatewayStatus.Accepted, true, "Accepted", null, now))
-                .With(Holds(GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
+                    ? Holds(state, gateway, GatewayStatus.Accepted, servesAny, "ListenersNotValid", string.Join("; ", unserved), now)
+                    : Holds(state, gateway, GatewayStatus.Accepted, true, "Accepted", null, now))
+                .With(Holds(state, gateway, GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
         };
     }
 
@@ -92,9 +92,9 @@ public static class GatewayReconciler
                        ControllerName = RouteParentStatus.Controller,
                        Conditions = before
                            .With(attachment.Problem is null && blocked.Length > 0
-                               ? Holds(RouteParentStatus.Accepted, false, "UnsupportedValue", blocked, now)
-                               : Holds(RouteParentStatus.Accepted, attachment.Problem is null, attachment.Reason, attachment.Problem, now))
-                           .With(Holds(RouteParentStatus.ResolvedRefs, missing.Count == 0, missing.Count == 0 ? "ResolvedRefs" : reason, missing.Count == 0 ? null : string.Join("; ", missing), now)),
+                               ? Holds(state, route, RouteParentStatus.Accepted, false, "UnsupportedValue", blocked, now)
+                               : Holds(state, route, RouteParentStatus.Accepted, attachment.Problem is null, attachment.Reason, attachment.Problem, now))
+                           .With(Holds(state, route, RouteParentStatus.ResolvedRefs, missing.Count == 0, missing.Count == 0 ? "ResolvedRefs" : reason, missing.Count == 0 ? null : string.Join("; ", missing), now)),
                    },
             ],
         };
@@ -102,8 +102,11 @@ public static class GatewayReconciler
 
     static string PortOf(ParentRef parent) => $"{parent.OtherFields?.GetValueOrDefault("port")}";
 
-    internal static Condition Holds(string type, bool holds, string reason, string? message, DateTimeOffset now) => new()
+    internal static Condition Holds(ClusterState state, Resource subject, string type, bool holds, string reason, string? message, DateTimeOffset now) => new()
     {
         Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = StatusMessages.Shorten(message), LastTransitionTime = now,
+        // Rollout tools take a condition without it for an outdated one.
+        OtherFields = subject.Metadata.Generation is { } generation && ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
+            ? JsonFields.Build(json => json.WriteNumber("observedGeneration", generation)) : null,
     };
 }

@@ -42,6 +42,18 @@ static class HostOwners
         return true;
     }
 
+    /// <summary>A wildcard certificate is also valid for the hosts that others own directly below it.</summary>
+    public static bool AllowCertificate(ClusterState state, string @namespace, string host) =>
+        Allow(state, @namespace, host)
+        && (
+            !host.Contains('*', StringComparison.Ordinal)
+            || Of(state)
+                .All(owners =>
+                    owners.Contains(@namespace)
+                    || !ParentOf(owners.Key).Equals(ParentOf(host), StringComparison.OrdinalIgnoreCase)
+                )
+        );
+
     /// <summary>The hosts that a route names and that belong to other namespaces.</summary>
     public static IEnumerable<string> Foreign(ClusterState state, Resource? route) =>
         route is null || Of(state).Count == 0
@@ -72,6 +84,8 @@ static class HostOwners
         };
         return spec.Rules.Count == 0 && ingress.Spec.Rules.Count > 0 ? null : ingress with { Spec = spec };
     }
+
+    static string ParentOf(string host) => host.TrimEnd('.').Split('.', 2)[^1];
 
     static IEnumerable<string> Named(Resource route) =>
         route switch

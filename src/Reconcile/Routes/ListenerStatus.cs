@@ -98,7 +98,15 @@ static class ListenerStatus
         ];
 
         Condition Unless(string type, string reason, string? problem) =>
-            GatewayReconciler.Holds(type, problem is null, problem is null ? type : reason, problem, now);
+            GatewayReconciler.Holds(
+                state,
+                gateway,
+                type,
+                problem is null,
+                problem is null ? type : reason,
+                problem,
+                now
+            );
     }
 
     static JsonNode Encode(Condition condition, IEnumerable<JsonElement> before)

@@ -34,6 +34,12 @@ sealed class AnnouncingNodes
         var links = _links;
         if (service.Spec.ExternalTrafficPolicy == TrafficPolicy.Local && WithPods(service) is var serving)
             links = [.. links.Select(link => (link.Networks, Nodes: link.Nodes.FindAll(serving.Contains))).Where(static link => link.Nodes.Count > 0)];
+        foreach (var allows in numbers.Select(number => MetalLb.AnnouncersOf(_state, number)).OfType<Func<Node, bool>>())
+        {
+            var allowed = _state.All<Node>(Node.KindName).Where(allows).Select(static node => node.Name).ToHashSet();
+            links = [.. links.Select(link => (link.Networks, Nodes: link.Nodes.FindAll(allowed.Contains))).Where(static link => link.Nodes.Count > 0)];
+        }
+
         var most = links.Select(OnLink).DefaultIfEmpty().Max();
         var able = links.Where(link => link.Networks.Count == 0 || OnLink(link) == most).SelectMany(static link => link.Nodes);
         return service.Status.AnnouncedBy is { } before && able.Contains(before) ? before : able.OrderByDescending(node => Weight(addresses[0], node)).ThenBy(static node => node, StringComparer.Ordinal).FirstOrDefault();

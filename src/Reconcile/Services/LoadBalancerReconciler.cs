@@ -16,7 +16,7 @@ public static class LoadBalancerReconciler
     public static Plan Reconcile(ClusterState state, Ipv6Plan? ipv6 = null)
     {
         var pools = state.All<IpAddressPool>(IpAddressPool.KindName).OrderBy(pool => pool.Namespace, StringComparer.Ordinal).ThenBy(pool => pool.Name, StringComparer.Ordinal)
-            .SelectMany(pool => pool.Spec.Addresses.Select(AddressSpan.Parse).OfType<AddressSpan>().Select(span => (Span: span, pool.Spec.AutoAssign))).ToList();
+            .SelectMany(pool => pool.Spec.Addresses.Select(AddressSpan.Parse).OfType<AddressSpan>().Select(span => (Span: span, Pool: pool))).ToList();
         var all = state.All<Service>(Service.KindName).Where(service => service.Spec.Type == ServiceType.LoadBalancer || service.Status.LoadBalancer.Ingress.Count > 0)
             .Where(IsOurs)
             .OrderBy(service => service.Metadata.CreationTimestamp).ThenBy(service => service.Namespace, StringComparer.Ordinal).ThenBy(service => service.Name, StringComparer.Ordinal).ToList();
@@ -50,7 +50,7 @@ public static class LoadBalancerReconciler
         || service.Spec.Type != ServiceType.LoadBalancer || service.Status.AnnouncedBy is not null;
 
     // Who has one keeps it; then those that ask for one, then the others, the oldest first; an address of each of a service's families.
-    static Dictionary<(ResourceKey, IpFamily), UInt128> Given(List<Service> services, List<(AddressSpan Span, bool AutoAssign)> pools, List<AddressSpan> held)
+    static Dictionary<(ResourceKey, IpFamily), UInt128> Given(List<Service> services, List<(AddressSpan Span, IpAddressPool Pool)> pools, List<AddressSpan> held)
     {
         var (given, taken) = (new Dictionary<(ResourceKey, IpFamily), UInt128>(), new HashSet<UInt128>());
         var wanted = services.Where(CanHaveWhatItAsksFor).SelectMany(service => service.Spec.Families.Select(family => (Service: service, Family: family, Asked: AskedOf(service, family)))).ToList();
@@ -62,12 +62,16 @@ public static class LoadBalancerReconciler
 
         foreach (var (service, family, asked) in wanted.Where(each => !given.ContainsKey((each.Service.Key, each.Family))))
         {
-            if (asked is { } number) Give(service, family, number);
+            // Annotations never move an address: released versions ignored them, and clients use the one that it has.
+            var annotated = MetalLb.RequestedAddresses(service)?.FirstOrDefault(each => each is { } address && AddressSpan.FamilyOf(address) == family);
+            if ((asked ?? annotated) is { } number) Give(service, family, number);
         }
 
         foreach (var (service, family, _) in wanted.Where(each => each.Asked is null && !given.ContainsKey((each.Service.Key, each.Family))))
         {
-            foreach (var (span, _) in pools.Where(pool => pool.AutoAssign && AddressSpan.FamilyOf(pool.Span.First) == family))
+            if (MetalLb.RequestedAddresses(service) is not null) continue;
+            var named = MetalLb.RequestedPool(service);
+            foreach (var (span, _) in pools.Where(pool => (named is null ? pool.Pool.Spec.AutoAssign : pool.Pool.Name == named) && AddressSpan.FamilyOf(pool.Span.First) == family))
             {
                 if (FirstFree(span) is not { } free) continue;
                 Give(service, family, free);

@@ -170,6 +170,7 @@ public sealed class ExtendedKindTests : IAsyncLifetime
 
         await SettleAsync(Controller.Gateways);
         Assert.Equal(["example.com/other", "orchestrator/ingress"], await ControllersAsync());
+        Assert.Equal("2", (await _server.Api.GetAsync(Route)).At("status.parents.1.conditions.0.observedGeneration"));
 
         await TurnOffAsync(Group);
         await SettleAsync(Controller.Gateways);

@@ -54,6 +54,9 @@ sealed class Authority : IAsyncDisposable
     /// <summary>What it says in place of its directory.</summary>
     public string? Nonsense { get; set; }
 
+    /// <summary>The name in its authorizations, in place of the one that was ordered.</summary>
+    public string? OtherName { get; set; }
+
     public int Orders => _orders.Count;
 
     public int Accounts => _accounts.Count;
@@ -191,7 +194,7 @@ sealed class Authority : IAsyncDisposable
         if (why is not null) challenge["error"] = new JsonObject { ["type"] = "urn:ietf:params:acme:error:unauthorized", ["detail"] = why };
         return new JsonObject
         {
-            ["status"] = !looked ? "pending" : why is null ? "valid" : "invalid", ["identifier"] = new JsonObject { ["type"] = "dns", ["value"] = order.Names[number] },
+            ["status"] = !looked ? "pending" : why is null ? "valid" : "invalid", ["identifier"] = new JsonObject { ["type"] = "dns", ["value"] = OtherName ?? order.Names[number] },
             ["challenges"] = new JsonArray(new JsonObject { ["type"] = "dns-01", ["url"] = $"{Base}/no", ["token"] = "x" }, challenge),
         };
     }

@@ -23,7 +23,7 @@ apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
 metadata: {name: other}
 spec:
-  selfSigned: {}
+  vault: {}
 ---
 apiVersion: acme.cert-manager.io/v1
 kind: Challenge

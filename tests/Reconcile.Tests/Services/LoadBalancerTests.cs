@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
@@ -138,6 +139,37 @@ public sealed class LoadBalancerTests
     [InlineData("fe80::1%2-fe80::9%2")]
     [InlineData("1-2")]
     public void What_is_no_range_is_none(string text) => Assert.Null(AddressSpan.Parse(text));
+
+    [Theory]
+    [InlineData("metallb.io/loadBalancerIPs", "192.0.2.5", "192.0.2.5")]
+    [InlineData("metallb.universe.tf/address-pool", "192.0.2.4-31", "192.0.2.4")]
+    [InlineData("metallb.io/address-pool", "missing", null)]
+    public void MetalLBs_annotations_choose_a_new_address_and_move_none(string name, string value, string? expected)
+    {
+        Resource[] all = [Pool("192.0.2.10/32"), Pool("192.0.2.4/31", autoAssign: false), Balanced("web", 1)];
+
+        Assert.Equal([("web", expected)], Addresses(Settled([.. all.Select(Annotated)])));
+        Assert.Equal([("web", "192.0.2.10")], Addresses(Settled([.. All(Settled(all)).Select(Annotated)])));
+
+        Resource Annotated(Resource each) => each with { Metadata = each.Metadata with { Annotations = new Dictionary<string, string> { [name] = value } } };
+    }
+
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n2")]
+    public void An_advertisement_chooses_the_nodes_and_hands_over_to_an_installed_MetalLB(string node)
+    {
+        var advertisement = new Unstructured("metallb.io/v1beta1", "L2Advertisement") { Metadata = new() { Name = "a", Namespace = "default" } }
+            .WithField("spec", JsonNode.Parse($$"""{"nodeSelectors": [{"matchLabels": {"name": "{{node}}"} }]}"""));
+        var labelled = Nodes.Select(each => each with { Metadata = each.Metadata with { Labels = new Dictionary<string, string> { ["name"] = each.Name } } });
+        var state = Settled([Pool("192.0.2.10/32"), Balanced("web", 1), advertisement, .. labelled]);
+        Assert.Equal(node, All(state).OfType<Service>().Single().Status.AnnouncedBy);
+
+        state = state.With(new Unstructured("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration")
+            .WithField("webhooks", JsonNode.Parse("""[{"name": "ipaddresspoolvalidationwebhook.metallb.io"}]""")));
+        Assert.False(ControllerSwitches.IsOn(state, ControllerSwitches.MetalLb));
+        Assert.True(ControllerSwitches.IsOn(state.Without(advertisement.Key), ControllerSwitches.MetalLb));
+    }
 
     static ClusterState Settled(params Resource[] all)
     {

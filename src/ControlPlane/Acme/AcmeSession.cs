@@ -1,0 +1,161 @@
+using System.Buffers.Text;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Orchestrator.ControlPlane.Leading;
+using Orchestrator.Model.Certificates;
+using Orchestrator.Model.Configuration;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Scheduling;
+using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Certificates;
+using Orchestrator.Store;
+
+namespace Orchestrator.ControlPlane.Acme;
+
+/// <summary>A connection to an issuer's ACME server, with the key of its account.</summary>
+sealed class AcmeSession : IDisposable
+{
+    const int MaxResponseBytes = 1 << 20;
+
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+
+    readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    readonly ClusterState _state;
+    readonly IssuerView _issuer;
+    readonly AcmeIssuer _acme;
+    readonly HttpClient _http;
+
+    public AcmeSession(ClusterState state, IssuerView issuer, TimeProvider clock)
+    {
+        (_state, _issuer) = (state, issuer);
+        _acme = issuer.Acme ?? throw new AcmeException($"{issuer.Resource.Name} is no ACME issuer");
+        _http = NewHttpClient();
+        Client = new(_http, new Uri(_acme.Server), clock);
+    }
+
+    public AcmeClient Client { get; }
+
+    // JsonNode throws InvalidOperationException and ArgumentException for a response of the wrong shape.
+    public static bool IsFailure(Exception failure, CancellationToken token) =>
+        failure
+            is AcmeException
+                or HttpRequestException
+                or StoreUnavailableException
+                or CommandTooLargeException
+                or CryptographicException
+                or FormatException
+                or InvalidOperationException
+                or ArgumentException
+        || (failure is OperationCanceledException && !token.IsCancellationRequested);
+
+    public static Secret? AccountOf(ClusterState state, IssuerView issuer) =>
+        state.Find<Secret>(Secret.KindName, issuer.AccountNamespace, issuer.Acme?.PrivateKeySecretRef.Name ?? "");
+
+    /// <summary>What a user would change to fix an issuer, apart from the account's key.</summary>
+    public static string InputsOf(ClusterState state, IssuerView issuer) =>
+        string.Join(
+            ' ',
+            Encoding.UTF8.GetString(Model.ModelJson.Encode(issuer.Acme)),
+            issuer.FindSecret(state, issuer.Acme?.ExternalAccountBinding?.KeySecretRef?.Name)?.Metadata.ResourceVersion,
+            state.Find<Namespace>(Namespace.KindName, "", issuer.Resource.Namespace)?.Metadata.ResourceVersion
+        );
+
+    /// <summary>Finds or registers the account, and stores a key for it if there is none.</summary>
+    public async Task OpenAsync(LeaderWriter writer, CancellationToken token)
+    {
+        await LoadKeyAsync(writer, token);
+        await Client.OpenAsync(_key, _acme.Email, Binding(), token);
+    }
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _key.Dispose();
+    }
+
+    async Task LoadKeyAsync(LeaderWriter writer, CancellationToken token)
+    {
+        var (home, name) = (_issuer.AccountNamespace, _acme.PrivateKeySecretRef.Name);
+        if (AccountOf(_state, _issuer) is { } kept)
+        {
+            try
+            {
+                _key.ImportFromPem(Text(kept, SecretTypes.TlsKey));
+            }
+            catch (ArgumentException)
+            {
+                throw new AcmeException($"Secret {home}/{name} holds no elliptic curve key");
+            }
+
+            if (_key.KeySize != 256)
+                throw new AcmeException($"Secret {home}/{name} holds no P-256 key");
+            return;
+        }
+
+        var secret = new Secret
+        {
+            Metadata = new ObjectMeta
+            {
+                Name = name,
+                Namespace = home,
+                Uid = Guid.NewGuid().ToString(),
+            },
+            Data = new Dictionary<string, string>
+            {
+                [SecretTypes.TlsKey] = Convert.ToBase64String(Encoding.UTF8.GetBytes(_key.ExportPkcs8PrivateKeyPem())),
+            },
+        };
+        if (_issuer.Resource is not ClusterIssuer && new QuotaLedger(_state).Rejection(null, secret) is { } rejection)
+            throw new AcmeException(rejection);
+        if (await writer.WriteAsync([new Create(secret)], CertificateLoop.Author, token) is not Applied)
+            throw new AcmeException("failed to store the ACME account key");
+    }
+
+    /// <summary>Null for an issuer without an external account binding.</summary>
+    (string KeyId, byte[] Key)? Binding()
+    {
+        if (_acme.ExternalAccountBinding is not { KeySecretRef: { } reference } binding)
+            return null;
+        var place = _issuer.DescribeSecret(reference.Name);
+        var secret = _issuer.FindSecret(_state, reference.Name)
+            ?? throw new AcmeException($"{place} with the key of the external account does not exist");
+        var text = Text(secret, reference.Key).Trim().Replace('+', '-').Replace('/', '_');
+        return Base64Url.IsValid(text)
+            ? (binding.KeyID, Base64Url.DecodeFromChars(text))
+            : throw new AcmeException($"{reference.Key} of {place} must be base64url, as the authority gave it");
+    }
+
+    HttpClient NewHttpClient()
+    {
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
+        if (_acme.CaBundle is { } bundle)
+        {
+            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+            policy.CustomTrustStore.ImportFromPem(Encoding.UTF8.GetString(Convert.FromBase64String(bundle)));
+        }
+
+        if (_issuer.Resource is not ClusterIssuer)
+        {
+            // A proxy, or the download of an intermediate certificate, would connect past the dialer.
+            (handler.UseProxy, policy.DisableCertificateDownloads) = (false, true);
+            handler.ConnectCallback = new AcmeDialer(_state, _issuer.Resource.Namespace).ConnectAsync;
+        }
+
+        handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
+        var client = new HttpClient(handler)
+        {
+            Timeout = RequestTimeout,
+            MaxResponseContentBufferSize = MaxResponseBytes,
+        };
+        client.DefaultRequestHeaders.UserAgent.ParseAdd("orchd"); // RFC 8555 requires one
+        return client;
+    }
+
+    static string Text(Secret secret, string key) =>
+        secret.Content().FirstOrDefault(each => each.Key == key).Value is { } bytes
+            ? Encoding.UTF8.GetString(bytes)
+            : throw new AcmeException($"Secret {secret.Namespace}/{secret.Name} has no key {key}");
+}
