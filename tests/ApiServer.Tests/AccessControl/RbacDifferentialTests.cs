@@ -35,10 +35,12 @@ public sealed partial class RbacDifferentialTests(ReferenceServer reference)
             "system:aggregate-to-edit",
             "orchestrator:volume-editor",
             "orchestrator:route-editor",
+            "orchestrator:certificate-editor",
             "system:aggregate-to-view",
             "orchestrator:metrics-reader",
             "orchestrator:volume-viewer",
             "orchestrator:route-viewer",
+            "orchestrator:certificate-viewer",
         ];
         foreach (var role in (string[])["admin", "edit", "view"])
             Assert.Equal(
