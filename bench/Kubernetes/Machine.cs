@@ -24,7 +24,7 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
     /// <param name="runtime">The OCI runtime below containerd.</param>
     public static async Task<Machine> StartPeerAsync(string runtime = "runc")
     {
-        var peer = await PeerCluster.StartAsync(runtime);
+        var peer = await PeerCluster.StartAsync(nodes: 1, runtime, [await TestImage.Hello.ArchiveAsync()]);
         return await ConnectAsync(peer.Lan, peer, peer.KubeconfigAsync);
     }
 

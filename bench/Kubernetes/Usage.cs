@@ -44,7 +44,7 @@ sealed record Usage(double Rss, double Pss, double CpuSeconds)
     }
 
     /// <returns>Their folders in /proc.</returns>
-    public static IEnumerable<string> ProcessesIn(string network) =>
+    static IEnumerable<string> ProcessesIn(string network) =>
         Directory
             .EnumerateDirectories("/proc")
             .Where(path => char.IsDigit(Path.GetFileName(path)[0]))

@@ -58,9 +58,10 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
     {
         using var deadline = new CancellationTokenSource(timeout, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(token, deadline.Token);
+        HttpRequestMessage? sent = null;
         try
         {
-            using var response = await SendAsync(config, create, certificate, either.Token);
+            using var response = await SendAsync(config, url => sent = create(url), certificate, either.Token);
             if (!response.IsSuccessStatusCode)
                 throw new WebhookException($"the server responded with status {(int)response.StatusCode}");
             await response.Content.LoadIntoBufferAsync(MaxResponseBytes, either.Token);
@@ -69,7 +70,9 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
-            throw new WebhookException($"context deadline exceeded: no response within {timeout.TotalSeconds:0}s");
+            throw new WebhookException(
+                $"https://{sent?.Headers.Host}{sent?.RequestUri?.PathAndQuery}: context deadline exceeded: no response within {timeout.TotalSeconds:0}s"
+            );
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or ApiException)
         {

@@ -91,7 +91,11 @@ static class PodEvents
     static string? SetUpFailure(Pod pod) =>
         pod
             .Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
-            .Select(each => each.State.Waiting is { Reason: "ContainerCreating" } waiting ? waiting.Message : null)
+            .Select(each =>
+                each.State.Waiting is { Reason: "ContainerCreating" or "PodInitializing" } waiting
+                    ? waiting.Message
+                    : null
+            )
             .Where(message => !PodEvent.Pulling.Reports(message))
             .FirstOrDefault(message => message is not null);
 }

@@ -15,11 +15,45 @@ public sealed class DaemonSetTests : ConformanceTest
         await deleted.GoneAsync();
         await ReadyPodsAsync(nodes.Length);
 
+        await HasRevisionAsync(1);
         await daemons.UpdateAsync("spec.template.spec.containers.0.image: $0", OtherImage);
         await ReadyPodsAsync(nodes.Length, "spec.containers.0.image: $0", OtherImage);
         await daemons.UntilAsync("status: {updatedNumberScheduled: $0, numberAvailable: $0}", nodes.Length);
+        await HasRevisionAsync(2);
         await daemons.DeleteAsync();
         await UntilCountAsync(Kind.Pod, 0);
+
+        async Task HasRevisionAsync(int number)
+        {
+            var set = await daemons.UntilAsync(
+                "status: {desiredNumberScheduled: $0, currentNumberScheduled: $0, numberReady: $0}",
+                nodes.Length
+            );
+            var revision = Assert.Single(
+                await UntilCountAsync(Kind.ControllerRevision, number, "labelSelector=app=web"),
+                each => each.Has("revision: $0", number)
+            );
+            await ReadyPodsAsync(
+                nodes.Length,
+                "metadata.labels.controller-revision-hash: $0",
+                revision.Text("metadata.labels.controller-revision-hash")
+            );
+            // Clients find the current revision by comparing these bytes.
+            var patch = Yaml("spec.template: $0", set.Node("spec.template").With("$patch: replace"));
+            Assert.Equal(Sorted(patch)?.ToJsonString(), revision.Node("data").ToJsonString());
+        }
+
+        static JsonNode? Sorted(JsonNode? node) =>
+            node switch
+            {
+                JsonObject members => new JsonObject(
+                    members
+                        .OrderBy(each => each.Key, StringComparer.Ordinal)
+                        .Select(each => KeyValuePair.Create(each.Key, Sorted(each.Value)))
+                ),
+                JsonArray list => new JsonArray([.. list.Select(Sorted)]),
+                _ => node?.DeepClone(),
+            };
     }
 
     /// <summary>A controller may back off for a minute.</summary>
@@ -44,6 +78,11 @@ public sealed class DaemonSetTests : ConformanceTest
         var node = Ref(Kind.Node, (await NodesAsync())[0]);
         await node.PatchAsync("metadata.labels: {$0: blue}", Namespace);
         await ReadyPodsAsync(1, "spec.nodeName: $0", node.Name);
+        await node.PatchAsync("metadata.labels: {$0: green}", Namespace);
+        await UntilCountAsync(Kind.Pod, 0);
+        await daemons.MergeAsync("spec.template.spec.nodeSelector: {$0: green}", Namespace);
+        await ReadyPodsAsync(1, "spec.nodeName: $0", node.Name);
+        await daemons.UntilAsync("status: {desiredNumberScheduled: 1, currentNumberScheduled: 1, numberReady: 1}");
         await node.PatchAsync("metadata.labels: {$0: null}", Namespace);
         await UntilCountAsync(Kind.Pod, 0);
     }

@@ -2,7 +2,7 @@ namespace Orchestrator.Kubernetes.Conformance.Apps;
 
 public sealed class JobTests : ConformanceTest
 {
-    const string Complete = "status.conditions: [{type: Complete, status: 'True'}]";
+    const string Complete = "status.conditions: [{type: Complete, status: 'True', reason: CompletionsReached}]";
     const string Indexed = "completionMode: Indexed";
 
     [NodeTest("Jobs, apply changes to status", "Jobs, active pods, graceful termination")]
@@ -38,13 +38,14 @@ public sealed class JobTests : ConformanceTest
         await (
             await JobAsync("echo $JOB_COMPLETION_INDEX $(hostname)", $"{Indexed}, parallelism: 2, completions: 3")
         ).UntilAsync(Complete);
-        var pods = await ListAsync(Kind.Pod);
+        var pods = await ListAsync(Kind.Pod, "labelSelector=job-name=web");
         Assert.Equal(3, pods.Count);
         foreach (var index in new[] { "0", "1", "2" })
         {
             var pod = Assert.Single(pods, each =>
                 each.Has("metadata.annotations: {'batch.kubernetes.io/job-completion-index': $0}", index)
             );
+            pod.Shows("spec.hostname: $0, status.phase: Succeeded", $"web-{index}");
             Assert.Equal([$"{index} web-{index}"], await LogsAsync(Ref(Kind.Pod, pod)));
         }
     }
@@ -96,22 +97,26 @@ public sealed class JobTests : ConformanceTest
         ["Ensure that job with successPolicy succeeded when all indexes succeeded"],
         "true",
         $"{Indexed}, completions: 2, parallelism: 2, successPolicy.rules: [{{succeededCount: 2}}]",
-        "succeeded: 2, conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete}]"
+        "succeeded: 2, failed: 0, conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete, reason: SuccessPolicy}]"
     )]
     [Row(
         ["Ensure that job with successPolicy succeededCount rule succeeded even when some indexes remain pending"],
         $"[ $JOB_COMPLETION_INDEX = 0 ] || {Serve}",
-        $"{Indexed}, completions: 5, parallelism: 2, successPolicy.rules: [{{succeededCount: 1}}]",
-        "active: 0, conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete}]"
+        $"{Indexed}, completions: 5, backoffLimit: 2147483647, parallelism: 2, successPolicy.rules: [{{succeededCount: 1}}]",
+        "succeeded: 1, completedIndexes: '0', conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete, reason: SuccessPolicy}]"
     )]
     [Row(
         ["Ensure that job with successPolicy succeededIndexes rule succeeded even when some indexes remain pending"],
         $"[ $JOB_COMPLETION_INDEX = 0 ] || {Serve}",
         $"{Indexed}, completions: 5, parallelism: 2, successPolicy.rules: [{{succeededIndexes: '0'}}]",
-        "active: 0, conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete}]"
+        "succeeded: 1, completedIndexes: '0', conditions: [{type: SuccessCriteriaMet, reason: SuccessPolicy}, {type: Complete, reason: SuccessPolicy}]"
     )]
-    public async Task Policies_decide_how_a_job_ends(string script, string spec, string status) =>
-        await (await JobAsync(script, spec)).UntilAsync("status: $0", Yaml(status));
+    public async Task Policies_decide_how_a_job_ends(string script, string spec, string status)
+    {
+        var ended = await (await JobAsync(script, spec)).UntilAsync("status: $0", Yaml(status));
+        ended.Shows("status.active: 0");
+        Assert.Equal(("0", "0"), (ended.At("status.ready"), ended.At("status.terminating")));
+    }
 
     [NodeTest("Ensure pod failure policy allows to ignore failure matching on the DisruptionTarget condition")]
     public async Task An_eviction_is_ignored_by_the_failure_policy()
@@ -121,6 +126,7 @@ public sealed class JobTests : ConformanceTest
             Script,
             $"{Indexed}, completions: 2, parallelism: 2, backoffLimit: 0, podFailurePolicy.rules: [{{action: Ignore, onPodConditions: [{{type: DisruptionTarget}}]}}]"
         );
+        await job.UntilAsync("status.ready: 2");
         var evicted = (await ReadyPodsAsync(2)).Names();
         foreach (var name in evicted)
             (await EvictAsync(name)).Accepted();
@@ -136,17 +142,20 @@ public sealed class JobTests : ConformanceTest
     [Trait("Duration", "long")]
     public async Task Cron_jobs_follow_suspension_and_their_concurrency_policy()
     {
-        await CronJobAsync("suspended", "suspend: true");
+        var suspended = await CronJobAsync("suspended", "suspend: true");
         var forbid = await CronJobAsync("forbid", "concurrencyPolicy: Forbid");
-        await CronJobAsync("replace", "concurrencyPolicy: Replace");
+        var replace = await CronJobAsync("replace", "concurrencyPolicy: Replace");
         var replaced = await RetryAsync(async () => Assert.Single(await JobsAsync("replace")), extraSeconds: 60);
         var kept = await RetryAsync(async () => Assert.Single(await JobsAsync("forbid")));
-        await CronJobAsync("allow", "concurrencyPolicy: Allow");
+        await replace.UntilAsync("status.active: {0.kind: Job, 1: null}");
+        var allow = await CronJobAsync("allow", "concurrencyPolicy: Allow");
         await RetryAsync(
             async () => Assert.NotEqual(replaced, Assert.Single(await JobsAsync("replace"))),
             extraSeconds: 60
         );
         await RetryAsync(async () => Assert.True((await JobsAsync("allow")).Length >= 2), extraSeconds: 120);
+        await allow.UntilAsync("status.active.1.kind: Job");
+        await suspended.StaysAsync(Scaled(0, 180), "status.active: []");
         Assert.Equal([kept], await JobsAsync("forbid"));
         await forbid.ExpectAsync("status.active: {0.name: $0, 1: null}", kept);
         Assert.Empty(await JobsAsync("suspended"));
@@ -158,7 +167,7 @@ public sealed class JobTests : ConformanceTest
                 "spec: $0",
                 Yaml(spec)
                     .With(
-                        "schedule: '* * * * *', jobTemplate: {metadata.labels.cron: $0, spec.template: $1}",
+                        "schedule: '*/1 * * * ?', jobTemplate: {metadata.labels.cron: $0, spec.template: $1}",
                         name,
                         Template(name, PodSpec(Serve, "restartPolicy: Never"))
                     )

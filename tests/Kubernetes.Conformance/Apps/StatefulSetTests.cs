@@ -15,13 +15,13 @@ public sealed class StatefulSetTests : ConformanceTest
         await ReadyPodsAsync(1);
         await SickenAsync(set, 0, stillReady: 0);
         await set.UpdateAsync("spec.replicas: 3");
-        await ThroughoutAsync(3, async () => Assert.Single(await ListAsync(Kind.Pod)));
+        await ThroughoutAsync(Scaled(3, 10), async () => Assert.Single(await ListAsync(Kind.Pod)));
         await ExecAsync(Member(0), "rm /tmp/sick");
         await ReadyPodsAsync(3);
         await SickenAsync(set, 0, stillReady: 2);
         await SickenAsync(set, 2, stillReady: 1);
         await set.UpdateAsync("spec.replicas: 0");
-        await ThroughoutAsync(3, async () =>
+        await ThroughoutAsync(Scaled(3, 10), async () =>
             Assert.Equal(3, (await ListAsync(Kind.Pod)).Count(pod => pod.Has("metadata.deletionTimestamp: null")))
         );
         await ExecAsync(Member(2), "rm /tmp/sick");
@@ -45,6 +45,8 @@ public sealed class StatefulSetTests : ConformanceTest
         await SickenAsync(set, 0, stillReady: 0);
         await set.UpdateAsync("spec.replicas: 3");
         await set.UntilAsync("status: {replicas: 3, readyReplicas: 2}");
+        await SickenAsync(set, 1, stillReady: 1);
+        await SickenAsync(set, 2, stillReady: 0);
         await set.UpdateAsync("spec.replicas: 0");
         await UntilCountAsync(Kind.Pod, 0);
     }

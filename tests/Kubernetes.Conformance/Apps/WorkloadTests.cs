@@ -40,17 +40,33 @@ public sealed class WorkloadTests : ConformanceTest
     public async Task A_running_workload_is_scaled_patched_and_deleted(string kindName)
     {
         var kind = Kind.Of(kindName);
+        using var watch = await WatchAsync(kind, Mine);
         var workload = await CreateWorkloadAsync(kind, 1);
+        await watch.ExpectAsync("ADDED");
+        if (kind == Kind.Deployment)
+            await UntilRevisionAsync(workload, 1);
         await ReadyPodsAsync(kind == Kind.DaemonSet ? (await NodesAsync()).Count : 1);
         if (kind != Kind.DaemonSet)
         {
             var scale = workload.Sub("scale");
             await scale.UntilAsync("kind: Scale, spec.replicas: 1, status.replicas: 1");
-            await scale.UpdateAsync("spec.replicas: 2");
+            await scale.PutAsync((await scale.GetAsync()).With("metadata.resourceVersion: null, spec.replicas: 2"));
             await workload.UntilAsync("spec.replicas: 2, status.readyReplicas: 2");
-            await scale.PatchAsync("spec.replicas: 1");
+            (
+                await Api.SendAsync(
+                    "PATCH",
+                    scale.Path,
+                    Yaml("metadata: {}, spec.replicas: 1, status.replicas: 0").ToJsonString(),
+                    ApiClient.StrategicPatch
+                )
+            ).Accepted();
             await workload.UntilAsync("spec.replicas: 1, status: {replicas: 1, readyReplicas: 1}");
-            await workload.UpdateAsync("spec.replicas: 2");
+            await workload.PutAsync(Manifest(kind, "web").With("spec: $0", WorkloadSpec(kind, "web", 2)));
+            await workload.UntilAsync("status.readyReplicas: 2");
+            var wrong = (
+                await workload.Status.MergeAsync("status: {readyReplicas: 0, availableReplicas: 0}")
+            ).Version();
+            await watch.UntilAsync("MODIFIED", "metadata.resourceVersion: $0, status.readyReplicas: 0", wrong);
             await workload.UntilAsync("status.readyReplicas: 2");
         }
 
@@ -61,13 +77,37 @@ public sealed class WorkloadTests : ConformanceTest
         Assert
             .Single(await ListEverywhereAsync(kind, $"{Mine},patched=yes"))
             .Shows("spec.template.spec.containers.0.image: $0", OtherImage);
+        if (kind == Kind.Deployment)
+        {
+            await UntilRevisionAsync(workload, 2);
+            await workload.UntilAsync(
+                "status: {replicas: 2, updatedReplicas: 2, readyReplicas: 2, unavailableReplicas: 0}"
+            );
+        }
+
+        if (kind == Kind.ReplicaSet)
+        {
+            await workload.MergeAsync(
+                "spec: {replicas: 3, template.spec.containers: [$0]}",
+                Container("added", "exec netcheck serve")
+            );
+            await workload.UntilAsync(
+                "spec.template.spec.containers.0.name: added, status: {readyReplicas: 3, availableReplicas: 3}"
+            );
+        }
+
         await workload.Status.ExpectAsync("kind: $0", kind.Name);
-        await workload.Status.UpdateAsync("status.conditions: [{type: Updated, status: 'True', reason: Test}]");
+        await workload.Status.UpdateAsync(
+            "status.conditions: [{type: Updated, status: 'True', reason: Test, message: text}]"
+        );
+        await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Updated, reason: Test, message: text}]");
         await workload.StaysAsync(1, "status.conditions: [{type: Updated}]");
         await workload.Status.PatchAsync("status.conditions: [{type: Patched, status: 'True'}]");
         await workload.StaysAsync(1, "status.conditions: [{type: Patched}]");
+        await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Patched}]");
         await DeleteCollectionAsync(kind, Mine);
         await workload.GoneAsync();
+        await watch.UntilAsync("DELETED");
     }
 
     [NodeTest]
@@ -75,7 +115,7 @@ public sealed class WorkloadTests : ConformanceTest
     [Row(["Replication Controller, run basic image"], "v1 ReplicationController")]
     public async Task Each_replica_serves(string kind)
     {
-        await CreateWorkloadAsync(Kind.Of(kind), 1);
+        await CreateWorkloadAsync(Kind.Of(kind), 1, "template.spec.containers.0.ports: [{containerPort: 8080}]");
         var pod = Assert.Single(await ReadyPodsAsync(1));
         var (client, address) = (await StartPodAsync("client"), pod.Text("status.podIP"));
         await UntilOutputAsync(
@@ -84,6 +124,7 @@ public sealed class WorkloadTests : ConformanceTest
             $"{pod.Name()} 8080 GET /",
             $"{pod.Name()} 8081"
         );
+        Assert.StartsWith(pod.Name(), (await Api.SendAsync("GET", $"{Ref(Kind.Pod, pod)}/proxy/")).Text);
     }
 
     [ApiTest]
@@ -118,7 +159,8 @@ public sealed class WorkloadTests : ConformanceTest
 
     [NodeTest(
         "PodDisruptionBudget: block an eviction until the PDB is updated to allow it",
-        "PodDisruptionBudget: Status updates"
+        "PodDisruptionBudget: Status updates",
+        "PodDisruptionBudget: update and patch status"
     )]
     public async Task A_budget_blocks_evictions_until_it_is_relaxed()
     {
@@ -132,10 +174,23 @@ public sealed class WorkloadTests : ConformanceTest
         await budget.UntilAsync(
             "status: {currentHealthy: 3, desiredHealthy: 3, expectedPods: 3, disruptionsAllowed: 0}"
         );
-        (await EvictAsync(pod.Name)).Rejected(429);
+        await BlockedAsync();
+        await budget.Status.UpdateAsync("status.disruptedPods: {$0: $1}", pod.Name, $"{DateTime.UtcNow:s}Z");
+        (await budget.Status.GetAsync()).Node($"status.disruptedPods.{pod.Name}");
+        await budget.Status.PatchAsync("status.disruptedPods: null");
         await budget.UpdateAsync("spec.minAvailable: 1");
         await budget.UntilAsync("status: {desiredHealthy: 1, disruptionsAllowed: 2}");
         (await EvictAsync(pod.Name)).Accepted();
         await pod.GoneAsync();
+
+        await budget.PatchAsync("spec: {minAvailable: null, maxUnavailable: 0}");
+        pod = Ref(Kind.Pod, (await ReadyPodsAsync(3))[0]);
+        await budget.UntilAsync("status: {observedGeneration: 3, currentHealthy: 3, desiredHealthy: 3}");
+        await BlockedAsync();
+        await budget.DeleteAsync();
+        (await EvictAsync(pod.Name)).Accepted();
+
+        async Task BlockedAsync() =>
+            (await EvictAsync(pod.Name)).Body.Shows("code: 429, details.causes: [{reason: DisruptionBudget}]");
     }
 }

@@ -29,7 +29,7 @@ public sealed class ServiceAccountTests : ConformanceTest
         Assert.Contains("BEGIN CERTIFICATE", $"{data["ca.crt"]}");
         await published.DeleteAsync();
         await published.UntilAsync("data: $0", data);
-        await published.UpdateAsync("data: {'ca.crt': changed}");
+        await published.PutAsync(Manifest(Kind.ConfigMap, "kube-root-ca.crt").With("data: {'ca.crt': ''}"));
         await published.UntilAsync("data: $0", data);
     }
 
@@ -96,6 +96,10 @@ public sealed class ServiceAccountTests : ConformanceTest
                                 ofPod
                             )
                         );
+                        Assert.Equal(
+                            ofPod ?? ofAccount ?? true,
+                            pod.Created.Has("spec.containers.0.volumeMounts: [{mountPath: $0}]", TokenDirectory)
+                        );
                         Assert.Equal([$"{ofPod ?? ofAccount ?? true}"], await SucceededAsync(pod));
                     }
                 }
@@ -117,11 +121,22 @@ public sealed class ServiceAccountTests : ConformanceTest
             containers.0.volumeMounts: [{name: token, mountPath: /projected}]
             """
         );
+        var node = await Ref(Kind.Node, pod.Created.Text("spec.nodeName")).GetAsync();
         foreach (var directory in new[] { TokenDirectory, "/projected" })
-            (await ReviewAsync(Assert.Single(await ExecAsync(pod, $"cat {directory}/token")))).Shows(
-                "status: {authenticated: true, user.username: $0}",
-                User
+        {
+            var review = (await ReviewAsync(Assert.Single(await ExecAsync(pod, $"cat {directory}/token")))).Shows(
+                "status: {authenticated: true, error: null, user: {username: $0, groups: ['system:authenticated', 'system:serviceaccounts', $1]}}",
+                User,
+                $"system:serviceaccounts:{Namespace}"
             );
+            Assert.StartsWith("JTI=", Extra("credential-id"));
+            Assert.Equal((pod.Name, pod.Created.Uid()), (Extra("pod-name"), Extra("pod-uid")));
+            Assert.Equal((node.Name(), node.Uid()), (Extra("node-name"), Extra("node-uid")));
+
+            string Extra(string key) =>
+                $"{Assert.Single(review.Node("status.user.extra")[$"authentication.kubernetes.io/{key}"]?.AsArray() ?? [])}";
+        }
+
         Assert.Equal([Namespace], await ExecAsync(pod, $"cat {TokenDirectory}/namespace"));
         Assert.Equal(
             Lines($"{(await Ref(Kind.ConfigMap, "kube-root-ca.crt").GetAsync()).Node("data")["ca.crt"]}"),

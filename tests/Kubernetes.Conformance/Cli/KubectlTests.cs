@@ -23,6 +23,7 @@ public sealed class KubectlTests : ConformanceTest
         foreach (var side in new[] { "clientVersion", "serverVersion" })
         foreach (var field in new[] { "major", "minor", "gitVersion", "gitCommit", "platform" })
             Assert.True(version.Text($"{side}.{field}").Length > 0, $"{side}.{field} is empty");
+        Assert.Matches(@"Server Version: v\d\.\d+\.", await KubectlAsync("version"));
     }
 
     [ApiTest(Program = Program)]
@@ -37,7 +38,7 @@ public sealed class KubectlTests : ConformanceTest
         var address = await RetryAsync(() =>
             Task.FromResult(Assert.Single(Regex.Matches(proxy.Output, @"Starting to serve on (\S+)\n")).Groups[1].Value)
         );
-        string[] where = onSocket ? ["--unix-socket", socket, "http://localhost/api"] : [$"http://{address}/api"];
+        string[] where = onSocket ? ["--unix-socket", socket, "http://localhost/api/"] : [$"http://{address}/api/"];
         Parse((await Shell.RunAsync(Target.Command(["curl", "-sf", "--noproxy", "*", .. where]))).Output)
             .Shows("versions: [v1]");
     }
@@ -66,12 +67,15 @@ public sealed class KubectlTests : ConformanceTest
     {
         await KubectlAsync($"run once --image={Image} --restart=Never");
         await Ref(Kind.Pod, "once")
-            .UntilAsync("spec.containers: {0.image: $0, 1: null}, status.phase: Succeeded", Image);
+            .UntilAsync(
+                "spec.containers: {0.image: $0, 1: null}, spec.restartPolicy: Never, status.phase: Succeeded",
+                Image
+            );
         await KubectlAsync($"run web --image={Image} --command -- netcheck serve");
         var pod = Ref(Kind.Pod, "web");
         await pod.UntilAsync(Ready);
         await KubectlAsync("label pod web color=blue");
-        Assert.Equal("pod/web\n", await KubectlAsync("get pods -l color=blue -o name"));
+        Assert.Matches(@"\nweb .* blue\n", await KubectlAsync("get pods -l color=blue -L color"));
         await KubectlAsync("label pod web color-");
         Assert.Empty(await KubectlAsync("get pods -l color -o name"));
 
@@ -113,6 +117,12 @@ public sealed class KubectlTests : ConformanceTest
         {
             await KubectlAsync($"expose {source} --name={name} --port={port} --target-port=8080");
             await Ref(Kind.Service, name).ExpectAsync("spec.ports: [{port: $0, targetPort: 8080}]", port);
+            await RetryAsync(async () =>
+                Assert.Contains(
+                    await ListAsync(Kind.EndpointSlice, $"labelSelector=kubernetes.io/service-name={name}"),
+                    slice => slice.Has("ports: [{port: 8080}], endpoints: [{targetRef.uid: $0}]", pods[0].Uid())
+                )
+            );
             await Ref(Kind.Endpoints, name)
                 .UntilAsync("subsets: [{ports: [{port: 8080}], addresses: [{ip: $0}]}]", pods[0].At("status.podIP"));
         }
@@ -135,7 +145,8 @@ public sealed class KubectlTests : ConformanceTest
             "Name: web",
             "Selector: app=web",
             "Replicas: 2 current / 2 desired",
-            "Pods Status: 2 Running",
+            "Pods Status: 2 Running / 0 Waiting / 0 Succeeded / 0 Failed",
+            "Events:",
             $"Image: {Image}"
         );
         await DescribesAsync(
@@ -157,6 +168,7 @@ public sealed class KubectlTests : ConformanceTest
             "OS Image:",
             "Container Runtime Version:",
             "Kubelet Version:",
+            "LastHeartbeatTime",
             pods[0].Name()
         );
         await DescribesAsync($"namespace {Namespace}", $"Name: {Namespace}", $"test={Namespace}", "Status: Active");

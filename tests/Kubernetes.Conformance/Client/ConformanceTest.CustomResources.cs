@@ -7,6 +7,9 @@ public abstract partial class ConformanceTest
     /// <summary>A custom kind in a group of this test.</summary>
     protected Kind Widget => new($"{Namespace}.example.com/v1", "Widget");
 
+    /// <summary>The same without a namespace, and with a name in lower case, which is allowed.</summary>
+    protected Kind GlobalWidget => Widget with { Name = "widget", Namespaced = false };
+
     protected static Kind AtVersion(Kind kind, string version) => kind with { ApiVersion = $"{kind.Group}/{version}" };
 
     protected static JsonObject CrdVersion(string name, bool storage, string schema = AnyFields) =>
@@ -14,11 +17,12 @@ public abstract partial class ConformanceTest
 
     protected static JsonObject CrdSpec(Kind kind, string schema = AnyFields) =>
         Yaml(
-            "group: $0, scope: Namespaced, names: {kind: $1, plural: $2}, versions: [$3]",
+            "group: $0, scope: $4, names: {kind: $1, plural: $2}, versions: [$3]",
             kind.Group,
             kind.Name,
             kind.Plural,
-            CrdVersion(kind.Version, true, schema)
+            CrdVersion(kind.Version, true, schema),
+            kind.Namespaced ? "Namespaced" : "Cluster"
         );
 
     /// <summary>Creates a CRD and waits until its kind is served.</summary>

@@ -17,6 +17,12 @@ public abstract partial class ConformanceTest
     /// <summary>Members of the spec of a pod that only the API is to see.</summary>
     protected const string Unschedulable = "nodeSelector: {no-such-label: x}";
 
+    /// <summary>Members of a pod's spec that meet the Pod Security Standard "restricted".</summary>
+    protected const string Restricted = """
+        securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile.type: RuntimeDefault},
+        containers.0.securityContext: {allowPrivilegeEscalation: false, capabilities.drop: [ALL]}
+        """;
+
     protected static JsonObject Container(
         string name,
         string script = Serve,
@@ -140,6 +146,21 @@ public abstract partial class ConformanceTest
             return pods;
         });
 
+    /// <summary>Waits until the Deployment and the ReplicaSet with its template have this revision.</summary>
+    protected Task UntilRevisionAsync(Resource deployment, long revision) =>
+        RetryAsync(async () =>
+        {
+            const string Revision = "metadata.annotations: {'deployment.kubernetes.io/revision': $0}";
+            var template = (await deployment.ExpectAsync(Revision, $"{revision}")).Node("spec.template");
+            var current = Assert.Single(await ListAsync(Kind.ReplicaSet), each =>
+                JsonNode.DeepEquals(
+                    template,
+                    each.Node("spec.template").With("metadata.labels.pod-template-hash: null")
+                )
+            );
+            current.Shows(Revision, $"{revision}").Node("metadata.labels.pod-template-hash");
+        });
+
     protected Task<ApiResponse> EvictAsync(string pod) =>
         Api.SendAsync(
             "POST",
@@ -150,7 +171,7 @@ public abstract partial class ConformanceTest
     /// <summary>The ready nodes that take any pod.</summary>
     protected async Task<IReadOnlyList<JsonNode>> NodesAsync() =>
         [
-            .. (await ListAsync(Kind.Node)).Where(node =>
+            .. (await ListAsync(Kind.Node, "fieldSelector=spec.unschedulable=false")).Where(node =>
                 node.Has($"spec.unschedulable: null, {Ready}")
                 && node.Items("spec.taints").All(taint => taint.At("effect") == "PreferNoSchedule")
             ),

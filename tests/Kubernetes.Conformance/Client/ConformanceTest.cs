@@ -124,9 +124,10 @@ public abstract partial class ConformanceTest : IAsyncLifetime
                 kind.ApiVersion
             );
             (await Api.GetAsync($"/apis/{kind.Group}")).Shows(
-                "versions: [{groupVersion: $0, version: $1}]",
+                "versions: [{groupVersion: $0, version: $1}], name: $2",
                 kind.ApiVersion,
-                kind.Version
+                kind.Version,
+                kind.Group
             );
         }
 

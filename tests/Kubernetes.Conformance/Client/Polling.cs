@@ -37,6 +37,9 @@ public static class Polling
         }
     }
 
+    /// <summary>A period or a number of rounds: upstream's in a full run, and a smaller one in CI.</summary>
+    public static int Scaled(int quick, int upstream) => Testing.Cases.Full ? upstream : quick;
+
     /// <summary>For what must not happen: the assertion holds at each poll of this period.</summary>
     public static async Task ThroughoutAsync(int seconds, Func<Task> assertion)
     {

@@ -27,6 +27,12 @@ public sealed record Resource(ApiClient Api, string Path, JsonObject Created)
             .Accepted()
             .Shows(members, arguments);
 
+    /// <summary>A JSON patch of one operation.</summary>
+    public async Task<JsonObject> JsonPatchAsync(string operation, params object?[] arguments) =>
+        (
+            await Api.SendAsync("PATCH", Path, $"[{Yaml(operation, arguments).ToJsonString()}]", ApiClient.JsonPatch)
+        ).Accepted();
+
     public async Task PutAsync(JsonObject body) => (await Api.SendAsync("PUT", Path, body.ToJsonString())).Accepted();
 
     /// <summary>Reads, changes and replaces it, again after a conflict.</summary>
@@ -46,8 +52,13 @@ public sealed record Resource(ApiClient Api, string Path, JsonObject Created)
     public async Task<JsonObject> UpdateAsync(string members, params object?[] arguments) =>
         (await TryUpdateAsync(members, arguments)).Accepted().Shows(members, arguments);
 
-    public async Task DeleteAsync(string propagation = "Background") =>
-        (await Api.SendAsync("DELETE", $"{Path}?propagationPolicy={propagation}")).Accepted();
+    /// <summary>Deletes it; if this test has created it, on the condition that it still has that uid.</summary>
+    public async Task DeleteAsync(string propagation = "Background", int? graceSeconds = null)
+    {
+        var options = Yaml("propagationPolicy: $0", propagation)
+            .With("gracePeriodSeconds: $0, preconditions.uid: $1", graceSeconds, Created.At("metadata.uid"));
+        (await Api.SendAsync("DELETE", Path, options.ToJsonString())).Accepted();
+    }
 
     /// <summary>Asserts what a read shows now.</summary>
     public async Task<JsonObject> ExpectAsync(string members, params object?[] arguments) =>

@@ -16,6 +16,13 @@ public static class Watches
         return next.Object.Shows(members, arguments);
     }
 
+    /// <summary>Asserts that the very next event has exactly the object that a write returned.</summary>
+    public static async Task ExpectAsync(this ApiWatch watch, string type, JsonObject written)
+    {
+        var seen = await watch.ExpectAsync(type);
+        Assert.True(JsonNode.DeepEquals(written, seen), $"wrote {written.ToJsonString()}\nsaw {seen.ToJsonString()}");
+    }
+
     /// <summary>Skips events until one matches.</summary>
     public static async Task<JsonObject> UntilAsync(
         this ApiWatch watch,

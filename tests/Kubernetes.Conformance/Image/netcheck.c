@@ -1,9 +1,13 @@
 // What the tests need in a container and busybox lacks.
 //   netcheck serve [http|udp|grpc]:PORT...  HTTP and UDP respond with "HOSTNAME PORT", HTTP also with method and path
 //   netcheck udp ADDRESS PORT               sends a datagram and prints the response
+//   netcheck relay ADDRESS PORT             serves HTTP on that port, and first requests each path from that address
+//   netcheck tcp-dns ADDRESS TYPE NAME      succeeds if that server has an answer over TCP; the type is a number
 //   netcheck euid                           prints the effective user id
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <poll.h>
+#include <resolv.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +17,19 @@
 enum { MAX_PORTS = 8, UDP_TIMEOUT_MS = 2000 };
 
 static char host[256];
+static const char *relay_to;
 
 static void stop(int signal) { _exit(0); }
 
-// /healthz fails while /tmp/sick exists. Requests are logged.
+static int connect_to(const char *address, int port) {
+  struct sockaddr_in peer = {AF_INET, htons(port), {inet_addr(address)}};
+  int fd = socket(AF_INET, SOCK_STREAM, 0);
+  if (connect(fd, (struct sockaddr *)&peer, sizeof peer)) perror(address), _exit(1);
+  return fd;
+}
+
+// /healthz fails while /tmp/sick exists, /link is an HTML page, and /requests has the requests so far that had a query.
+// All requests are logged.
 static void serve_http(int client, int port) {
   char line[2048], method[16], path[1024];
   FILE *in = fdopen(client, "r");
@@ -25,8 +38,18 @@ static void serve_http(int client, int port) {
   int sick = !strcmp(path, "/healthz") && !access("/tmp/sick", F_OK);
   dprintf(STDOUT_FILENO, "%s %s\n", method, path);
   int length = snprintf(line, sizeof line, "%s %d %s %s\n", host, port, method, path);
-  dprintf(client, "HTTP/1.1 %s\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s",
-          sick ? "500 Sick" : "200 OK", length, strcmp(method, "HEAD") ? line : "");
+  if (relay_to) {
+    char first;
+    int server = connect_to(relay_to, port);
+    dprintf(server, "%s %s HTTP/1.0\r\n\r\n", method, path);
+    sick = read(server, &first, 1) != 1;
+  }
+  int page = !strcmp(path, "/link"), history = open("/tmp/requests", O_RDWR | O_CREAT | O_APPEND, 0666);
+  if (strchr(path, '?')) dprintf(history, "%s %s\n", method, path);
+  if (!strcmp(path, "/requests")) length = pread(history, line, sizeof line, 0);
+  if (page) length = sprintf(line, "<a href=\"/next\">next</a>");
+  dprintf(client, "HTTP/1.1 %s\r\nConnection: close\r\nContent-Type: text/%s\r\nContent-Length: %d\r\n\r\n%.*s",
+          sick ? "500 Sick" : "200 OK", page ? "html" : "plain", length, strcmp(method, "HEAD") ? length : 0, line);
 }
 
 static void send_frame(int client, char type, char flags, const unsigned char *stream, const char *data, char size) {
@@ -103,10 +126,27 @@ static int query_udp(const char *address, int port) {
   return size < 0 || write(STDOUT_FILENO, text, size) != size;
 }
 
+// RFC 1035, 4.2.2: two bytes of length come before each message. Bytes 6 and 7 of its header count the answers.
+static int query_dns(const char *address, int type, const char *name) {
+  unsigned char message[512];
+  int size = res_mkquery(0, name, 1, type, NULL, 0, NULL, message + 2, sizeof message - 2);
+  int server = connect_to(address, 53);
+  message[0] = size >> 8, message[1] = size;
+  if (size < 0 || write(server, message, size + 2) < 0 || recv(server, message, 14, MSG_WAITALL) != 14) return 1;
+  return !message[8] && !message[9];
+}
+
 int main(int argc, char **argv) {
+  if (argc == 5 && !strcmp(argv[1], "tcp-dns")) return query_dns(argv[2], atoi(argv[3]), argv[4]);
+  if (argc == 4 && !strcmp(argv[1], "relay")) {
+    char spec[16];
+    snprintf(spec, sizeof spec, "http:%s", argv[3]);
+    relay_to = argv[2];
+    return serve(1, (char *[]){spec});
+  }
   if (argc >= 2 && argc - 2 <= MAX_PORTS && !strcmp(argv[1], "serve")) return serve(argc - 2, argv + 2);
   if (argc == 4 && !strcmp(argv[1], "udp")) return query_udp(argv[2], atoi(argv[3]));
   if (argc == 2 && !strcmp(argv[1], "euid")) return printf("%d\n", geteuid()) < 0;
-  fputs("usage: netcheck serve PROTOCOL:PORT... | udp ADDRESS PORT | euid\n", stderr);
+  fputs("usage: netcheck serve PROTOCOL:PORT... | udp|relay ADDRESS PORT | tcp-dns ADDRESS TYPE NAME | euid\n", stderr);
   return 2;
 }

@@ -43,6 +43,11 @@ public sealed class CustomResourceTests : ConformanceTest
         await widgets.ExpectAsync("ADDED", "metadata.name: one");
         await widgets.ExpectAsync("MODIFIED", "size: 2");
         await widgets.ExpectAsync("DELETED");
+        await crd.Status.UpdateAsync("status.conditions: [{type: '', status: '', message: updated}]");
+        (await crd.Status.JsonPatchAsync("op: add, path: /status/conditions, value: [{message: patched}]")).Shows(
+            "status.conditions: [{message: patched}], spec: $0",
+            crd.Created["spec"]
+        );
         await crd.DeleteAsync();
         await definitions.UntilAsync("DELETED");
         await crd.GoneAsync();
@@ -65,6 +70,9 @@ public sealed class CustomResourceTests : ConformanceTest
             kinds.Select(kind => $"{kind.Plural}.{kind.Group}"),
             (await ListAsync(Kind.Crd, $"labelSelector=bulk={Namespace}")).Names()
         );
+        Assert.All(kinds.Zip(await ListAsync(Kind.Crd, $"labelSelector=bulk={Namespace}")), each =>
+            each.Second.Shows("spec: $0", CrdSpec(each.First))
+        );
         await DeleteCollectionAsync(Kind.Crd, $"labelSelector=bulk={Namespace}");
         Assert.Equal([other.Name], (await UntilCountAsync(Kind.Crd, 1, Mine)).Names());
     }
@@ -73,11 +81,11 @@ public sealed class CustomResourceTests : ConformanceTest
     public async Task Defaults_apply_to_requests_and_to_stored_objects()
     {
         const string Properties = "spec.versions.0.schema.openAPIV3Schema.properties";
-        var crd = await DefineAsync(Widget, "type: object, properties: {a.type: string, b.type: string}");
-        var first = await CreateAsync(Widget, "first");
-        await crd.UpdateAsync($"{Properties}.a.default: A");
+        var crd = await DefineAsync(GlobalWidget, "type: object, properties: {a.type: string, b.type: string}");
+        var first = await CreateAsync(GlobalWidget, "first");
+        await crd.JsonPatchAsync("op: add, path: $0, value: A", $"/{Properties.Replace('.', '/')}/a/default");
         await first.UntilAsync("a: A");
-        var second = await CreateAsync(Widget, "second");
+        var second = await CreateAsync(GlobalWidget, "second");
         second.Created.Shows("a: A");
         await crd.UpdateAsync($"{Properties}: {{a.default: null, b.default: B}}");
         await second.UntilAsync("a: A, b: B");

@@ -39,12 +39,12 @@ public sealed class DiscoveryTests : ConformanceTest
         foreach (var kind in BuiltIn.Append(Kind.MutatingWebhooks))
             await DiscoveredAsync(kind);
         foreach (
-            var listed in (await Api.GetAsync("/apis"))
+            var listed in (await Api.GetAsync("/apis/"))
                 .Items("groups")
                 .Where(each => !each.Text("name").EndsWith("example.com", StringComparison.Ordinal))
         )
         {
-            var group = await Api.GetAsync($"/apis/{listed["name"]}");
+            var group = await Api.GetAsync($"/apis/{listed["name"]}/");
             var preferred = group.Text("preferredVersion.groupVersion");
             group.Shows("versions: [{groupVersion: $0}]", preferred);
             Assert.NotEmpty(
@@ -57,7 +57,7 @@ public sealed class DiscoveryTests : ConformanceTest
     public async Task Aggregated_discovery_has_built_in_and_custom_kinds()
     {
         const string Accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
-        await DefineAsync(Widget);
+        await DefineAsync(GlobalWidget);
         await RetryAsync(async () =>
         {
             var (core, groups) = (
@@ -80,7 +80,7 @@ public sealed class DiscoveryTests : ConformanceTest
     [ApiTest("Aggregated Discovery Interface", "Aggregated Discovery Interface CRDs", Program = "kubectl")]
     public async Task The_discovery_client_finds_every_kind_in_the_aggregated_documents()
     {
-        await DefineAsync(Widget);
+        await DefineAsync(GlobalWidget);
         await RetryAsync(async () =>
         {
             var result = await TryKubectlAsync("api-resources -o name -v=6");

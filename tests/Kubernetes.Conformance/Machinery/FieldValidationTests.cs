@@ -2,16 +2,26 @@ namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
 public sealed class FieldValidationTests : ConformanceTest
 {
-    const string Typed = "type: object, properties.spec: {type: object, properties.size.type: integer}";
+    const string Ports = """
+        ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [port, protocol],
+          items: {type: object, required: [port, protocol], properties: {port.type: integer, protocol: {type: string, pattern: '^\w+$'}}}}
+        """;
+    const string Undeclared = "field not declared in schema";
+    const string Typed =
+        "type: object, properties.spec: {type: object, properties: {size.type: integer, " + Ports + "}}";
     const string Embedded =
         $"type: object, properties.spec: {{type: object, properties.template: {{{AnyFields}, x-kubernetes-embedded-resource: true}}}}";
 
     [ApiTest]
     [Row(["Server side field validation, unknown fields CR no validation schema"], AnyFields, "spec: {unknown: 1}")]
-    [Row(["Server side field validation, valid CR with validation schema"], Typed, "spec: {size: 1}")]
+    [Row(
+        ["Server side field validation, valid CR with validation schema"],
+        Typed,
+        "spec: {size: 1, ports: [{port: 80, protocol: TCP}]}"
+    )]
     public async Task A_strict_apply_is_accepted(string schema, string body)
     {
-        await DefineAsync(Widget, schema);
+        await DefineAsync(GlobalWidget, schema);
         (await ApplyAsync("", body)).Accepted().Shows(body);
     }
 
@@ -20,23 +30,28 @@ public sealed class FieldValidationTests : ConformanceTest
         ["Server side field validation, unknown fields CR fails validation"],
         Typed,
         "unknownField: 1",
-        "unknownField"
+        $".unknownField: {Undeclared}"
     )]
-    [Row(["Server side field validation, CR duplicates"], AnyFields, "spec:\n  twice: 1\n  twice: 2", "twice")]
+    [Row(
+        ["Server side field validation, CR duplicates"],
+        AnyFields,
+        "spec:\n  twice: 1\n  twice: 2",
+        "line 6: key \"twice\" already set in map"
+    )]
     public async Task A_strict_apply_is_rejected(string schema, string body, string named)
     {
-        await DefineAsync(Widget, schema);
+        await DefineAsync(GlobalWidget, schema);
         AssertRejected(await ApplyAsync("", body), named);
     }
 
     [ApiTest("Server side field validation, unknown metadata")]
     public async Task Unknown_metadata_is_rejected_at_the_root_and_in_embedded_objects()
     {
-        await DefineAsync(Widget, Embedded);
-        AssertRejected(await ApplyAsync(", unknownMeta: 1", ""), "unknownMeta");
+        await DefineAsync(GlobalWidget, Embedded);
+        AssertRejected(await ApplyAsync(", unknownMeta: 1", ""), $".metadata.unknownMeta: {Undeclared}");
         AssertRejected(
             await ApplyAsync("", "spec: {template: {apiVersion: v1, kind: Other, metadata: {unknownInner: 1}}}"),
-            "unknownInner"
+            $".spec.template.metadata.unknownInner: {Undeclared}"
         );
     }
 
@@ -45,18 +60,14 @@ public sealed class FieldValidationTests : ConformanceTest
     {
         var path = $"{Kind.Deployment.PathIn(Namespace)}?fieldValidation=Strict";
         var valid = Manifest(Kind.Deployment, "web").With("spec: $0", WorkloadSpec(Kind.Deployment, "web", 0));
-        var twice = valid
-            .With("spec.unknown: 1")
-            .ToJsonString()
-            .Replace("\"replicas\":0", "\"replicas\":0,\"replicas\":1");
+        var twice = valid.ToJsonString().Replace("\"replicas\":0", "\"unknown\":1,\"replicas\":0,\"replicas\":1");
         (await Api.SendAsync("POST", path, twice)).Rejected(
             400,
-            "unknown field \"spec.unknown\"",
-            "duplicate field \"spec.replicas\""
+            "strict decoding error: unknown field \"spec.unknown\", duplicate field \"spec.replicas\""
         );
         (await Api.SendAsync("POST", path, valid.With("metadata.unknown: 1").ToJsonString())).Rejected(
             400,
-            "unknown field \"metadata.unknown\""
+            "strict decoding error: unknown field \"metadata.unknown\""
         );
     }
 
@@ -70,8 +81,8 @@ public sealed class FieldValidationTests : ConformanceTest
     Task<ApiResponse> ApplyAsync(string metadata, string body) =>
         Api.SendAsync(
             "PATCH",
-            $"{Ref(Widget, "one").Path}?fieldManager=test&fieldValidation=Strict",
-            $"apiVersion: {Widget.ApiVersion}\nkind: Widget\nmetadata: {{name: one{metadata}}}\n{body}\n",
+            $"{Ref(GlobalWidget, "one").Path}?fieldManager=test&fieldValidation=Strict",
+            $"apiVersion: {Widget.ApiVersion}\nkind: widget\nmetadata: {{name: one{metadata}}}\n{body}\n",
             ApiClient.ApplyPatch
         );
 }

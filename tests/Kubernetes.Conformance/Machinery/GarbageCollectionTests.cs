@@ -14,7 +14,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
     )]
     public async Task Background_deletion_removes_all_dependents(string kind)
     {
-        var owner = await CreateWorkloadAsync(Kind.Of(kind), 2);
+        var owner = await CreateAsync(Kind.Of(kind), "with.dot", "spec: $0", WorkloadSpec(Kind.Of(kind), "web", 2));
         await UntilCountAsync(Kind.Pod, 2);
         await owner.DeleteAsync("Background");
         await UntilCountAsync(Kind.ReplicaSet, 0);
@@ -41,7 +41,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
         var pods = (await UntilCountAsync(Kind.Pod, replicas)).Names();
         await owner.DeleteAsync("Orphan");
         await owner.GoneAsync();
-        await ThroughoutAsync(QuietSeconds, async () =>
+        await ThroughoutAsync(Scaled(QuietSeconds, 30), async () =>
             Assert.Equal(
                 pods,
                 (await ListAsync(Kind.Pod)).Where(pod => pod.Has("metadata.deletionTimestamp: null")).Names()

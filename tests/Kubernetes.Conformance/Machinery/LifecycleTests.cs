@@ -73,7 +73,6 @@ public sealed class LifecycleTests : ConformanceTest
         [
             "PodDisruptionBudget: list and delete collection",
             "PodDisruptionBudget: create, update, patch, and delete object",
-            "PodDisruptionBudget: update and patch status",
         ],
         "policy/v1 PodDisruptionBudget",
         "spec: {minAvailable: '1%', selector.matchLabels.app: web}",
@@ -112,7 +111,7 @@ public sealed class LifecycleTests : ConformanceTest
     [Row(
         ["EndpointSlice API | operations"],
         "discovery.k8s.io/v1 EndpointSlice",
-        "addressType: IPv4, endpoints: [{addresses: [192.0.2.1]}], ports: [{name: http, port: 80}]",
+        "addressType: IPv4, endpoints: [{addresses: [192.0.2.1, 192.0.2.3]}]",
         "endpoints: [{addresses: [192.0.2.2]}]",
         "ports: [{name: http, port: 81}]"
     )]
@@ -162,7 +161,7 @@ public sealed class LifecycleTests : ConformanceTest
         "template.spec.hostname: patched"
     )]
     [Row(
-        ["Pods, delete a collection", "CSIInlineVolumes should support Pods with inline volumes"],
+        ["CSIInlineVolumes should support Pods with inline volumes"],
         "v1 Pod",
         """
             spec: {nodeSelector: {no-such-label: x}, volumes: [{name: data, csi.driver: csi.example.com}],
@@ -247,9 +246,11 @@ public sealed class LifecycleTests : ConformanceTest
         await DiscoveredAsync(kind, changes.Length > 2 ? ["status"] : []);
         Assert.Empty(await ListEverywhereAsync(kind, Mine));
         using var watch = await WatchAsync(kind, Mine);
+        using var everywhere = await Api.WatchAsync($"{kind.PathIn(null)}?watch=true&{Mine}");
 
         var first = await CreateOneAsync(1, "single");
         Resource[] bulk = [await CreateOneAsync(2, "bulk"), await CreateOneAsync(3, "bulk")];
+        await everywhere.ExpectAsync("ADDED");
         await watch.UntilAsync("ADDED", "metadata.uid: $0", first.Created.Uid());
         (await first.ExpectAsync(body, arguments)).Shows(
             "metadata: {name: $0, uid: $1}",
@@ -260,6 +261,8 @@ public sealed class LifecycleTests : ConformanceTest
         Assert.Equal(3, (await ListEverywhereAsync(kind, Mine)).Count);
 
         patch = $"metadata: {{labels.patched: 'yes', annotations.patched: 'yes'}}, {patch}";
+        (await TryCreateAsync(kind, first.Name, body, arguments)).Rejected(409);
+        await first.MergeAsync("metadata.labels.merged: 'yes'");
         await first.PatchAsync(patch, arguments);
         await first.ExpectAsync(patch, arguments);
         await watch.UntilAsync("MODIFIED", patch, arguments);

@@ -42,7 +42,7 @@ public sealed class ListAndWatchTests : ConformanceTest
                     await Task.WhenAll(counters.Select(WriteAsync));
                 var response = await PageAsync(first.Text("metadata.continue"));
                 Assert.Equal(410, response.Code);
-                return response.Body.Text("metadata.continue");
+                return response.Body.Shows("reason: Expired").Text("metadata.continue");
             },
             extraSeconds: 600
         );
@@ -65,15 +65,16 @@ public sealed class ListAndWatchTests : ConformanceTest
         using (var first = await WatchAsync(Kind.ConfigMap, Mine))
         {
             await CreateAsync(Kind.ConfigMap, "settings");
-            await settings.UpdateAsync("data.step: one");
+            var written = await settings.UpdateAsync("data.step: one");
             await first.ExpectAsync("ADDED");
-            version = (await first.ExpectAsync("MODIFIED", "data.step: one")).Version();
+            await first.ExpectAsync("MODIFIED", written);
+            version = written.Version();
         }
 
-        await settings.UpdateAsync("data.step: two");
+        var missed = await settings.UpdateAsync("data.step: two");
         await settings.DeleteAsync();
         using var second = await WatchAsync(Kind.ConfigMap, Mine, version);
-        await second.ExpectAsync("MODIFIED", "data.step: two");
+        await second.ExpectAsync("MODIFIED", missed);
         await second.ExpectAsync("DELETED");
     }
 
@@ -82,15 +83,18 @@ public sealed class ListAndWatchTests : ConformanceTest
     {
         using var a = await WatchAsync(Kind.ConfigMap, "labelSelector=team=a");
         using var b = await WatchAsync(Kind.ConfigMap, "labelSelector=team=b");
-        using var both = await WatchAsync(Kind.ConfigMap, "labelSelector=team in (a,b)");
+        using var both = await WatchAsync(Kind.ConfigMap, "labelSelector=team in (a,b)", version: "");
         foreach (var (team, own) in new[] { ("a", a), ("b", b), ("a", a) })
         {
             var settings = await CreateAsync(Kind.ConfigMap, team, "metadata.labels.team: $0", team);
-            await settings.UpdateAsync("data.step: one");
+            var written = await settings.UpdateAsync("data.step: one");
             await settings.DeleteAsync();
             foreach (var watch in new[] { own, both })
-            foreach (var type in new[] { "ADDED", "MODIFIED", "DELETED" })
-                await watch.ExpectAsync(type, "metadata.name: $0", team);
+            {
+                await watch.ExpectAsync("ADDED", settings.Created);
+                await watch.ExpectAsync("MODIFIED", written);
+                await watch.ExpectAsync("DELETED", "metadata.name: $0", team);
+            }
         }
     }
 
@@ -101,10 +105,13 @@ public sealed class ListAndWatchTests : ConformanceTest
         var settings = await CreateAsync(Kind.ConfigMap, "settings", "metadata.labels.team: a");
         await settings.UpdateAsync("metadata.labels.team: b");
         await settings.UpdateAsync("data.step: unseen");
-        await settings.UpdateAsync("metadata.labels.team: a");
+        var returned = await settings.UpdateAsync("metadata.labels.team: a");
         await watch.ExpectAsync("ADDED");
         await watch.ExpectAsync("DELETED");
-        await watch.ExpectAsync("ADDED", "data.step: unseen");
+        await watch.ExpectAsync("ADDED", returned);
+        await watch.ExpectAsync("MODIFIED", await settings.UpdateAsync("data.step: seen"));
+        await settings.DeleteAsync();
+        await watch.ExpectAsync("DELETED");
     }
 
     [ApiTest("watch-consistency")]
@@ -166,5 +173,6 @@ public sealed class ListAndWatchTests : ConformanceTest
         }
 
         Assert.Equal(Templates, seen);
+        Assert.Null(page.At("metadata.remainingItemCount"));
     }
 }

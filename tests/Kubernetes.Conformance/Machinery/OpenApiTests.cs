@@ -44,13 +44,15 @@ public sealed class OpenApiTests : ConformanceTest
             await Api.SendAsync(
                 "PATCH",
                 crd.Path,
-                """[{"op": "replace", "path": "/spec/versions/2/name", "value": "v4"}]""",
+                """[{"op": "test", "path": "/spec/versions/2/name", "value": "v3"}, {"op": "replace", "path": "/spec/versions/2/name", "value": "v4"}]""",
                 ApiClient.JsonPatch
             )
         ).Accepted();
         await PublishedAsync(Widget, AtVersion(Widget, "v2"), AtVersion(Widget, "v4"), gadget, foreign);
         await crd.UpdateAsync("spec.versions.1.served: false");
         await PublishedAsync(Widget, AtVersion(Widget, "v4"), gadget, foreign);
+        await crd.DeleteAsync();
+        await PublishedAsync(gadget, foreign);
     }
 
     [ApiTest(Program = "kubectl")]
@@ -58,7 +60,7 @@ public sealed class OpenApiTests : ConformanceTest
         ["Custom Resource OpenAPI Publish, with x-kubernetes-preserve-unknown-fields in object"],
         AnyFields,
         "",
-        "DESCRIPTION:"
+        @"DESCRIPTION:\s+<empty>"
     )]
     [Row(
         ["Custom Resource OpenAPI Publish, with x-kubernetes-preserve-unknown-fields at root"],
@@ -78,7 +80,14 @@ public sealed class OpenApiTests : ConformanceTest
         await RetryAsync(async () =>
             Assert.Matches(explanation, await KubectlAsync($"explain widgets{field} --api-version={Widget.ApiVersion}"))
         );
-        await CreateAndApplyAsync("spec.unknown: [{a: 1}]");
+        await CreateAndApplyAsync("spec.unknown: [{a: 1, b: null}]");
+        if (schema == AnyFields)
+            await RetryAsync(async () =>
+                AssertSchema(
+                    "type: object",
+                    (await Api.GetAsync("/openapi/v2")).Node("definitions")[$"com.example.{Namespace}.v1.Widget"]
+                )
+            );
     }
 
     [ApiTest("Custom Resource OpenAPI Publish, with validation schema", Program = "kubectl")]
@@ -86,7 +95,10 @@ public sealed class OpenApiTests : ConformanceTest
     {
         await DefineAsync(Widget, Bars);
         await RetryAsync(async () =>
-            Assert.Matches(@"(?s)DESCRIPTION:\s+A widget.*spec.*Its specification", await ExplainAsync(""))
+            Assert.Matches(
+                @"(?s)DESCRIPTION:\s+A widget.*apiVersion.*<string>.*spec.*Its specification",
+                await ExplainAsync("")
+            )
         );
         Assert.Matches(@"(?s)Its bars.*name\s+<string> -required-\s+Name of a bar", await ExplainAsync(".spec.bars"));
         Assert.Matches("creationTimestamp", await ExplainAsync(".metadata"));
@@ -95,9 +107,9 @@ public sealed class OpenApiTests : ConformanceTest
         foreach (
             var (body, error) in new[]
             {
-                ("spec.other: 1", "unknown field"),
-                ("spec.bars: [{mood: good}]", "Required value"),
-                ("spec.bars: [{name: a, mood: bad}]", "Unsupported value"),
+                ("spec.other: 1", "unknown field \"spec.other\""),
+                ("spec.bars: [{mood: good}]", "spec.bars[0].name: Required value"),
+                ("spec.bars: [{name: a, mood: bad}]", "Unsupported value: \"bad\""),
             }
         )
             Assert.Contains(
@@ -107,6 +119,16 @@ public sealed class OpenApiTests : ConformanceTest
 
         Task<string> ExplainAsync(string field) =>
             KubectlAsync($"explain widgets{field} --api-version={Widget.ApiVersion}");
+    }
+
+    /// <summary>Asserts that a published definition is exactly the schema, apart from what every kind gets.</summary>
+    static void AssertSchema(string schema, JsonNode? published)
+    {
+        Assert.NotNull(published);
+        var own = published.With(
+            "x-kubernetes-group-version-kind: null, x-kubernetes-selectable-fields: null, properties: {apiVersion: null, kind: null, metadata: null}"
+        );
+        Assert.True(JsonNode.DeepEquals(Yaml(schema).With("properties: {}"), own), own.ToJsonString());
     }
 
     async Task CreateAndApplyAsync(string body)
@@ -136,6 +158,6 @@ public sealed class OpenApiTests : ConformanceTest
                     .Order(),
                 ours.Select(each => each.Key).Order()
             );
-            Assert.All(ours, each => each.Value?.Shows(Bars));
+            Assert.All(ours, each => AssertSchema(Bars, each.Value));
         });
 }

@@ -13,7 +13,6 @@ public sealed class QuotaTests : ConformanceTest
         "secrets",
         ""
     )]
-    [Row(["ResourceQuota, object count quota, service"], "v1 Service", "services", "spec.ports: [{port: 80}]")]
     [Row(["ResourceQuota, object count quota, replicaSet"], "apps/v1 ReplicaSet", "count/replicasets.apps", "spec: $0")]
     [Row(
         ["ResourceQuota, object count quota, replicationController"],
@@ -38,6 +37,25 @@ public sealed class QuotaTests : ConformanceTest
         await quota.UntilAsync(Used, resource, $"{before + 1}");
         await counted.DeleteAsync();
         await quota.UntilAsync(Used, resource, $"{before}");
+    }
+
+    [ApiTest("ResourceQuota, object count quota, service")]
+    public async Task Services_and_their_node_ports_are_counted_limited_and_released()
+    {
+        const string Spec = "spec: {type: $0, ports: [{port: 80}]}",
+            Used = "status.used: {services: $0, 'services.nodeports': $1}";
+        var quota = await CreateAsync(
+            Kind.ResourceQuota,
+            "quota",
+            "spec.hard: {services: '10', 'services.nodeports': '1', 'services.loadbalancers': '1'}"
+        );
+        await quota.UntilAsync(Used, "0", "0");
+        await RetryAsync(() => CreateAsync(Kind.Service, "inner", Spec, "ClusterIP"));
+        await CreateAsync(Kind.Service, "outer", Spec, "NodePort");
+        await quota.UntilAsync(Used, "2", "1");
+        (await TryCreateAsync(Kind.Service, "exceeds", Spec, "LoadBalancer")).Rejected(403, "services.nodeports");
+        await DeleteCollectionAsync(Kind.Service, Mine);
+        await quota.UntilAsync(Used, "0", "0");
     }
 
     [ApiTest("ResourceQuota, object count quota, pod")]
@@ -76,6 +94,14 @@ public sealed class QuotaTests : ConformanceTest
                 PodSpec(Serve, "containers.0.resources.requests: {cpu: 600m, memory: 100Mi}")
             )
         ).Rejected(403, "exceeded quota");
+        (
+            await TryCreateAsync(
+                Kind.Pod,
+                "exceeds",
+                "spec: $0",
+                PodSpec(Serve, "containers.0.resources.limits: {cpu: 1m, memory: 9Mi, 'example.com/dongle': '2'}")
+            )
+        ).Rejected(403, "exceeded quota", "dongle");
         (await pod.TryUpdateAsync("spec.containers.0.resources.requests.cpu: 100m")).Rejected(422);
         await quota.ExpectAsync("status.used.cpu: 500m");
         await pod.DeleteAsync();

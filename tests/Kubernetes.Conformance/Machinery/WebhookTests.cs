@@ -37,7 +37,7 @@ public sealed class WebhookTests : ConformanceTest
         await UntilAppliedAsync(kind, true);
         await configuration.UpdateAsync("webhooks.0.rules.0.operations: [UPDATE]");
         await UntilAppliedAsync(kind, false);
-        await configuration.PatchAsync("webhooks: [$0]", hook);
+        await configuration.JsonPatchAsync("op: replace, path: /webhooks/0/rules/0/operations, value: [CREATE]");
         await UntilAppliedAsync(kind, true);
     }
 
@@ -58,7 +58,7 @@ public sealed class WebhookTests : ConformanceTest
     )]
     public async Task Match_conditions_are_compiled_and_stored(string kindName)
     {
-        const string Conditions = "matchConditions: [{name: test, expression: $0}]";
+        const string Conditions = "matchConditions: [{name: test, expression: $0}, {name: other, expression: 'true'}]";
         var kind = Kind.Of(kindName);
         var hook = await MarkingHookAsync(kind);
         (await TryCreateAsync(kind, Namespace, "webhooks: [$0]", hook.With(Conditions, "... [] bad"))).Rejected(
@@ -122,6 +122,7 @@ public sealed class WebhookTests : ConformanceTest
         await RegisterAsync(
             Kind.ValidatingWebhooks,
             hook,
+            hook.With("name: open.example.com, clientConfig.caBundle: null, failurePolicy: Ignore"),
             (await SlowHookAsync(Kind.Pod, 10, DenyIf(""))).With(
                 "name: short.example.com, timeoutSeconds: 1, matchConditions: [{name: hangs, expression: $0}]",
                 "object.metadata.name == 'hangs'"
@@ -153,7 +154,9 @@ public sealed class WebhookTests : ConformanceTest
         await RetryAsync(async () => AssertTimedOut(await TryNewAsync(Kind.ConfigMap)));
         await configuration.UpdateAsync("webhooks.0.failurePolicy: Ignore");
         await RetryAsync(async () => (await TryNewAsync(Kind.ConfigMap)).Accepted());
-        await configuration.UpdateAsync("webhooks.0: {failurePolicy: Fail, timeoutSeconds: 10}");
+        (await configuration.TryUpdateAsync("webhooks.0: {failurePolicy: Fail, timeoutSeconds: null}"))
+            .Accepted()
+            .Shows("webhooks.0.timeoutSeconds: 10");
         await RetryAsync(async () => Assert.True(await TryNewAsync(Kind.ConfigMap) is { Code: 201, Warnings: [_] }));
     }
 
@@ -167,7 +170,7 @@ public sealed class WebhookTests : ConformanceTest
             hook.With("clientConfig.caBundle: null, rules.0.operations: ['*']")
         );
         await RetryAsync(async () => (await TryNewAsync(Kind.ConfigMap)).Rejected(500, "failed calling webhook"));
-        (await existing.TryUpdateAsync("data.key: value")).Rejected(500, "failed calling webhook");
+        (await existing.TryUpdateAsync("data.key: value")).Body.Shows("code: 500, reason: InternalError");
         (await Api.SendAsync("DELETE", existing.Path)).Rejected(500, "failed calling webhook");
     }
 
@@ -192,16 +195,22 @@ public sealed class WebhookTests : ConformanceTest
     [ApiTest("Admission webhook, deny custom resource create and delete")]
     public async Task Writes_of_custom_resources_are_denied()
     {
-        await DefineAsync(Widget);
-        var existing = await CreateAsync(Widget, "existing");
-        var configuration = await RegisterAsync(
+        var kind = Widget with { Name = "with-dashes" };
+        await DefineAsync(kind);
+        var existing = await CreateAsync(kind, "existing", "data.keep: x");
+        await RegisterAsync(
             Kind.ValidatingWebhooks,
-            (await HookAsync(Widget, DenyIf(""))).With("rules.0.operations: [CREATE, UPDATE, DELETE]")
+            (await HookAsync(kind, DenyIf("operation: DELETE, oldObject.data.keep: x"))).With(
+                "rules.0.operations: [DELETE]"
+            ),
+            (await HookAsync(kind, DenyIf("object.data.start: x"))).With(
+                "name: second.example.com, rules.0.operations: [CREATE, UPDATE]"
+            )
         );
-        await RetryAsync(async () => (await TryNewAsync(Widget)).Rejected(400, Denial));
-        (await existing.TryUpdateAsync("data.key: value")).Rejected(400, Denial);
+        await RetryAsync(async () => (await TryNewAsync(kind)).Rejected(400, Denial));
+        (await existing.TryUpdateAsync("data.start: x")).Rejected(400, Denial);
         (await Api.SendAsync("DELETE", existing.Path)).Rejected(400, Denial);
-        await configuration.DeleteAsync();
+        await existing.UpdateAsync("data.keep: other");
         await RetryAsync(() => existing.DeleteAsync());
     }
 
@@ -216,21 +225,26 @@ public sealed class WebhookTests : ConformanceTest
         (await Api.SendAsync("POST", Kind.Crd.PathIn(null), crd)).Rejected(400, Denial);
     }
 
-    [ApiTest(
-        "Admission webhook, mutate custom resource",
-        "Admission webhook, mutate custom resource with different stored version",
-        "Admission webhook, mutate custom resource with pruning"
+    [ApiTest]
+    [Row(
+        [
+            "Admission webhook, mutate custom resource",
+            "Admission webhook, mutate custom resource with different stored version",
+        ],
+        false
     )]
-    public async Task Custom_resources_are_mutated_and_pruned_at_any_storage_version()
+    [Row(["Admission webhook, mutate custom resource with pruning"], true)]
+    public async Task Custom_resources_are_mutated_and_pruned_at_any_storage_version(bool prunes)
     {
-        const string Schema =
-            "type: object, properties.data: {type: object, properties: {start.type: string, first.type: string, later.type: string}}";
+        var schema = prunes
+            ? "type: object, properties.data: {type: object, properties: {start.type: string, first.type: string}}"
+            : AnyFields;
         var crd = await DefineAsync(
             Widget,
-            Schema,
+            schema,
             "versions: [$0, $1]",
-            CrdVersion("v1", true, Schema),
-            CrdVersion("v2", false, Schema)
+            CrdVersion("v1", true, schema),
+            CrdVersion("v2", false, schema)
         );
         var hook = (await HookAsync(Widget, AddAfter("start", "first"))).With("rules.0.operations: [CREATE, UPDATE]");
         await RegisterAsync(
@@ -239,11 +253,16 @@ public sealed class WebhookTests : ConformanceTest
             (await HookAsync(Widget, AddAfter("first", "second"))).With("name: second.example.com")
         );
         var created = await RetryAsync(async () =>
-            (await TryNewAsync(Widget)).Accepted().Shows("data: {first: added, second: null}")
+            (await TryNewAsync(Widget)).Accepted().Shows("data: {first: added, second: $0}", prunes ? null : "added")
         );
-        await crd.UpdateAsync("spec.versions: {0.storage: false, 1.storage: true}");
-        var patched = await Ref(AtVersion(Widget, "v2"), created).TryPatchAsync("data: {later: value, first: null}");
-        patched.Accepted().Shows("data: {later: value, first: added}");
+        await crd.MergeAsync(
+            "spec.versions: [$0, $1]",
+            CrdVersion("v1", false, schema),
+            CrdVersion("v2", true, schema)
+        );
+        var patched = await Ref(AtVersion(Widget, "v2"), created)
+            .JsonPatchAsync("op: add, path: /data, value.start: later");
+        patched.Shows("data: {start: later, first: added}");
     }
 
     [ApiTest("Admission webhook, admission control not allowed on webhook configuration objects")]
@@ -266,7 +285,14 @@ public sealed class WebhookTests : ConformanceTest
         });
         foreach (var kind in new[] { Kind.MutatingWebhooks, Kind.ValidatingWebhooks })
         {
-            var other = await CreateAsync(kind, $"{Namespace}-other");
+            var other = await CreateAsync(
+                kind,
+                $"{Namespace}-other",
+                "webhooks: [$0]",
+                (await MarkingHookAsync(kind)).With(
+                    "rules.0.resources: [none], clientConfig: {url: null, caBundle: null, service: {namespace: default, name: none, path: ''}}"
+                )
+            );
             other.Created.Shows("metadata.labels.mutated: null");
             await other.DeleteAsync();
         }
@@ -277,11 +303,15 @@ public sealed class WebhookTests : ConformanceTest
     static void AssertTimedOut(ApiResponse response)
     {
         response.Rejected(500, "failed calling webhook");
-        Assert.Matches("(?i)deadline|timeout", response.Text);
+        Assert.Matches("deadline|[Tt]imeout.*[Tt]imeout", response.Text);
+        Assert.Contains("?timeout=1s", response.Text);
     }
 
     static Func<JsonNode, JsonObject> DenyIf(string members) =>
-        request => request.Has(members) ? Yaml("allowed: false, status.message: $0", Denial) : Yaml("allowed: true");
+        request =>
+            request.Has(members)
+                ? Yaml("allowed: false, status: {$0: $1}", request.Has("kind.kind: Pod") ? "message" : "reason", Denial)
+                : Yaml("allowed: true");
 
     static Func<JsonNode, JsonObject> AddAfter(string present, string key) =>
         request => request.At($"object.data.{present}") is null ? Yaml("allowed: true") : Add($"/data/{key}", "added");
@@ -297,10 +327,10 @@ public sealed class WebhookTests : ConformanceTest
     async Task<JsonObject> SlowHookAsync(Kind kind, int seconds, Func<JsonNode, JsonObject> respond) =>
         Yaml(
             """
-            name: test.example.com, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, clientConfig: $0,
+            name: test.example.com, sideEffects: None, admissionReviewVersions: [v1, v1beta1], timeoutSeconds: 30, clientConfig: $0,
             objectSelector.matchLabels.test: $1, rules: [{operations: [CREATE], apiGroups: [$2], apiVersions: ['*'], resources: [$3]}]
             """,
-            (await Target.Callbacks).Webhook(async request =>
+            await WebhookAsync(async request =>
             {
                 await Task.Delay(TimeSpan.FromSeconds(seconds));
                 return respond(request);

@@ -2,6 +2,14 @@ namespace Orchestrator.Kubernetes.Conformance.Network;
 
 public sealed class DnsTests : ConformanceTest
 {
+    static readonly Dictionary<string, int> TypeNumbers = new()
+    {
+        ["A"] = 1,
+        ["CNAME"] = 5,
+        ["PTR"] = 12,
+        ["SRV"] = 33,
+    };
+
     string Domain => $"{Namespace}.svc.cluster.local";
 
     [NodeTest(
@@ -107,9 +115,11 @@ public sealed class DnsTests : ConformanceTest
             var suffixes = name.EndsWith('.')
                 ? "''"
                 : "$(awk '/^search/ { for (i = 2; i <= 4; i++) print \".\" $i \".\" }' /etc/resolv.conf) .";
+            var overTcp =
+                $"timeout 10 netcheck tcp-dns $(awk '/^nameserver/ {{ print $2; exit }}' /etc/resolv.conf) {TypeNumbers[type]}";
             var lines = await ExecAsync(
                 pod,
-                $"for suffix in {suffixes}; do nslookup -type={type} {name}$suffix && break; done"
+                $"for suffix in {suffixes}; do {overTcp} {name}$suffix && nslookup -type={type} {name}$suffix && break; done"
             );
             Assert.Contains(lines, line => line.TrimEnd('.').EndsWith($" {answer}", StringComparison.Ordinal));
         });

@@ -30,7 +30,10 @@ public sealed class EndpointTests : ConformanceTest
         await DiscoveredAsync(Kind.EndpointSlice);
         var service = await CreateAsync(Kind.Service, "web", "spec: {selector.app: web, ports: [{port: 80}]}");
         await ServedAsync();
-        await UntilCountAsync(Kind.EndpointSlice, 1, OfWeb);
+        (await UntilCountAsync(Kind.EndpointSlice, 1, OfWeb))[0]
+            .Shows(
+                "endpoints: [], metadata.labels: {'endpointslice.kubernetes.io/managed-by': endpointslice-controller.k8s.io}"
+            );
         await service.DeleteAsync();
         await Ref(Kind.Endpoints, "web").GoneAsync();
         await UntilCountAsync(Kind.EndpointSlice, 0, OfWeb);
@@ -51,6 +54,9 @@ public sealed class EndpointTests : ConformanceTest
         var (first, one) = await JoinAsync("one", "a", 100);
         await ServedAsync(one);
         var (second, two) = await JoinAsync("two", secondPortName, 101);
+        await ServedAsync(one, two);
+        foreach (var slice in await ListAsync(Kind.EndpointSlice, OfWeb))
+            await Ref(Kind.EndpointSlice, slice).DeleteAsync();
         await ServedAsync(one, two);
         await first.DeleteAsync();
         await ServedAsync(two);

@@ -167,13 +167,31 @@ public sealed class ServiceTests : ConformanceTest
         );
     }
 
-    [NodeTest(
-        "Proxy, validate Proxy responses",
-        "Proxy, validate ProxyWithPath responses",
-        "Proxy through apiserver to a Service"
-    )]
+    [NodeTest("Proxy, validate Proxy responses", "Proxy, validate ProxyWithPath responses")]
+    public async Task The_proxy_defaults_to_port_80_and_redirects_reads_without_a_path()
+    {
+        var service = await CreateAsync(Kind.Service, "web", "spec: {selector.app: web, ports: [{port: 80}]}");
+        foreach (var target in new[] { await StartPodAsync("web", "exec netcheck serve http:80"), service })
+        foreach (var method in new[] { "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" })
+        {
+            await RetryAsync(async () =>
+            {
+                var response = await Api.SendAsync(method, $"{target}/proxy/some/path");
+                Assert.Equal(
+                    (200, method == "HEAD" ? "" : $"web 80 {method} /some/path\n"),
+                    (response.Code, response.Text)
+                );
+            });
+            var bare = await Api.SendAsync(method, $"{target}/proxy?a=b");
+            Assert.Equal(method is "GET" or "HEAD" ? 301 : 200, bare.Code);
+            if (bare.Code == 200)
+                Assert.Equal($"web 80 {method} /?a=b\n", bare.Text);
+        }
+    }
+
+    [NodeTest("Proxy through apiserver to a Service")]
     [Trait("Duration", "long")]
-    public async Task The_api_proxies_every_method_to_pods_and_services()
+    public async Task The_proxy_finds_ports_and_rewrites_links()
     {
         await CreateAsync(Kind.Service, "web", $"spec: {{selector.app: web, {Http}}}");
         await StartPodAsync("web", Serve, "containers.0.ports: [{containerPort: 8080}]");
@@ -188,17 +206,12 @@ public sealed class ServiceTests : ConformanceTest
                 "services/http:web:http",
             }
         )
-        foreach (var method in new[] { "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" })
-        foreach (var path in new[] { "/", "/some/path?a=b" })
         {
+            var proxy = $"/api/v1/namespaces/{Namespace}/{target}/proxy";
             await RetryAsync(async () =>
-            {
-                var response = await Api.SendAsync(method, $"/api/v1/namespaces/{Namespace}/{target}/proxy{path}");
-                Assert.Equal(
-                    (200, method == "HEAD" ? "" : $"web 8080 {method} {path}\n"),
-                    (response.Code, response.Text)
-                );
-            });
+                Assert.Equal("web 8080 GET /\n", (await Api.SendAsync("GET", $"{proxy}/")).Text)
+            );
+            Assert.Equal($"<a href=\"{proxy}/next\">next</a>", (await Api.SendAsync("GET", $"{proxy}/link")).Text);
         }
     }
 

@@ -30,10 +30,13 @@ public sealed class ConformanceCase : XunitTestCase
     {
         base.Initialize();
         Traits["Cluster"] = [OnReference ? "reference" : "tested"];
+        Traits["Needs"] = [Test is NodeTestAttribute ? "nodes" : "api"];
     }
 
     protected override string GetDisplayName(IAttributeInfo factAttribute, string displayName) =>
-        displayName + (Row is { } row ? $"({row.Behaviours[0]})" : "") + (OnReference ? " on the reference" : "");
+        displayName
+        + (Row is { } row ? $"({(row.Behaviours is [var first, ..] ? first : row.Arguments[0])})" : "")
+        + (OnReference ? " on the reference" : "");
 
     protected override string GetUniqueID() => $"{base.GetUniqueID()}-{_row}-{OnReference}";
 
@@ -84,7 +87,7 @@ public sealed class ConformanceCase : XunitTestCase
     }
 }
 
-/// <summary>Makes a case of each row, and a second for the reference cluster if the test needs no node.</summary>
+/// <summary>Makes a case of each row, and a second for the reference cluster if the test can run there.</summary>
 public sealed class CaseDiscoverer(IMessageSink sink) : IXunitTestCaseDiscoverer
 {
     public IEnumerable<IXunitTestCase> Discover(
@@ -95,7 +98,9 @@ public sealed class CaseDiscoverer(IMessageSink sink) : IXunitTestCaseDiscoverer
     {
         var method = testMethod.Method.ToRuntimeMethod();
         bool[] clusters =
-            method.IsDefined(typeof(NodeTestAttribute)) || Target.Kubeconfig is not null ? [false] : [false, true];
+            (method.IsDefined(typeof(NodeTestAttribute)) && !ReferenceCluster.HasNodes) || Target.Kubeconfig is not null
+                ? [false]
+                : [false, true];
         return from row in Enumerable.Range(0, Math.Max(1, method.GetCustomAttributes<RowAttribute>().Count()))
             from onReference in clusters
             select new ConformanceCase(sink, InOwnCollection(testMethod), row, onReference);

@@ -191,8 +191,16 @@ public sealed class SchedulingTests : ConformanceTest
             $"{slots}"
         );
 
-    async Task<string> PriorityAsync(int value) =>
-        (await CreateAsync(Kind.PriorityClass, $"{Namespace}-{value}", "value: $0", value)).Name;
+    /// <summary>Waits until admission knows the new class.</summary>
+    async Task<string> PriorityAsync(int value)
+    {
+        var name = (await CreateAsync(Kind.PriorityClass, $"{Namespace}-{value}", "value: $0", value)).Name;
+        var pod = Manifest(Kind.Pod, "trial").With("spec: $0", Taking(1, name)).ToJsonString();
+        await RetryAsync(async () =>
+            (await Api.SendAsync("POST", $"{Kind.Pod.PathIn(Namespace)}?dryRun=All", pod)).Accepted()
+        );
+        return name;
+    }
 
     async Task WithSlotsAsync(int count, Func<Task> test)
     {

@@ -144,11 +144,13 @@ public sealed class ContentVolumeTests : ConformanceTest
         await UntilOutputAsync(pod, Script, "deleted/key:one", "updated/key:one", "values/key:one");
         await ValuesAsync(source, "created", "new");
         await updated.UpdateAsync("data.key: $0", Encoded(source, "two"));
-        await required.UpdateAsync("data.key: $0", Encoded(source, "two"));
+        await required.PutAsync(
+            required.Created.With("metadata.resourceVersion: null, data.key: $0", Encoded(source, "two"))
+        );
         await deleted.DeleteAsync();
         await UntilOutputAsync(pod, Script, "created/key:new", "updated/key:two", "values/key:two");
         await updated.UpdateAsync("data: {key: null, other: $0}", Encoded(source, "two"));
-        await UntilOutputAsync(pod, Script, "created/key:new", "values/key:two");
+        await UntilOutputAsync(pod, $"{Script} */other", "created/key:new", "values/key:two", "updated/other:two");
     }
 
     [NodeTest(
@@ -174,14 +176,22 @@ public sealed class ContentVolumeTests : ConformanceTest
         var names = Enumerable.Range(0, 50).Select(i => $"values-{i}").ToList();
         foreach (var name in names)
             await ValuesAsync("configMap", name, "value");
-        await CreateWorkloadAsync(
-            Kind.ReplicaSet,
-            5,
-            "template.spec: {volumes: $0, containers.0.volumeMounts: $1}",
-            Mounted([.. names.Select(name => Volume(name, "configMap", false, of: name))])
-        );
-        foreach (var pod in await ReadyPodsAsync(5))
-            Assert.Equal(["50"], await ExecAsync(Ref(Kind.Pod, pod), "grep value /mnt/*/key | wc -l"));
+        var mounted = Mounted([
+            .. names.Select(name => Volume(name, "configMap", false, "items: [{key: key, path: key}]", of: name)),
+        ]);
+        for (var round = 0; round < Scaled(1, 3); round++)
+        {
+            var controller = await CreateWorkloadAsync(
+                Kind.ReplicationController,
+                5,
+                "template.spec: {volumes: $0, containers.0.volumeMounts: $1, nodeSelector: $2, dnsPolicy: Default}",
+                [.. mounted, On((await NodesAsync())[0])]
+            );
+            foreach (var pod in await ReadyPodsAsync(5))
+                Assert.Equal(["50"], await ExecAsync(Ref(Kind.Pod, pod), "grep value /mnt/*/key | wc -l"));
+            await controller.DeleteAsync();
+            await UntilCountAsync(Kind.Pod, 0);
+        }
     }
 
     [NodeTest(
@@ -199,19 +209,22 @@ public sealed class ContentVolumeTests : ConformanceTest
         [
             Volume("config", "configMap", false),
             Volume("secret", "secret", false),
-            Volume("projected", "configMap", true),
-            Yaml("name: downward, downwardAPI.items: [{path: key, fieldRef.fieldPath: metadata.name}]"),
+            Volume("projected", "configMap", true, "items: [{key: key, path: in/key}]"),
+            Yaml("name: downward, downwardAPI.items: [{path: in/key, fieldRef.fieldPath: metadata.name}]"),
         ];
         var mounts = volumes
-            .Select(each => Yaml("name: $0, mountPath: $1, subPath: key", each["name"], $"/mnt/{each["name"]}"))
+            .Zip(["key", "key", "in/key", "in/key"], (each, path) =>
+                Yaml("name: $0, mountPath: $1, subPath: $2", each["name"], $"/mnt/{each["name"]}", path)
+            )
+            .Append(Yaml("name: config, mountPath: /etc/resolv.conf, subPath: key"))
             .Append(Yaml("name: config, mountPath: /bin/setuid-netcheck, subPath: key"));
         var lines = await OutputAsync(
-            "cd /mnt; for file in config secret projected downward /bin/setuid-netcheck; do cat $file; echo; done",
+            "cd /mnt; for file in config secret projected downward /etc/resolv.conf /bin/setuid-netcheck; do cat $file; echo; done",
             "volumes: $0, containers.0.volumeMounts: $1",
             volumes,
             mounts
         );
-        Assert.Equal(["config", "secret", "config", "once", "config"], lines);
+        Assert.Equal(["config", "secret", "config", "once", "config", "config"], lines);
     }
 
     [ApiTest]

@@ -13,7 +13,9 @@ public sealed class DownwardApiTests : ConformanceTest
     static readonly string[] Amounts = ["2", "67108864", "1", "33554432"];
 
     static IEnumerable<JsonObject> ResourceItems =>
-        Fields.Select(each => Yaml("path: $0, resourceFieldRef: {containerName: main, resource: $0}", each));
+        Fields.Select(each =>
+            Yaml("path: $0, resourceFieldRef: {containerName: main, resource: $0, divisor: '0'}", each)
+        );
 
     static IEnumerable<JsonObject> ResourceVariables =>
         Fields.Select((each, i) => Yaml("name: $0, valueFrom.resourceFieldRef.resource: $1", $"R{i}", each));
@@ -113,12 +115,12 @@ public sealed class DownwardApiTests : ConformanceTest
         );
         await pod.UntilAsync(Ready);
         await UntilOutputAsync(pod, Script, "annotations:old=\"b\"", "labels:old=\"a\"");
-        await pod.UpdateAsync("metadata: {labels.new: c, annotations.new: d}");
+        await pod.UpdateAsync("metadata: {labels.new: c, annotations: {new: d, old: e}}");
         await UntilOutputAsync(
             pod,
             Script,
             "annotations:new=\"d\"",
-            "annotations:old=\"b\"",
+            "annotations:old=\"e\"",
             "labels:new=\"c\"",
             "labels:old=\"a\""
         );

@@ -57,7 +57,7 @@ public sealed class EmptyDirTests : ConformanceTest
             $"cd /mnt/data; stat -f -c %T .; id -u; stat -c %a . | tail -c4; for mode in 644 666 777; do echo text >$mode; chmod $mode $mode; done; {Show("data/*")}";
         var lines = await OutputAsync(
             script,
-            $"securityContext.runAsUser: {user}, volumes: $0, containers.0.volumeMounts: $1",
+            $"securityContext: {{runAsUser: {user}, seLinuxOptions.level: s0}}, volumes: $0, containers.0.volumeMounts: $1",
             Mounted(Yaml("name: data, emptyDir.medium: $0", medium))
         );
         Assert.True(medium != "Memory" || lines[0] == "tmpfs", lines[0]);
@@ -84,6 +84,7 @@ public sealed class EmptyDirTests : ConformanceTest
         await pod.UntilAsync(Ready);
         Assert.Equal(["text"], await ExecAsync(pod, "echo text >/part/file; cat /whole/some/where/file"));
         await pod.PatchAsync("metadata.annotations.part: /absolute");
+        Assert.Equal(["back"], await ExecAsync(pod, "echo back >/whole/some/where/file; cat /part/file"));
         await pod.DeleteAsync();
         await pod.GoneAsync();
     }
@@ -97,12 +98,13 @@ public sealed class EmptyDirTests : ConformanceTest
     [NodeTest("VolumeSubpathEnvExpansion, subpath ready from failed state")]
     public async Task A_failed_expansion_is_retried_after_a_change()
     {
-        var pod = await ExpandingAsync("/absolute");
+        var pod = await ExpandingAsync(null);
         await pod.UntilAsync(Refused);
+        await pod.StaysAsync(Scaled(0, 120), "status.phase: Pending");
         await pod.PatchAsync("metadata.annotations.part: relative");
         await pod.UntilAsync(Ready);
     }
 
-    Task<Resource> ExpandingAsync(string part) =>
+    Task<Resource> ExpandingAsync(string? part) =>
         CreateAsync(Kind.Pod, "web", "metadata.annotations.part: $0, spec: $1", part, PodSpec(Serve, Expanded));
 }

@@ -16,6 +16,9 @@ public sealed class CallbackServer
 
     CallbackServer(IPEndPoint endpoint, string caBundle) => (Endpoint, CaBundle) = (endpoint, caBundle);
 
+    /// <summary>Its certificate is also valid for this Service in the namespace "default".</summary>
+    public static string ServiceName { get; } = $"webhook-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+
     public IPEndPoint Endpoint { get; }
 
     public string CaBundle { get; }
@@ -56,6 +59,7 @@ public sealed class CallbackServer
         using var key = RSA.Create(2048);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(address);
+        names.AddDnsName($"{ServiceName}.default.svc");
         return new CertificateRequest("CN=conformance", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
         {
             CertificateExtensions = { names.Build() },

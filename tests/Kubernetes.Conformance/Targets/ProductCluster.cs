@@ -1,5 +1,4 @@
 using System.Net;
-using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Kubernetes.Conformance.Targets;
@@ -9,7 +8,7 @@ static class ProductCluster
 {
     public static async Task StartAsync(Target target)
     {
-        await Shell.RunAsync(RepoRoot.Below("tests", "Kubernetes.Conformance", "Image", "build.sh"), target.Directory);
+        var images = await target.BuildImagesAsync();
         var lan = await Lan.MakeAsync(hosts: 2);
         target.OnStop(lan.DisposeAsync);
         (target.Network, target.CallbackAddress) = (lan.Outer, IPAddress.Parse(Lan.OuterAddress));
@@ -30,7 +29,7 @@ static class ProductCluster
             token.Trim()
         );
         await RetryAsync(async () => Assert.Equal(2, (await OrchAsync("get", "nodes")).Split(" Ready ").Length - 1));
-        foreach (var archive in Directory.GetFiles(target.Directory, "*.tar"))
+        foreach (var archive in images)
             await OrchAsync("image", "import", archive);
 
         var kubeconfig = Path.Combine(target.Directory, "kubeconfig");

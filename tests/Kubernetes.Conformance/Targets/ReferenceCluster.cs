@@ -5,7 +5,7 @@ using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Kubernetes.Conformance.Targets;
 
-/// <summary>Upstream's API server, controller manager and scheduler, without nodes, in a network namespace.</summary>
+/// <summary>Upstream's API server, controller manager and scheduler, with or without nodes.</summary>
 static class ReferenceCluster
 {
     const string Etcd = "http://127.0.0.1:2379";
@@ -13,8 +13,35 @@ static class ReferenceCluster
     /// <summary>Not a loopback address, which the Endpoints of the Service "kubernetes" may not have.</summary>
     const string Address = "10.88.1.1";
 
-    public static async Task StartAsync(Target target)
+    static readonly string[] ApiServerFlags =
+    [
+        "--etcd-compaction-interval=1m", // a test waits for a continue token to expire
+        "--watch-cache=false", // with etcd 3.4 the cache rejects sendInitialEvents
+    ];
+
+    /// <summary>Whether it has two real nodes and CoreDNS, so that every test runs against it.</summary>
+    public static bool HasNodes { get; } = Environment.GetEnvironmentVariable("ORCH_CONFORMANCE_KUBELET") == "1";
+
+    public static Task StartAsync(Target target) =>
+        HasNodes ? StartWithNodesAsync(target) : StartControlPlaneAsync(target);
+
+    static async Task StartWithNodesAsync(Target target)
     {
+        var peer = await PeerCluster.StartAsync(
+            nodes: 2,
+            "runc",
+            await target.BuildImagesAsync(),
+            $"COREDNS={RepoRoot.Below("artifacts", "conda-dns", "bin", "coredns")}",
+            $"APISERVER_FLAGS={string.Join(' ', ApiServerFlags)}"
+        );
+        target.OnStop(peer.DisposeAsync);
+        (target.Network, target.CallbackAddress) = (peer.Lan.Outer, IPAddress.Parse(Lan.OuterAddress));
+        target.Connect(await peer.KubeconfigAsync());
+    }
+
+    static async Task StartControlPlaneAsync(Target target)
+    {
+        target.HasNodes = false;
         var network = await NetworkNamespace.MakeAsync($"reference-{RandomNumberGenerator.GetHexString(8)}");
         target.OnStop(async () => await network.DeleteAsync());
         await network.RunAsync("ip", "address", "add", $"{Address}/32", "dev", "lo");
@@ -52,18 +79,19 @@ static class ReferenceCluster
         );
         Launch(
             ReferenceApiServer.Program,
-            $"--etcd-servers={Etcd}",
-            "--etcd-compaction-interval=1m", // a test waits for a continue token to expire
-            $"--advertise-address={Address}",
-            "--service-cluster-ip-range=10.96.0.0/16",
-            $"--tls-cert-file={certificate}",
-            $"--tls-private-key-file={key}",
-            $"--token-auth-file={Write("tokens.csv", $"{token},admin,admin,system:masters\n")}",
-            "--authorization-mode=RBAC",
-            "--watch-cache=false", // with etcd 3.4 the cache rejects sendInitialEvents
-            "--service-account-issuer=https://kubernetes.default.svc",
-            $"--service-account-key-file={key}",
-            $"--service-account-signing-key-file={key}"
+            [
+                .. ApiServerFlags,
+                $"--etcd-servers={Etcd}",
+                $"--advertise-address={Address}",
+                "--service-cluster-ip-range=10.96.0.0/16",
+                $"--tls-cert-file={certificate}",
+                $"--tls-private-key-file={key}",
+                $"--token-auth-file={Write("tokens.csv", $"{token},admin,admin,system:masters\n")}",
+                "--authorization-mode=RBAC",
+                "--service-account-issuer=https://kubernetes.default.svc",
+                $"--service-account-key-file={key}",
+                $"--service-account-signing-key-file={key}",
+            ]
         );
         await ServedAsync("/readyz", ReferenceApiServer.Program);
         string[] common =

@@ -31,6 +31,8 @@ public sealed class Target
     /// <summary>The address at which the API servers reach this process.</summary>
     public IPAddress CallbackAddress { get; set; } = IPAddress.Loopback;
 
+    public bool HasNodes { get; set; } = true;
+
     public Connection Connection { get; private set; } = null!; // set before any test sees it
 
     public Task<CallbackServer> Callbacks => _callbacks.Value;
@@ -46,6 +48,13 @@ public sealed class Target
     }
 
     public void OnStop(Func<ValueTask> step) => _teardown.Push(step);
+
+    /// <returns>The paths of their archives.</returns>
+    public async Task<string[]> BuildImagesAsync()
+    {
+        await Shell.RunAsync(RepoRoot.Below("tests", "Kubernetes.Conformance", "Image", "build.sh"), Directory);
+        return System.IO.Directory.GetFiles(Directory, "*.tar");
+    }
 
     public void Connect(string kubeconfig) => Connection = new Connection(kubeconfig, Network);
 

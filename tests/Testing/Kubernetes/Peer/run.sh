@@ -1,11 +1,17 @@
 #!/usr/bin/env bash
-# Runs real Kubernetes as one machine until it is killed: etcd, the control plane, containerd, kubelet and kube-proxy.
-# Start it as process 1 of new mount and PID namespaces, in a network namespace of its own. It writes DIR/kubeconfig.
+# Runs one machine of real Kubernetes until it is killed: containerd, kubelet and kube-proxy, and on the first also etcd
+# and the control plane. Start it as process 1 of new mount and PID namespaces, in a network namespace of its own.
+#   NODES            the addresses of all machines, which differ in their last number
+#   SERVER_DIR       the first machine's DIR, where it writes the kubeconfig
+#   COREDNS          optional: that program, to serve cluster.local
+#   APISERVER_FLAGS  optional: more flags for kube-apiserver
 set -euo pipefail
-[ $# = 5 ] && [ $$ = 1 ] || { echo "usage, as process 1: run.sh DIR ADDRESS CGROUP OCI-RUNTIME IMAGE-ARCHIVE" >&2; exit 2; }
-dir=$1 address=$2 cgroup=$3 runtime=$4 image=$5
+[ $# -ge 5 ] && [ $$ = 1 ] || { echo "usage, as process 1: run.sh DIR ADDRESS CGROUP OCI-RUNTIME IMAGE-ARCHIVE..." >&2; exit 2; }
+dir=$1 address=$2 cgroup=$3 runtime=$4 images=("${@:5}")
+server=${NODES%% *} node=peer-${address##*.} kubeconfig=${SERVER_DIR:?}/kubeconfig
+client=(--kubeconfig "$kubeconfig" --kube-api-qps 1000 --kube-api-burst 2000)
 here=$(cd "$(dirname "$0")" && pwd)
-repository=$here/../../..
+repository=$here/../../../..
 PATH=$repository/artifacts/conda/bin:$PATH
 mkdir -p "$dir" && cd "$dir"
 
@@ -28,7 +34,9 @@ isolate() {
   done
 }
 
-configure() {
+pod_range() { echo "10.244.${1##*.}.0/24"; }
+
+write_credentials() {
   local token
   token=$(openssl rand -hex 16)
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=peer \
@@ -42,6 +50,13 @@ users: [{name: admin, user: {token: "$token"}}]
 contexts: [{name: peer, context: {cluster: peer, user: admin}}]
 current-context: peer
 END
+}
+
+configure_node() {
+  ip route add 10.96.0.0/16 dev eth0 # without a route, the machine itself reaches no Service
+  for other in $NODES; do
+    [ "$other" = "$address" ] || ip route add "$(pod_range "$other")" via "$other"
+  done
   cat >containerd.toml <<END
 version = 2
 root = "$dir/containerd"
@@ -57,7 +72,8 @@ END
   mkdir cni
   cat >cni/bridge.conflist <<END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "cni0", "isGateway": true,
-  "ipam": {"type": "host-local", "subnet": "10.244.0.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}
+  "hairpinMode": true, "ipam": {"type": "host-local", "subnet": "$(pod_range "$address")", "routes": [{"dst": "0.0.0.0/0"}]}},
+  {"type": "portmap", "capabilities": {"portMappings": true}}]}
 END
   cat >kubelet.yaml <<END
 apiVersion: kubelet.config.k8s.io/v1beta1
@@ -68,6 +84,8 @@ failSwapOn: false
 oomScoreAdj: 0
 volumePluginDir: $dir/flexvolume
 resolvConf: ""
+clusterDomain: cluster.local
+clusterDNS: [${COREDNS:+$server}]
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 imageGCHighThresholdPercent: 100
@@ -77,7 +95,7 @@ kubeAPIBurst: 2000
 END
 }
 
-launch() { "$@" >"$1.log" 2>&1 & }
+launch() { "$@" >"${1##*/}.log" 2>&1 & }
 
 await() {
   local deadline=$((SECONDS + 90))
@@ -88,30 +106,40 @@ await() {
 }
 
 isolate
-configure
+configure_node
 mkdir pause
 musl-gcc -static -Os -o pause/pause "$here/pause.c"
 "$repository/eng/image-archive.sh" pause pause.tar pause:1 /pause
 
-launch etcd --data-dir etcd
-launch kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" \
-  --service-cluster-ip-range 10.96.0.0/16 --tls-cert-file tls.crt --tls-private-key-file tls.key \
-  --token-auth-file tokens.csv --authorization-mode RBAC --kubelet-preferred-address-types InternalIP \
-  --service-account-issuer https://kubernetes.default.svc \
-  --service-account-key-file tls.crt --service-account-signing-key-file tls.key
+if [ "$address" = "$server" ]; then
+  write_credentials
+  read -ra flags <<<"${APISERVER_FLAGS:-}"
+  launch etcd --data-dir etcd
+  launch kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" \
+    --service-cluster-ip-range 10.96.0.0/16 --tls-cert-file tls.crt --tls-private-key-file tls.key \
+    --token-auth-file tokens.csv --authorization-mode RBAC --kubelet-preferred-address-types InternalIP \
+    --service-account-issuer https://kubernetes.default.svc \
+    --service-account-key-file tls.crt --service-account-signing-key-file tls.key "${flags[@]}"
+fi
 launch containerd --config containerd.toml
 await ctr version
-for archive in pause.tar "$image"; do ctr --namespace k8s.io images import "$archive"; done
-await kubectl --kubeconfig kubeconfig --cache-dir cache get --raw /readyz
+for archive in pause.tar "${images[@]}"; do ctr --namespace k8s.io images import "$archive"; done
+await kubectl --kubeconfig "$kubeconfig" --cache-dir cache get --raw /readyz
 
-client=(--kubeconfig kubeconfig --kube-api-qps 1000 --kube-api-burst 2000)
-launch kube-scheduler "${client[@]}" --secure-port 0 --leader-elect=false
-launch kube-controller-manager "${client[@]}" --secure-port 0 --leader-elect=false --root-ca-file tls.crt \
-  --service-account-private-key-file tls.key --flex-volume-plugin-dir flexvolume
-launch kubelet --config kubelet.yaml --kubeconfig kubeconfig --root-dir "$dir/kubelet" --hostname-override peer \
+if [ "$address" = "$server" ]; then
+  launch kube-scheduler "${client[@]}" --secure-port 0 --leader-elect=false
+  launch kube-controller-manager "${client[@]}" --secure-port 0 --leader-elect=false --root-ca-file tls.crt \
+    --service-account-private-key-file tls.key --flex-volume-plugin-dir flexvolume
+  if [ -n "${COREDNS:-}" ]; then
+    printf '%s\n' '. {' "bind $address" 'kubernetes cluster.local in-addr.arpa {' "kubeconfig $kubeconfig peer" \
+      'pods insecure' '}' '}' >Corefile
+    launch "$COREDNS"
+  fi
+fi
+launch kubelet --config kubelet.yaml --kubeconfig "$kubeconfig" --root-dir "$dir/kubelet" --hostname-override "$node" \
   --node-ip "$address"
 # The zeros leave connection tracking alone, whose size is one for the whole machine.
-launch kube-proxy "${client[@]}" --hostname-override peer --proxy-mode nftables --oom-score-adj 0 \
+launch kube-proxy "${client[@]}" --hostname-override "$node" --proxy-mode nftables --oom-score-adj 0 \
   --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 wait -n || true
 echo "a program has exited; its log is in $dir" >&2
