@@ -21,11 +21,15 @@ public sealed class ListTests
         select name,
     ];
 
+    static readonly HashSet<string> Uncounted = [.. KnownGaps.Partial.Keys, .. KnownGaps.NotCompared];
+
     [Fact]
     public void The_manual_lists_every_known_gap()
     {
         var manual = File.ReadAllText(RepoRoot.Below("docs", "conformance.md"));
-        Assert.All(KnownGaps.Reasons, gap => Assert.Contains($"| {gap.Key.Split(" | ")[0]} | {gap.Value} |", manual));
+        Assert.All(KnownGaps.Reasons.Concat(KnownGaps.Partial), gap =>
+            Assert.Contains($"| {gap.Key.Split(" | ")[0]} | {gap.Value} |", manual)
+        );
     }
 
     /// <summary>With the path of upstream's conformance.yaml, also writes this run's table to artifacts/conformance.md.</summary>
@@ -33,6 +37,7 @@ public sealed class ListTests
     public void Every_name_is_claimed_once_and_is_in_the_list_if_one_is_given()
     {
         Assert.Distinct(Claimed);
+        Assert.Empty(Uncounted.Except(Claimed));
         if (Environment.GetEnvironmentVariable(ListVariable) is not { Length: > 0 } path)
             return;
         var list = new Deserializer().Deserialize<List<Dictionary<string, string>>>(File.ReadAllText(path));
@@ -44,8 +49,8 @@ public sealed class ListTests
         File.WriteAllLines(
             RepoRoot.Below("artifacts", "conformance.md"),
             [
-                "| SIG | behaviours | hold | also run on the reference |",
-                "| --- | --- | --- | --- |",
+                "| SIG | behaviours | covered | our test passes | it passes on Kubernetes |",
+                "| --- | --- | --- | --- | --- |",
                 .. bySig.OrderBy(sig => sig.Key, StringComparer.Ordinal).Select(sig => Line(sig.Key, [.. sig])),
                 Line("all", names),
                 "",
@@ -62,5 +67,5 @@ public sealed class ListTests
         && parts.Skip(1).All(entry["codename"].Contains);
 
     static string Line(string sig, List<string> names) =>
-        $"| {sig} | {names.Count} | {names.Count(name => Results.Held(name, false))} | {names.Count(name => Results.Held(name, true))} |";
+        $"| {sig} | {names.Count} | {names.Except(Uncounted).Count(name => Results.Held(name, false))} | {names.Count(name => Results.Held(name, false))} | {names.Count(name => Results.Held(name, true))} |";
 }

@@ -122,6 +122,8 @@ sealed class OpenApiDefinitions(bool isV3)
     /// <summary>A CRD's own schema. Version 2 leaves out what it can't express, so that clients reject no valid object.</summary>
     JsonObject Publish(StructuralSchema schema)
     {
+        if (!isV3 && schema is { IsRoot: true, PreservesUnknownFields: true })
+            return Type("object");
         var published = new JsonObject(
             schema
                 .Json.Where(each =>

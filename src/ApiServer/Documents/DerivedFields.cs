@@ -42,6 +42,7 @@ static class DerivedFields
                 break;
             case ControllerRevision { Data.Spec.Template.Spec.Containers.Count: > 0 }:
                 At(json, "data", "spec", "template")["$patch"] = "replace"; // kubectl undoes a rollout by this patch
+                json["data"] = Sorted(json["data"]); // clients compare its bytes with a patch of their own
                 break;
             case Namespace:
                 At(json, "spec").TryAdd("finalizers", new JsonArray("kubernetes"));
@@ -110,6 +111,18 @@ static class DerivedFields
         json.TryAdd("ipFamilies", new JsonArray(nameof(IpFamily.IPv4)));
         json.TryAdd("ipFamilyPolicy", nameof(IpFamilyPolicy.SingleStack));
     }
+
+    static JsonNode? Sorted(JsonNode? node) =>
+        node switch
+        {
+            JsonObject members => new JsonObject(
+                members
+                    .OrderBy(each => each.Key, StringComparer.Ordinal)
+                    .Select(each => KeyValuePair.Create(each.Key, Sorted(each.Value)))
+            ),
+            JsonArray list => new JsonArray([.. list.Select(Sorted)]),
+            _ => node?.DeepClone(),
+        };
 
     static JsonObject At(JsonObject json, params string[] path) =>
         path.Aggregate(json, (parent, name) => (parent[name] ??= new JsonObject()).AsObject());

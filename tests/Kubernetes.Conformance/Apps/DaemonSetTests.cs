@@ -40,7 +40,8 @@ public sealed class DaemonSetTests : ConformanceTest
             );
             // Clients find the current revision by comparing these bytes.
             var patch = Yaml("spec.template: $0", set.Node("spec.template").With("$patch: replace"));
-            Assert.Equal(Sorted(patch)?.ToJsonString(), revision.Node("data").ToJsonString());
+            var (expected, found) = (Sorted(patch)?.ToJsonString(), revision.Node("data").ToJsonString());
+            Assert.True(expected == found, $"expected {expected}\nfound {found}");
         }
 
         static JsonNode? Sorted(JsonNode? node) =>
@@ -112,18 +113,22 @@ public sealed class DaemonSetTests : ConformanceTest
         );
     }
 
-    [ApiTest("ControllerRevision, resource lifecycle")]
+    /// <summary>Kubernetes deletes one of two equal revisions when anything, such as a node's label, wakes its controller.</summary>
+    [ApiTest("ControllerRevision, resource lifecycle", Serial = true)]
     public async Task Revisions_are_listed_written_and_numbered()
     {
         const string Selector = "labelSelector=app=web";
         var daemons = await CreateWorkloadAsync(Kind.DaemonSet, 0, $"template.spec.{Unschedulable}");
         var first = Ref(Kind.ControllerRevision, (await UntilCountAsync(Kind.ControllerRevision, 1, Selector))[0]);
-        await first.PatchAsync("metadata.labels.patched: 'yes'");
+        first.Created.Shows("metadata.ownerReferences.0.uid: $0", daemons.Created.Uid());
+        await first.MergeAsync("metadata.labels.patched: 'yes'");
+        await daemons.UntilAsync("status.observedGeneration: 1");
+        await first.StaysAsync(2, "revision: 1");
         var second = await CreateAsync(
             Kind.ControllerRevision,
             "web-second",
             "metadata: {labels: $0, ownerReferences: $1}, data: $2, revision: 2",
-            first.Created.Node("metadata.labels"),
+            first.Created.Node("metadata.labels").With("controller-revision-hash: second"),
             first.Created.Node("metadata.ownerReferences"),
             first.Created["data"]
         );

@@ -12,13 +12,29 @@ public sealed class JobTests : ConformanceTest
         await ReadyPodsAsync(2);
         await job.UntilAsync("status.active: 2");
         await job.Status.PatchAsync(
-            "metadata.annotations.patched: 'yes', status.conditions: [{type: Patched, status: 'True'}]"
+            "metadata.annotations.patched: 'yes', status.conditions: [{type: Patched, status: 'True', lastTransitionTime: '2025-01-01T00:00:00Z'}]"
         );
-        await job.Status.UpdateAsync("status.conditions: [{type: Updated, status: 'True'}]");
+        await job.StaysAsync(1, "status.conditions.0.type: Patched");
+        await job.Status.UpdateAsync("status.conditions.0.lastTransitionTime: '2025-01-02T00:00:00Z'");
         await job.Status.ExpectAsync("metadata.annotations.patched: 'yes'");
         await job.DeleteAsync();
         await job.GoneAsync();
         await UntilCountAsync(Kind.Pod, 0);
+    }
+
+    [NodeTest("Jobs, manage lifecycle")]
+    public async Task A_suspended_job_is_resumed_and_deleted()
+    {
+        using var watch = await WatchAsync(Kind.Job, Mine);
+        var job = await JobAsync("true", "suspend: true");
+        await job.MergeAsync("metadata.labels.patched: 'yes'");
+        await job.UpdateAsync("metadata.annotations.updated: 'yes', spec.suspend: false");
+        await job.UntilAsync($"{Complete}, status.succeeded: 1");
+        await watch.UntilAsync("MODIFIED", "metadata: {labels.patched: 'yes', annotations.updated: 'yes'}");
+        Assert.Single(await ListEverywhereAsync(Kind.Job, Mine));
+        await DeleteCollectionAsync(Kind.Job, Mine);
+        await watch.UntilAsync("DELETED");
+        Assert.Empty(await ListAsync(Kind.Job));
     }
 
     [ApiTest("Jobs, orphan pods, re-adoption")]
@@ -26,9 +42,9 @@ public sealed class JobTests : ConformanceTest
     {
         var job = await JobAsync(Serve, "parallelism: 2, completions: 4");
         var pod = Ref(Kind.Pod, (await UntilCountAsync(Kind.Pod, 2))[0]);
-        await pod.PatchAsync("metadata.ownerReferences: null");
+        await pod.UpdateAsync("metadata.ownerReferences: null");
         await pod.UntilAsync("metadata.ownerReferences: [{uid: $0, controller: true}]", job.Created.Uid());
-        await pod.PatchAsync("metadata.labels: null");
+        await pod.UpdateAsync("metadata.labels: null");
         await pod.UntilAsync("metadata.ownerReferences: []");
     }
 

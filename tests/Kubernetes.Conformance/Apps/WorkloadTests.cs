@@ -102,11 +102,16 @@ public sealed class WorkloadTests : ConformanceTest
         );
         await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Updated, reason: Test, message: text}]");
         await workload.StaysAsync(1, "status.conditions: [{type: Updated}]");
-        await workload.Status.PatchAsync("status.conditions: [{type: Patched, status: 'True'}]");
+        // A patch that a Go client makes from an empty object also has an empty spec.
+        (
+            await workload.Status.TryPatchAsync(
+                "spec: {selector: null, template.spec.containers: null}, status.conditions: [{type: Patched, status: 'True'}]"
+            )
+        ).Accepted();
         await workload.StaysAsync(1, "status.conditions: [{type: Patched}]");
         await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Patched}]");
-        await DeleteCollectionAsync(kind, Mine);
-        await workload.GoneAsync();
+        await DeleteCollectionAsync(kind, $"{Mine}&gracePeriodSeconds=1");
+        Assert.Empty(await ListAsync(kind, Mine));
         await watch.UntilAsync("DELETED");
     }
 
@@ -152,9 +157,11 @@ public sealed class WorkloadTests : ConformanceTest
             "status.hard.pods: '2'"
         );
         var controller = await CreateWorkloadAsync(Kind.ReplicationController, 3);
-        await controller.UntilAsync("status: {replicas: 2, conditions: [{type: ReplicaFailure, status: 'True'}]}");
+        await controller.UntilAsync(
+            "status: {observedGeneration: 1, replicas: 2, conditions: [{type: ReplicaFailure, status: 'True'}]}"
+        );
         await controller.UpdateAsync("spec.replicas: 2");
-        await controller.UntilAsync("status.conditions: []");
+        await controller.UntilAsync("status: {observedGeneration: 2, conditions: []}");
     }
 
     [NodeTest(

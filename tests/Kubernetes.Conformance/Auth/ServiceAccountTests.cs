@@ -50,6 +50,8 @@ public sealed class ServiceAccountTests : ConformanceTest
         );
         using var account = Target.Connection.NewClient("conformance");
         account.Http.DefaultRequestHeaders.Add("Impersonate-User", User);
+        account.Http.DefaultRequestHeaders.Add("Impersonate-Uid", "1");
+        account.Http.DefaultRequestHeaders.Add("Impersonate-Group", "system:serviceaccounts");
         foreach (var (kind, allowed) in new[] { (Kind.ConfigMap, true), (Kind.Secret, false) })
         {
             await RetryAsync(async () =>

@@ -224,7 +224,8 @@ public sealed class KubectlTests : ConformanceTest
             }
         );
         var application = Yaml("apiVersion: v1, kind: List, items: $0", items);
-        await KubectlAsync("create -f -", application);
+        // To validate a List, kubectl fetches all schemas, which a busy Kubernetes does not serve in time.
+        await KubectlAsync("create --validate=false -f -", application);
         var client = await StartPodAsync("client");
         await UntilOutputAsync(client, "timeout 5 wget -qO- frontend/cgi-bin/book?hello", "hello");
         await UntilOutputAsync(client, "timeout 5 wget -qO- frontend/cgi-bin/book", "hello");

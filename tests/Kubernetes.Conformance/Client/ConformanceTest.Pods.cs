@@ -121,7 +121,7 @@ public abstract partial class ConformanceTest
     }
 
     protected static JsonObject WorkloadSpec(Kind kind, string app, int replicas) =>
-        Yaml(kind == Kind.ReplicationController ? "selector.app: $0" : "selector.matchLabels.app: $0", app)
+        Yaml(kind == Kind.ReplicationController ? "" : "selector.matchLabels.app: $0", app)
             .With("template: $0, replicas: $1", Template(app), kind == Kind.DaemonSet ? null : replicas);
 
     /// <summary>A workload "web" whose pods have the label <c>app: web</c>.</summary>

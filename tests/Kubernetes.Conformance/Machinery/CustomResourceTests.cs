@@ -13,7 +13,7 @@ public sealed class CustomResourceTests : ConformanceTest
     public async Task A_definition_is_created_watched_changed_and_deleted()
     {
         using var definitions = await WatchAsync(Kind.Crd, Mine);
-        var crd = await DefineAsync(Widget);
+        var crd = await DefineAsync(GlobalWidget);
         await definitions.ExpectAsync("ADDED");
         foreach (var type in new[] { "Updated", "Patched" })
         {
@@ -35,12 +35,12 @@ public sealed class CustomResourceTests : ConformanceTest
             await definitions.UntilAsync("MODIFIED", "status.conditions: [{type: $0}]", type);
         }
 
-        using var widgets = await WatchAsync(Widget, "fieldSelector=metadata.name=one");
-        await CreateAsync(Widget, "other");
-        var widget = await CreateAsync(Widget, "one");
-        await widget.PatchAsync("size: 2");
+        using var widgets = await WatchAsync(GlobalWidget, "fieldSelector=metadata.name=one");
+        await CreateAsync(GlobalWidget, "other");
+        var widget = await CreateAsync(GlobalWidget, "one");
+        await widget.JsonPatchAsync("op: add, path: /size, value: 2");
         await widget.DeleteAsync();
-        await widgets.ExpectAsync("ADDED", "metadata.name: one");
+        await widgets.ExpectAsync("ADDED", widget.Created);
         await widgets.ExpectAsync("MODIFIED", "size: 2");
         await widgets.ExpectAsync("DELETED");
         await crd.Status.UpdateAsync("status.conditions: [{type: '', status: '', message: updated}]");
@@ -101,9 +101,9 @@ public sealed class CustomResourceTests : ConformanceTest
         var crd = await DefineConvertedAsync();
         await CreateAsync(Widget, "old", "hostPort: 'a:80'");
         await Ref(WidgetV2, "old")
-            .ExpectAsync("apiVersion: $0, host: a, port: '80', hostPort: null", WidgetV2.ApiVersion);
+            .UntilAsync("apiVersion: $0, host: a, port: '80', hostPort: null", WidgetV2.ApiVersion);
         await crd.UpdateAsync("spec.versions: {0.storage: false, 1.storage: true}");
-        await CreateAsync(WidgetV2, "new", "host: b, port: '81'");
+        await RetryAsync(() => CreateAsync(Widget, "new", "hostPort: 'b:81'"));
         Assert.Collection(
             await ListAsync(WidgetV2),
             each => each.Shows("apiVersion: $0, host: b", WidgetV2.ApiVersion),
@@ -143,7 +143,7 @@ public sealed class CustomResourceTests : ConformanceTest
 
     async Task<Resource> DefineConvertedAsync()
     {
-        var client = (await Target.Callbacks).Webhook(request =>
+        var client = await WebhookAsync(request =>
             Task.FromResult(
                 Yaml(
                     "result.status: Success, convertedObjects: $0",
@@ -154,7 +154,7 @@ public sealed class CustomResourceTests : ConformanceTest
         return await DefineAsync(
             Widget,
             AnyFields,
-            "versions: [$0, $1], conversion: {strategy: Webhook, webhook: {clientConfig: $2, conversionReviewVersions: [v1]}}",
+            "versions: [$0, $1], conversion: {strategy: Webhook, webhook: {clientConfig: $2, conversionReviewVersions: [v1, v1beta1]}}",
             CrdVersion("v1", true, "type: object, properties.hostPort.type: string")
                 .With("selectableFields: [{jsonPath: .hostPort}]"),
             CrdVersion("v2", false, "type: object, properties: {host.type: string, port.type: string}")

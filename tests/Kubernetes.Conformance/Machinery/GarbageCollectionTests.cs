@@ -81,7 +81,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
             await Ref(Kind.Pod, pod).MergeAsync("metadata.ownerReferences: [$0]", ReferenceTo(second));
         await first.DeleteAsync("Foreground");
         await first.GoneAsync();
-        var left = await UntilCountAsync(Kind.Pod, shared.Count);
+        var left = await ListAsync(Kind.Pod);
         Assert.Equal(shared.Names(), left.Names());
         Assert.All(left, pod =>
             pod.Shows("metadata: {deletionTimestamp: null, ownerReferences: {0.name: other, 1: null}}")

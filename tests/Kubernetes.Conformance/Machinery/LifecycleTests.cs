@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -6,13 +5,19 @@ namespace Orchestrator.Kubernetes.Conformance.Machinery;
 
 /// <summary>
 /// Every verb on a kind. A row has the kind, the object, and what is changed by a patch, an update, a patch of the
-/// status and an update of the status. In them $0 is a unique name, $1 a pod template, $2 a CSR and $3 the time.
+/// status and an update of the status. In them $0 is a unique name, $1 a pod template, $2 a CSR, $3 a time
+/// and $4 a node.
 /// </summary>
 public sealed class LifecycleTests : ConformanceTest
 {
     const string Condition = "status: 'True', reason: Test, message: text, lastTransitionTime: '2025-01-01T00:00:00Z'";
     const string Patched = $"status.conditions: [{{type: Patched, {Condition}}}]";
     const string Updated = $"status.conditions: [{{type: Updated, {Condition}}}]";
+    const string CoreEvent = "involvedObject.namespace: $0, message: text, reason: Test, type: Normal, count: 1";
+    const string NewEvent = """
+        regarding.namespace: $0, eventTime: $3, note: text, action: Do, reason: Test, type: Normal,
+        reportingController: tester, reportingInstance: test
+        """;
 
     [ApiTest]
     [Row(
@@ -21,7 +26,7 @@ public sealed class LifecycleTests : ConformanceTest
         "spec: {matchingPrecedence: 9000, priorityLevelConfiguration.name: global-default}",
         "spec.matchingPrecedence: 9001",
         "spec.matchingPrecedence: 9002",
-        Patched,
+        "status.conditions: [{type: Patched, status: 'False'}]",
         Updated
     )]
     [Row(
@@ -65,10 +70,9 @@ public sealed class LifecycleTests : ConformanceTest
         "spec: {schedule: '0 0 1 1 *', suspend: true, jobTemplate.spec.template: $1}",
         "spec.concurrencyPolicy: Forbid",
         "spec.schedule: '0 0 2 1 *'",
-        "status.lastScheduleTime: '2025-01-01T00:00:00Z'",
+        "metadata.annotations.with: status, status.lastScheduleTime: '2025-01-01T00:00:00Z'",
         "status.lastScheduleTime: '2025-01-02T00:00:00Z'"
     )]
-    [Row(["Jobs, manage lifecycle"], "batch/v1 Job", "spec: {suspend: true, template: $1}")]
     [Row(
         [
             "PodDisruptionBudget: list and delete collection",
@@ -89,22 +93,16 @@ public sealed class LifecycleTests : ConformanceTest
         "automountServiceAccountToken: true"
     )]
     [Row(
-        [
-            "New Event resource lifecycle, testing a list of events",
-            "New Event resource lifecycle, testing a single event",
-        ],
+        ["New Event resource lifecycle, testing a list of events"],
         "events.k8s.io/v1 Event",
-        """
-            regarding.namespace: $0, eventTime: $3, note: text, action: Do, reason: Test, type: Normal,
-            reportingController: example.com/test, reportingInstance: test
-            """,
+        NewEvent,
         "series: {count: 2, lastObservedTime: $3}",
         "series.count: 100"
     )]
     [Row(
-        ["Event, delete a collection", "Event, manage lifecycle of an Event"],
+        ["Event, delete a collection"],
         "v1 Event",
-        "involvedObject.namespace: $0, message: text, reason: Test, type: Normal, count: 1",
+        CoreEvent,
         "message: patched",
         "series: {count: 100, lastObservedTime: $3}"
     )]
@@ -118,10 +116,10 @@ public sealed class LifecycleTests : ConformanceTest
     [Row(
         ["Ingress API"],
         "networking.k8s.io/v1 Ingress",
-        "spec: {ingressClassName: other, defaultBackend.service: {name: web, port.number: 80}}",
+        "spec: {rules: [{host: a.example.com}], defaultBackend.service: {name: web, port.number: 80}}",
         "spec.defaultBackend.service.name: patched",
         "spec.defaultBackend.service.name: updated",
-        "status.loadBalancer.ingress: [{ip: 192.0.2.1}]",
+        "metadata.annotations.with: status, status.loadBalancer.ingress: [{ip: 192.0.2.1}]",
         "status.loadBalancer.ingress: [{ip: 192.0.2.2}]"
     )]
     [Row(["IngressClass API"], "networking.k8s.io/v1 IngressClass cluster", "spec.controller: example.com/other")]
@@ -136,8 +134,8 @@ public sealed class LifecycleTests : ConformanceTest
         "spec: {type: LoadBalancer, loadBalancerClass: example.com/other, ports: [{port: 80}]}",
         "",
         "",
-        "status.loadBalancer.ingress: [{ip: 192.0.2.1}]",
-        Updated
+        "metadata.annotations.with: status, status.loadBalancer.ingress: [{ip: 192.0.2.1}]",
+        "status.conditions: [{type: Updated, status: 'True', reason: Test, message: text}]"
     )]
     [Row(
         ["Endpoint resource lifecycle"],
@@ -150,7 +148,7 @@ public sealed class LifecycleTests : ConformanceTest
     [Row(
         ["lease API should be available"],
         "coordination.k8s.io/v1 Lease",
-        "spec: {holderIdentity: one, leaseDurationSeconds: 30, acquireTime: $3, renewTime: $3, leaseTransitions: 0}",
+        "spec: {holderIdentity: one, leaseDurationSeconds: 30, acquireTime: '0001-01-01T00:00:02.000000Z', renewTime: $3, leaseTransitions: 0}",
         "spec: {holderIdentity: two, leaseTransitions: 1}",
         "spec: {holderIdentity: three, leaseDurationSeconds: 60}"
     )]
@@ -164,21 +162,21 @@ public sealed class LifecycleTests : ConformanceTest
         ["CSIInlineVolumes should support Pods with inline volumes"],
         "v1 Pod",
         """
-            spec: {nodeSelector: {no-such-label: x}, volumes: [{name: data, csi.driver: csi.example.com}],
+            spec: {nodeSelector: {no-such-label: x}, volumes: [{name: data, csi: {driver: csi.example.com, fsType: ext4, readOnly: true}}],
               containers: [{name: main, image: 'conformance:1', volumeMounts: [{name: data, mountPath: /data}]}]}
             """
     )]
     [Row(["RuntimeClass API"], "node.k8s.io/v1 RuntimeClass cluster", "handler: runc")]
-    [Row(["CSIDriver, lifecycle"], "storage.k8s.io/v1 CSIDriver cluster", "spec.volumeLifecycleModes: [Ephemeral]")]
     [Row(
-        ["CSINode, lifecycle"],
-        "storage.k8s.io/v1 CSINode cluster",
-        "spec.drivers: [{name: csi.example.com, nodeID: one}]"
+        ["CSIDriver, lifecycle"],
+        "storage.k8s.io/v1 CSIDriver cluster",
+        "spec.volumeLifecycleModes: [Persistent, Ephemeral]"
     )]
+    [Row(["CSINode, lifecycle"], "storage.k8s.io/v1 CSINode cluster", "spec: {}")]
     [Row(
         ["CSIStorageCapacity API"],
         "storage.k8s.io/v1 CSIStorageCapacity",
-        "storageClassName: $0, capacity: 1Gi",
+        "storageClassName: $0",
         "capacity: 2Gi",
         "capacity: 3Gi"
     )]
@@ -186,7 +184,7 @@ public sealed class LifecycleTests : ConformanceTest
     [Row(
         ["VolumeAttachment, apply changes to a volumeattachment status", "VolumeAttachment, lifecycle"],
         "storage.k8s.io/v1 VolumeAttachment cluster",
-        "spec: {attacher: csi.example.com, nodeName: $0, source.persistentVolumeName: $0}",
+        "spec: {attacher: csi.example.com, nodeName: $4, source.persistentVolumeName: $0}",
         "",
         "",
         "status.attached: true",
@@ -196,7 +194,11 @@ public sealed class LifecycleTests : ConformanceTest
         RunAsync(Kind.Of(kind), body, changes);
 
     [ApiTest(Serial = true)]
-    [Row(["Node, resource lifecycle"], "v1 Node cluster", "spec.unschedulable: true")]
+    [Row(
+        ["Node, resource lifecycle"],
+        "v1 Node cluster",
+        "spec.unschedulable: true, status: {phase: Running, conditions: [{type: Ready, status: 'True'}]}"
+    )]
     [Row(
         ["ServiceCIDR API"],
         "networking.k8s.io/v1 ServiceCIDR cluster",
@@ -226,22 +228,71 @@ public sealed class LifecycleTests : ConformanceTest
         );
     }
 
+    [ApiTest]
+    [Row(
+        ["New Event resource lifecycle, testing a single event"],
+        "events.k8s.io/v1 Event",
+        NewEvent,
+        "series: {count: 2, lastObservedTime: $3}"
+    )]
+    [Row(["Event, manage lifecycle of an Event"], "v1 Event", CoreEvent, "message: patched")]
+    public async Task An_event_changes_only_as_written(string kindName, string body, string patch)
+    {
+        const string Unversioned = "metadata: {resourceVersion: null, managedFields: null}";
+        var (kind, arguments) = (Kind.Of(kindName), Arguments());
+        var stored = await CreateAsync(kind, "event", body, arguments);
+        Assert.Single(await ListEverywhereAsync(kind, Mine));
+        if (body == NewEvent)
+        {
+            Assert.Single(await ListAsync(Kind.Of("v1 Event"), "fieldSelector=source=tester"));
+            Assert.Single(await ListAsync(kind, "fieldSelector=reportingController=tester"));
+        }
+
+        var expected = (await stored.GetAsync()).With($"{Unversioned}, {patch}", arguments);
+        await stored.MergeAsync(patch, arguments);
+        await AssertStoredAsync();
+        expected = expected.With("series: {count: 100, lastObservedTime: $3}", arguments);
+        await stored.PutAsync(expected);
+        await AssertStoredAsync();
+        await stored.DeleteAsync();
+        Assert.Empty(await ListEverywhereAsync(kind, Mine));
+
+        async Task AssertStoredAsync()
+        {
+            var found = (await stored.GetAsync()).With(Unversioned);
+            Assert.True(JsonNode.DeepEquals(expected, found), $"expected {expected}, found {found}");
+        }
+    }
+
     [ApiTest("CertificateSigningRequest API")]
     public async Task Signing_requests_support_every_verb_and_approval()
     {
-        const string Body = "spec: {request: $2, signerName: example.com/test, usages: [digital signature]}";
+        const string Body =
+            "spec: {request: $2, signerName: example.com/test, expirationSeconds: 3600, usages: [digital signature]}";
+        const string BySigner = "fieldSelector=spec.signerName=example.com/test";
         var kind = Kind.Of("certificates.k8s.io/v1 CertificateSigningRequest cluster");
         await RunAsync(kind, Body, ["", "", Patched, Updated]);
         await DiscoveredAsync(kind, "approval");
-        var approval = (await CreateAsync(kind, Namespace, Body, Arguments())).Sub("approval");
-        await approval.PatchAsync(Patched);
-        await approval.UpdateAsync($"status.conditions: [{{type: Approved, {Condition}}}]");
-        await approval.ExpectAsync("status.conditions: [{type: Approved}]");
+        var request = await CreateAsync(kind, Namespace, Body, Arguments());
+        var approval = request.Sub("approval");
+        await approval.PatchAsync($"metadata.annotations.with: approval, {Patched}");
+        await approval.UpdateAsync(
+            "status.conditions: [{type: Patched, status: 'True'}, {type: Approved, status: 'True'}]"
+        );
+        await approval.ExpectAsync("status.conditions: {1.type: Approved, 2: null}");
+        var authority = (await Ref(Kind.ConfigMap, "kube-root-ca.crt").UntilAsync("")).Node("data")["ca.crt"];
+        await request.Status.PatchAsync(
+            "metadata.annotations.with: status, status.certificate: $0",
+            Base64($"{authority}")
+        );
+        Assert.Single(await ListAsync(kind, BySigner));
+        await DeleteCollectionAsync(kind, BySigner);
+        Assert.Empty(await ListAsync(kind, BySigner));
     }
 
     async Task RunAsync(Kind kind, string body, string[] changes, string initialStatus = "")
     {
-        var arguments = Arguments();
+        object[] arguments = [.. Arguments(), (await NodesAsync()).Names().FirstOrDefault("none")];
         var (patch, update) = (changes.ElementAtOrDefault(0), changes.ElementAtOrDefault(1));
         await DiscoveredAsync(kind, changes.Length > 2 ? ["status"] : []);
         Assert.Empty(await ListEverywhereAsync(kind, Mine));
@@ -275,12 +326,14 @@ public sealed class LifecycleTests : ConformanceTest
         {
             await first.Status.UntilAsync(initialStatus);
             await first.Status.PatchAsync(statusPatch);
-            await first.Status.ExpectAsync(statusPatch);
+            await watch.UntilAsync("MODIFIED", statusPatch);
             await first.Status.UpdateAsync(statusUpdate);
-            await first.ExpectAsync(statusUpdate);
+            await watch.UntilAsync("MODIFIED", statusUpdate);
+            await first.Status.ExpectAsync("kind: $0, metadata.uid: $1", kind.Name, first.Created.Uid());
         }
 
         await DeleteCollectionAsync(kind, $"{Mine},group=bulk");
+        Assert.All(await ListAsync(kind, $"{Mine},group=bulk"), held => held.Node("metadata.finalizers.0"));
         Assert.Equal([first.Name], (await UntilCountAsync(kind, 1, Mine)).Names());
         await first.DeleteAsync();
         await watch.UntilAsync("DELETED", "metadata.uid: $0", first.Created.Uid());
@@ -295,8 +348,10 @@ public sealed class LifecycleTests : ConformanceTest
         Task<Resource> CreateOneAsync(byte number, string group) =>
             CreateAsync(
                 kind,
-                kind.Name == "IPAddress" ? $"{new IPAddress([198, 51, 100, number])}" : $"{Namespace}-{number}",
-                $"metadata.labels.group: {group}, {body}",
+                kind.Name == "IPAddress"
+                    ? $"{(number == 1 ? "198.51.100." : "2001:db8::")}{number}"
+                    : $"{Namespace}-{number}",
+                $"metadata: {{uid: ignored, labels.group: {group}}}, {body}",
                 arguments
             );
     }
@@ -310,7 +365,7 @@ public sealed class LifecycleTests : ConformanceTest
             Namespace,
             Template("web", PodSpec(Serve, "restartPolicy: Never")),
             Base64(request),
-            $"{DateTime.UtcNow:s}.123456Z",
+            "2020-01-01T00:00:00.123456Z",
         ];
     }
 }

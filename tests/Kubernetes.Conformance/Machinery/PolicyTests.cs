@@ -5,7 +5,10 @@ public sealed class PolicyTests : ConformanceTest
     [ApiTest]
     [Row(
         ["ValidatingAdmissionPolicy | against a Deployment"],
-        "validations: [{expression: 'object.spec.replicas > 1'}, {expression: 'namespaceObject.metadata.name == request.namespace'}]"
+        """
+            validations: [{expression: 'object.spec.replicas > 1', messageExpression: "'cannot be added to ' + object.spec.replicas"},
+              {expression: 'namespaceObject.metadata.name == request.namespace'}]
+            """
     )]
     [Row(
         ["ValidatingAdmissionPolicy | variables"],
@@ -24,6 +27,7 @@ public sealed class PolicyTests : ConformanceTest
                 .With(
                     "matchConstraints.resourceRules: [{operations: [CREATE], apiGroups: [apps], apiVersions: [v1], resources: [deployments]}]"
                 )
+                .With("matchConstraints.namespaceSelector.matchLabels.test: $0", Namespace)
         );
         await CreateAsync(
             Kind.PolicyBinding,

@@ -167,7 +167,8 @@ public sealed class QuotaTests : ConformanceTest
         const string First = "hard: {cpu: 500m, memory: 500Mi}",
             Second = "hard: {cpu: '1', memory: 1Gi}";
         var quota = await CreateAsync(Kind.ResourceQuota, "quota", $"spec.{First}");
-        await quota.Status.UpdateAsync($"status.{First}");
+        using var watch = await WatchAsync(Kind.ResourceQuota);
+        await quota.Status.UpdateAsync($"status.used: null, status.{First}");
         await quota.UntilAsync($"status.{First}");
         await quota.PatchAsync($"spec.{Second}");
         await quota.Status.PatchAsync($"status.{Second}");
@@ -175,6 +176,9 @@ public sealed class QuotaTests : ConformanceTest
         (await quota.Status.TryPatchAsync("spec.hard.cpu: '9', status.hard.cpu: '2'"))
             .Accepted()
             .Shows($"spec.{Second}, status.hard.cpu: '2'");
-        await quota.ExpectAsync($"spec.{Second}");
+        await watch.UntilAsync("MODIFIED", $"spec.{Second}, status.hard.cpu: '2'");
+        // Kubernetes restores it only every five minutes.
+        if (Testing.Cases.Full)
+            await RetryAsync(() => quota.ExpectAsync($"status.{Second}"), extraSeconds: 300);
     }
 }

@@ -66,7 +66,7 @@ public sealed class DnsTests : ConformanceTest
         await ResolvesAsync(pod, "CNAME", $"alias.{Domain}.", "one.example.com");
         await service.UpdateAsync("spec.externalName: two.example.com");
         await ResolvesAsync(pod, "CNAME", $"alias.{Domain}.", "two.example.com");
-        var changed = await service.UpdateAsync("spec: {type: ClusterIP, externalName: null, ports: [{port: 80}]}");
+        var changed = await service.UpdateAsync("spec: {type: ClusterIP, ports: [{port: 80}]}");
         await ResolvesAsync(pod, "A", $"alias.{Domain}.", changed.Text("spec.clusterIP"));
     }
 
@@ -80,9 +80,8 @@ public sealed class DnsTests : ConformanceTest
         Assert.NotEmpty(service.Created.Text("spec.clusterIP"));
         var nodePort = service.Created.Node("spec.ports.0")["nodePort"];
         Assert.Equal(type == "NodePort", nodePort is not null);
-        await service.UpdateAsync(
-            "spec: {type: ExternalName, externalName: $0, clusterIP: null, clusterIPs: null, ports.0.nodePort: null}",
-            $"target.{Domain}"
+        (await service.UpdateAsync("spec: {type: ExternalName, externalName: $0}", $"target.{Domain}")).Shows(
+            "spec: {clusterIP: null, ports.0.nodePort: null}"
         );
         if (nodePort is not null)
             await RetryAsync(() =>

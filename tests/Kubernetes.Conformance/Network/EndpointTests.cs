@@ -53,13 +53,16 @@ public sealed class EndpointTests : ConformanceTest
         await ServedAsync();
         var (first, one) = await JoinAsync("one", "a", 100);
         await ServedAsync(one);
+        await UntilOutputAsync(first, "timeout 5 wget -qO- web", "one 100 GET /");
         var (second, two) = await JoinAsync("two", secondPortName, 101);
         await ServedAsync(one, two);
         foreach (var slice in await ListAsync(Kind.EndpointSlice, OfWeb))
             await Ref(Kind.EndpointSlice, slice).DeleteAsync();
         await ServedAsync(one, two);
+        await UntilOutputAsync(second, "timeout 5 wget -qO- web", "one 100 GET /");
         await first.DeleteAsync();
         await ServedAsync(two);
+        await UntilOutputAsync(second, $"timeout 5 wget -qO- web:{(secondPortName == "a" ? 80 : 81)}", "two 101 GET /");
         await second.DeleteAsync();
         await ServedAsync();
 
@@ -67,7 +70,7 @@ public sealed class EndpointTests : ConformanceTest
         {
             var pod = await StartPodAsync(
                 name,
-                Serve,
+                $"exec netcheck serve http:{port}",
                 "containers.0.ports: [{name: $0, containerPort: $1}]",
                 portName,
                 port
@@ -81,7 +84,7 @@ public sealed class EndpointTests : ConformanceTest
     public async Task Custom_endpoints_are_mirrored()
     {
         await DiscoveredAsync(Kind.EndpointSlice);
-        await CreateAsync(Kind.Service, "web", "spec.ports: [{port: 80}]");
+        await CreateAsync(Kind.Service, "web", "spec.ports: [{name: unmatched, port: 80}]");
         var endpoints = await CreateAsync(
             Kind.Endpoints,
             "web",
@@ -90,6 +93,7 @@ public sealed class EndpointTests : ConformanceTest
         await ServedAsync("192.0.2.1:80");
         await endpoints.UpdateAsync("subsets.0.addresses.0.ip: 192.0.2.2");
         await ServedAsync("192.0.2.2:80");
+        await UntilCountAsync(Kind.EndpointSlice, 1, OfWeb);
         await endpoints.DeleteAsync();
         await UntilCountAsync(Kind.EndpointSlice, 0, OfWeb);
     }

@@ -50,7 +50,7 @@ public sealed class ServiceTests : ConformanceTest
         await ReadyPodsAsync(3);
         var addresses = await AddressesAsync(service.Created);
         await BackendsAsync(1);
-        await service.UpdateAsync("spec: {sessionAffinity: None, sessionAffinityConfig: null}");
+        await service.UpdateAsync("spec.sessionAffinity: None");
         await BackendsAsync(3);
         await service.UpdateAsync("spec.sessionAffinity: ClientIP");
         await BackendsAsync(1);
@@ -81,6 +81,13 @@ public sealed class ServiceTests : ConformanceTest
         var (client, address) = (await StartPodAsync("client"), service.Created.Text("spec.clusterIP"));
         var both = $"{Fetch(address)}; netcheck udp {address} 80";
         await UntilOutputAsync(client, both, "web 8080 GET /", "web 8081");
+        await RetryAsync(async () =>
+            Assert.Contains(await ListAsync(Kind.EndpointSlice), slice =>
+                slice.Has(
+                    "endpoints: [{targetRef.name: web}], ports: [{name: tcp, protocol: TCP, port: 8080}, {name: udp, protocol: UDP, port: 8081}]"
+                )
+            )
+        );
         await service.UpdateAsync($"spec.ports: [{Tcp}]");
         await UntilOutputAsync(client, both, "web 8080 GET /");
         await service.UpdateAsync($"spec.ports: [{Udp}]");
@@ -160,8 +167,9 @@ public sealed class ServiceTests : ConformanceTest
         await StartPodAsync("tcp", Serve, Spec, On(node), address, "TCP", 8080);
         await StartPodAsync("udp", Serve, Spec, On(node), address, "UDP", 8081);
         await UntilOutputAsync(
-            await StartPodAsync("client"),
-            $"{Fetch($"{address}:54323")}; netcheck udp {address} 54323",
+            await StartPodAsync("client", "exec netcheck serve", "hostNetwork: true, nodeName: $0", node.Name()),
+            $"{Fetch("127.0.0.1:54323")}; {Fetch($"{address}:54323")}; netcheck udp {address} 54323",
+            "loopback 8080 GET /",
             "tcp 8080 GET /",
             "udp 8081"
         );

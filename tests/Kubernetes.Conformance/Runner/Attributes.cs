@@ -3,7 +3,7 @@ using Xunit.Sdk;
 namespace Orchestrator.Kubernetes.Conformance.Runner;
 
 /// <summary>
-/// A test that needs no node, so it also runs against the reference cluster. It names the behaviours that it fully
+/// A test that needs no node, so it also runs against a reference without nodes. It names the behaviours that it
 /// covers by their <c>testname</c>; where that is ambiguous, <c>" | "</c> and a part of the <c>codename</c> follow.
 /// </summary>
 [XunitTestCaseDiscoverer("Orchestrator.Kubernetes.Conformance.Runner.CaseDiscoverer", "Kubernetes.Conformance")]

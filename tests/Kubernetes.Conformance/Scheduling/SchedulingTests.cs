@@ -15,16 +15,18 @@ public sealed class SchedulingTests : ConformanceTest
     {
         const string Limits = """
             spec.limits: [{type: Container, min: {cpu: 50m, memory: 100Mi}, max: {cpu: 500m, memory: 500Mi},
-              default: {cpu: 500m, memory: 500Mi}, defaultRequest: {cpu: 100m, memory: 200Mi}}]
+              default: {cpu: 500m, memory: 500Mi, ephemeral-storage: 9Gi}, defaultRequest: {cpu: 100m, memory: 200Mi, ephemeral-storage: 2Gi}}]
             """;
+        using var watch = await WatchAsync(LimitRange, Mine);
         var range = await CreateAsync(LimitRange, "range", Limits);
+        await watch.ExpectAsync("ADDED");
         await range.ExpectAsync(Limits);
         var attempt = 0;
         await RetryAsync(async () =>
             (await TryAsync(""))
                 .Accepted()
                 .Shows(
-                    "spec.containers.0.resources: {requests: {cpu: 100m, memory: 200Mi}, limits: {cpu: 500m, memory: 500Mi}}"
+                    "spec.containers.0.resources: {requests: {cpu: 100m, memory: 200Mi, ephemeral-storage: 2Gi}, limits: {cpu: 500m, memory: 500Mi, ephemeral-storage: 9Gi}}"
                 )
         );
         (await TryAsync("requests.memory: 150Mi, limits.cpu: 300m"))
@@ -36,6 +38,10 @@ public sealed class SchedulingTests : ConformanceTest
         (await TryAsync("limits.cpu: 600m")).Rejected(403);
         await range.UpdateAsync("spec.limits.0.min.cpu: 9m");
         await RetryAsync(async () => (await TryAsync("requests.cpu: 10m")).Accepted());
+        Assert.InRange((await TryAsync("requests.cpu: 600m")).Code, 403, 422);
+        await range.DeleteAsync(graceSeconds: 30);
+        await range.GoneAsync();
+        await RetryAsync(async () => (await TryAsync("requests.cpu: 600m")).Accepted());
 
         Task<ApiResponse> TryAsync(string resources) =>
             TryCreateAsync(
@@ -54,7 +60,7 @@ public sealed class SchedulingTests : ConformanceTest
         var range = await CreateAsync(LimitRange, "range", Limits, "50m");
         await CreateAsync(LimitRange, "range", $"{Limits}, metadata.namespace: $1", "50m", other.Name);
         Assert.Equal(2, (await ListEverywhereAsync(LimitRange, Mine)).Count);
-        await range.PatchAsync(Limits, "9m");
+        await range.MergeAsync(Limits, "9m");
         await DeleteCollectionAsync(LimitRange, Mine);
         Assert.Single(await ListEverywhereAsync(LimitRange, Mine)).Shows("metadata.namespace: $0", other.Name);
     }
@@ -64,7 +70,7 @@ public sealed class SchedulingTests : ConformanceTest
     {
         var priority = await CreateAsync(Kind.PriorityClass, Namespace, "value: 1");
         Assert.Single(await ListAsync(Kind.PriorityClass, Mine));
-        await priority.PatchAsync("description: patched");
+        await priority.MergeAsync("description: patched");
         await priority.UpdateAsync("description: updated");
         foreach (var immutable in new[] { "value: 2", "preemptionPolicy: Never" })
         {
@@ -73,22 +79,25 @@ public sealed class SchedulingTests : ConformanceTest
         }
 
         await priority.ExpectAsync("value: 1, description: updated");
+        await DeleteCollectionAsync(Kind.PriorityClass, Mine);
     }
 
     [ApiTest("Scheduler, node selector not matching")]
     public async Task A_selector_that_matches_no_node_keeps_a_pod_waiting() =>
-        await (await CreatePodAsync("web", Serve, Unschedulable)).UntilAsync(Rejected);
+        await UntilRejectedAsync(await CreatePodAsync("web", Serve, Unschedulable));
 
     [NodeTest("Scheduler, node selector matching")]
     public async Task A_selector_picks_the_labelled_node()
     {
         var node = Ref(Kind.Node, (await NodesAsync())[^1]);
-        await node.PatchAsync("metadata.labels: {$0: chosen}", Namespace);
-        (await StartPodAsync("web", Serve, "nodeSelector: {$0: chosen}", Namespace)).Created.Shows(
+        var label = $"kubernetes.io/{Namespace}";
+        await node.PatchAsync("metadata.labels: {$0: chosen}", label);
+        // A kubelet that does not know the label yet rejects the pod, so it need not run.
+        await (await CreatePodAsync("web", Serve, "nodeSelector: {$0: chosen}", label)).UntilAsync(
             "spec.nodeName: $0",
             node.Name
         );
-        await node.PatchAsync("metadata.labels: {$0: null}", Namespace);
+        await node.PatchAsync("metadata.labels: {$0: null}", label);
     }
 
     [NodeTest("Scheduler, resource limits", Serial = true)]
@@ -99,7 +108,7 @@ public sealed class SchedulingTests : ConformanceTest
         var most = $"{(long)(Quantity(node.Text("status.allocatable.cpu")) * 600)}m";
         var filler = await StartPodAsync("filler", Serve, Spec, On(node), most);
         var waiting = await CreatePodAsync("waiting", Serve, Spec, On(node), most);
-        await waiting.UntilAsync(Rejected);
+        await UntilRejectedAsync(waiting);
         await filler.DeleteAsync();
         await waiting.UntilAsync(Ready);
     }
@@ -110,14 +119,14 @@ public sealed class SchedulingTests : ConformanceTest
         const string Spec =
             "nodeSelector: $0, containers.0.ports: [{hostPort: 54322, hostIP: $1, containerPort: 8080}]";
         var node = (await NodesAsync())[0];
-        await StartPodAsync("all", Serve, Spec, On(node), "0.0.0.0");
+        await StartPodAsync("all", Serve, Spec, On(node), "");
         await (await CreatePodAsync("single", Serve, Spec, On(node), AddressOf(node))).UntilAsync(Rejected);
     }
 
     [NodeTest]
     [Row(["Scheduler, Basic Preemption", "Verify the DisruptionTarget condition is added to the preempted pod"], false)]
     [Row(["Scheduler, Preemption for critical pod"], true)]
-    public Task The_pod_of_the_lowest_priority_is_preempted(bool critical) => WithSlotsAsync(2, async () =>
+    public Task The_pod_of_the_lowest_priority_is_preempted(bool critical) => WithSlotsAsync(2, nodes: 2, async () =>
         {
             var low = await CreateAsync(
                 Kind.Pod,
@@ -125,8 +134,11 @@ public sealed class SchedulingTests : ConformanceTest
                 "metadata.finalizers: [example.com/hold], spec: $0",
                 Taking(1, await PriorityAsync(1))
             );
-            var medium = await CreateAsync(Kind.Pod, "medium", "spec: $0", Taking(1, await PriorityAsync(2)));
-            await Task.WhenAll(low.UntilAsync(Ready), medium.UntilAsync(Ready));
+            var spec = Taking(1, await PriorityAsync(2));
+            var others = await Task.WhenAll(
+                Enumerable.Range(0, 3).Select(i => CreateAsync(Kind.Pod, $"medium-{i}", "spec: $0", spec))
+            );
+            await Task.WhenAll(others.Append(low).Select(pod => pod.UntilAsync(Ready)));
             var high = await CreateAsync(
                 Kind.Pod,
                 Namespace,
@@ -146,7 +158,8 @@ public sealed class SchedulingTests : ConformanceTest
                 await low.PatchAsync("metadata.finalizers: null");
                 await low.GoneAsync();
                 await high.UntilAsync(Ready);
-                await medium.ExpectAsync($"metadata.deletionTimestamp: null, {Ready}");
+                foreach (var medium in others)
+                    await medium.ExpectAsync($"metadata.deletionTimestamp: null, {Ready}");
             }
             finally
             {
@@ -155,7 +168,7 @@ public sealed class SchedulingTests : ConformanceTest
         });
 
     [NodeTest("Pod preemption verification")]
-    public Task A_pod_preempts_just_enough_replicas_of_lower_priorities() => WithSlotsAsync(10, async () =>
+    public Task A_pod_preempts_just_enough_replicas_of_lower_priorities() => WithSlotsAsync(10, nodes: 1, async () =>
         {
             var sets = new List<Resource>();
             foreach (var (priority, slots) in new[] { (1, 2), (2, 3), (3, 4) })
@@ -173,14 +186,29 @@ public sealed class SchedulingTests : ConformanceTest
                 await sets[^1].UntilAsync("status.readyReplicas: 1");
             }
 
+            using var watch = await WatchAsync(Kind.Pod);
             var kept = Assert.Single(await ListAsync(Kind.Pod, "labelSelector=app=priority-3"));
             await (await CreateAsync(Kind.Pod, "highest", "spec: $0", Taking(5, await PriorityAsync(4)))).UntilAsync(
                 Ready
             );
             foreach (var set in sets[..2])
                 await set.UntilAsync("status: {replicas: 1, readyReplicas: 0}");
-            await Ref(Kind.Pod, kept).ExpectAsync($"metadata.deletionTimestamp: null, {Ready}");
+            await Ref(Kind.Pod, kept).StaysAsync(Scaled(0, 5), $"metadata.deletionTimestamp: null, {Ready}");
+            // The preemptor and one replacement of each victim: none of these is preempted again.
+            for (var i = 0; i < 3; i++)
+                await Ref(Kind.Pod, await watch.UntilAsync("ADDED")).ExpectAsync("metadata.deletionTimestamp: null");
         });
+
+    async Task UntilRejectedAsync(Resource pod)
+    {
+        await pod.UntilAsync(Rejected);
+        await RetryAsync(async () =>
+            Assert.Contains(await ListAsync(Kind.Of("v1 Event")), each =>
+                each.Has("type: Warning, reason: FailedScheduling")
+                && each.Name().StartsWith(pod.Name, StringComparison.Ordinal)
+            )
+        );
+    }
 
     JsonObject Taking(int slots, string priorityClass) =>
         PodSpec(
@@ -202,18 +230,20 @@ public sealed class SchedulingTests : ConformanceTest
         return name;
     }
 
-    async Task WithSlotsAsync(int count, Func<Task> test)
+    async Task WithSlotsAsync(int count, int nodes, Func<Task> test)
     {
         const string Amount = "status: {capacity: {$0: $1}, allocatable: {$0: $1}}";
-        var node = Ref(Kind.Node, (await NodesAsync())[0]).Status;
-        await node.PatchAsync(Amount, Slots, $"{count}");
+        var chosen = (await NodesAsync()).Take(nodes).Select(node => Ref(Kind.Node, node).Status).ToList();
+        foreach (var node in chosen)
+            await node.PatchAsync(Amount, Slots, $"{count}");
         try
         {
             await test();
         }
         finally
         {
-            await node.PatchAsync(Amount, Slots, null);
+            foreach (var node in chosen)
+                await node.PatchAsync(Amount, Slots, null);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Events;
@@ -58,6 +59,19 @@ public sealed class AgentEventTests
         var script = new PodScript(PodScript.PodOf());
         Assert.Equal([reason], Report(script.Do(new PodEvent.SetUpFailed(message))));
         Assert.Empty(Report(script.Do(new PodEvent.SetUpFailed(message))));
+    }
+
+    [Theory]
+    [InlineData(true, "PodInitializing")]
+    [InlineData(false, "ContainerCreating")]
+    public void A_set_up_that_fails_before_init_containers(bool followsKubernetes, string waiting)
+    {
+        var pod = PodScript.PodOf(init: [new Container { Name = "init", Image = "x" }]);
+        if (followsKubernetes)
+            pod = pod with { Metadata = pod.Metadata with { Behavior = WorkloadBehavior.Kubernetes } };
+        var script = new PodScript(pod).Do(new PodEvent.SetUpFailed("node n1: no address is free"));
+        Assert.Equal(["FailedCreatePodSandBox"], Report(script));
+        Assert.Equal(waiting, script.Main.State.Waiting?.Reason);
     }
 
     [Fact]
