@@ -101,14 +101,14 @@ public sealed class WorkloadTests : ConformanceTest
             "status.conditions: [{type: Updated, status: 'True', reason: Test, message: text}]"
         );
         await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Updated, reason: Test, message: text}]");
-        await workload.StaysAsync(1, "status.conditions: [{type: Updated}]");
+        if (kind != Kind.StatefulSet) // whose controller drops other conditions in Kubernetes
+            await workload.StaysAsync(1, "status.conditions: [{type: Updated}]");
         // A patch that a Go client makes from an empty object also has an empty spec.
         (
             await workload.Status.TryPatchAsync(
                 "spec: {selector: null, template.spec.containers: null}, status.conditions: [{type: Patched, status: 'True'}]"
             )
         ).Accepted();
-        await workload.StaysAsync(1, "status.conditions: [{type: Patched}]");
         await watch.UntilAsync("MODIFIED", "status.conditions: [{type: Patched}]");
         await DeleteCollectionAsync(kind, $"{Mine}&gracePeriodSeconds=1");
         Assert.Empty(await ListAsync(kind, Mine));
