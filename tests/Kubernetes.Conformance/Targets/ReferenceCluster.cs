@@ -104,7 +104,12 @@ static class ReferenceCluster
         Launch("kube-scheduler", common);
         Launch(
             "kube-controller-manager",
-            [.. common, $"--root-ca-file={certificate}", $"--flex-volume-plugin-dir={target.Directory}/flex"]
+            [
+                .. common,
+                $"--root-ca-file={certificate}",
+                $"--flex-volume-plugin-dir={target.Directory}/flex",
+                "--resource-quota-sync-period=30s", // a new quota may miss an object until then
+            ]
         );
         await ServedAsync("/api/v1/namespaces/default/serviceaccounts/default", "kube-controller-manager");
 
