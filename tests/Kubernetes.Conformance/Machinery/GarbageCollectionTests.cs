@@ -14,7 +14,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
     )]
     public async Task Background_deletion_removes_all_dependents(string kind)
     {
-        var owner = await CreateWorkloadAsync(Kind.Of(kind), 2);
+        var owner = await CreateAsync(Kind.Of(kind), "with.dot", "spec: $0", WorkloadSpec(Kind.Of(kind), "web", 2));
         await UntilCountAsync(Kind.Pod, 2);
         await owner.DeleteAsync("Background");
         await UntilCountAsync(Kind.ReplicaSet, 0);
@@ -41,7 +41,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
         var pods = (await UntilCountAsync(Kind.Pod, replicas)).Names();
         await owner.DeleteAsync("Orphan");
         await owner.GoneAsync();
-        await ThroughoutAsync(QuietSeconds, async () =>
+        await ThroughoutAsync(Scaled(QuietSeconds, 30), async () =>
             Assert.Equal(
                 pods,
                 (await ListAsync(Kind.Pod)).Where(pod => pod.Has("metadata.deletionTimestamp: null")).Names()
@@ -81,7 +81,7 @@ public sealed class GarbageCollectionTests : ConformanceTest
             await Ref(Kind.Pod, pod).MergeAsync("metadata.ownerReferences: [$0]", ReferenceTo(second));
         await first.DeleteAsync("Foreground");
         await first.GoneAsync();
-        var left = await UntilCountAsync(Kind.Pod, shared.Count);
+        var left = await ListAsync(Kind.Pod);
         Assert.Equal(shared.Names(), left.Names());
         Assert.All(left, pod =>
             pod.Shows("metadata: {deletionTimestamp: null, ownerReferences: {0.name: other, 1: null}}")

@@ -2,6 +2,14 @@ namespace Orchestrator.Kubernetes.Conformance.Network;
 
 public sealed class DnsTests : ConformanceTest
 {
+    static readonly Dictionary<string, int> TypeNumbers = new()
+    {
+        ["A"] = 1,
+        ["CNAME"] = 5,
+        ["PTR"] = 12,
+        ["SRV"] = 33,
+    };
+
     string Domain => $"{Namespace}.svc.cluster.local";
 
     [NodeTest(
@@ -58,7 +66,7 @@ public sealed class DnsTests : ConformanceTest
         await ResolvesAsync(pod, "CNAME", $"alias.{Domain}.", "one.example.com");
         await service.UpdateAsync("spec.externalName: two.example.com");
         await ResolvesAsync(pod, "CNAME", $"alias.{Domain}.", "two.example.com");
-        var changed = await service.UpdateAsync("spec: {type: ClusterIP, externalName: null, ports: [{port: 80}]}");
+        var changed = await service.UpdateAsync("spec: {type: ClusterIP, ports: [{port: 80}]}");
         await ResolvesAsync(pod, "A", $"alias.{Domain}.", changed.Text("spec.clusterIP"));
     }
 
@@ -72,9 +80,8 @@ public sealed class DnsTests : ConformanceTest
         Assert.NotEmpty(service.Created.Text("spec.clusterIP"));
         var nodePort = service.Created.Node("spec.ports.0")["nodePort"];
         Assert.Equal(type == "NodePort", nodePort is not null);
-        await service.UpdateAsync(
-            "spec: {type: ExternalName, externalName: $0, clusterIP: null, clusterIPs: null, ports.0.nodePort: null}",
-            $"target.{Domain}"
+        (await service.UpdateAsync("spec: {type: ExternalName, externalName: $0}", $"target.{Domain}")).Shows(
+            "spec: {clusterIP: null, ports.0.nodePort: null}"
         );
         if (nodePort is not null)
             await RetryAsync(() =>
@@ -107,9 +114,11 @@ public sealed class DnsTests : ConformanceTest
             var suffixes = name.EndsWith('.')
                 ? "''"
                 : "$(awk '/^search/ { for (i = 2; i <= 4; i++) print \".\" $i \".\" }' /etc/resolv.conf) .";
+            var overTcp =
+                $"timeout 10 netcheck tcp-dns $(awk '/^nameserver/ {{ print $2; exit }}' /etc/resolv.conf) {TypeNumbers[type]}";
             var lines = await ExecAsync(
                 pod,
-                $"for suffix in {suffixes}; do nslookup -type={type} {name}$suffix && break; done"
+                $"for suffix in {suffixes}; do {overTcp} {name}$suffix && nslookup -type={type} {name}$suffix && break; done"
             );
             Assert.Contains(lines, line => line.TrimEnd('.').EndsWith($" {answer}", StringComparison.Ordinal));
         });
