@@ -69,7 +69,7 @@ public static class Leftovers
     static List<string> Find(string id, IReadOnlyList<string> networkNamespaces) =>
     [
         .. ProcessesNaming($"oc-{id}").Select(process => $"process {process}: {Read($"/proc/{process}/cmdline").Replace('\0', ' ')}"),
-        .. Processes().Where(process => networkNamespaces.Contains(NetworkOf(process))).Select(process => $"process {process} in the test's network"),
+        .. Processes().Where(process => networkNamespaces.Contains(NetworkOf(process))).Select(process => $"process {process} in the test's network: {Read($"/proc/{process}/cmdline").Replace('\0', ' ')}\n{Read($"/proc/{process}/stat")}"),
         .. File.ReadLines("/proc/self/mountinfo").Where(line => line.Contains($"oc-{id}", StringComparison.Ordinal)).Select(line => $"mount {line}"),
         .. Directory.EnumerateFiles("/run/netns", $"oc-{id}*").Select(path => $"namespace {path}"),
         .. Standing($"/orch-test/{id}").Select(group => $"cgroup {group}"),

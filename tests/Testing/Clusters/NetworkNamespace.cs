@@ -56,25 +56,26 @@ public sealed partial class NetworkNamespace
     }
 
     /// <summary>A socket of this process that belongs to this namespace.</summary>
-    public Task<Socket> NewSocketAsync(AddressFamily family, SocketType type)
+    public Task<Socket> NewSocketAsync(AddressFamily family, SocketType type) => Task.Run(() =>
     {
-        var made = new TaskCompletionSource<Socket>();
-        // A thread of its own, which ends in there: no other work ever runs on it.
-        new Thread(() =>
+        // The thread must leave before its task completes: a pool thread that it started in there would inherit the namespace, as would the processes of other tests.
+        using var own = File.OpenHandle("/proc/thread-self/ns/net");
+        using var target = File.OpenHandle(Path);
+        Switch(target);
+        try
         {
-            try
-            {
-                using var handle = File.OpenHandle(Path);
-                if (SetNamespace((int)handle.DangerousGetHandle(), NetworkOnly) != 0) throw new IOException($"setns {Path}: errno {Marshal.GetLastPInvokeError()}");
-                made.SetResult(type == SocketType.Stream ? new Socket(family, type, ProtocolType.Tcp) { NoDelay = true } : new Socket(family, type, ProtocolType.Udp));
-            }
-            catch (Exception failure) when (failure is IOException or SocketException)
-            {
-                made.SetException(failure);
-            }
-        }).Start();
-        return made.Task;
-    }
+            return type == SocketType.Stream ? new Socket(family, type, ProtocolType.Tcp) { NoDelay = true } : new Socket(family, type, ProtocolType.Udp);
+        }
+        finally
+        {
+            Switch(own);
+        }
+
+        void Switch(SafeHandle to)
+        {
+            if (SetNamespace((int)to.DangerousGetHandle(), NetworkOnly) != 0) throw new IOException($"setns for {Path}: errno {Marshal.GetLastPInvokeError()}");
+        }
+    });
 
     /// <summary>What makes the connections of a client in here.</summary>
     /// <param name="always">Where all of them go, whatever the name in a request; null for the address in it.</param>
