@@ -10,7 +10,7 @@ usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COM
   --extended        all other tests, and a live upgrade from the last release; CI runs both
   --golden          rewrite the expected outputs; their diff is the review
   --full            all tests with more repetitions and random seeds, and a live upgrade from each release
-  --conformance     other projects' suites and engines on our runtime, and the long soaks: about half an hour
+  --conformance     other projects' suites and engines on our runtime, our conformance tests on real kubelets, and the long soaks
   --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
   --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about an hour
   --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
@@ -35,8 +35,8 @@ for argument in "$@"; do
 done
 if $full || $conformance || [[ $level = quick && ${#projects[@]} -gt 0 ]]; then level=all; fi
 if $conformance; then
-  projects=(Conformance Runtime.Tests)
-  export ORCH_CASES=100000
+  projects=(Conformance Runtime.Tests Kubernetes.Conformance)
+  export ORCH_CASES=100000 ORCH_CONFORMANCE_KUBELET=1
 elif [ ${#projects[@]} -eq 0 ] && [ ${#upgrades[@]} -eq 0 ]; then
   for file in tests/*/*.csproj; do
     project=$(basename "$file" .csproj)
@@ -69,7 +69,8 @@ if [ $level != quick ]; then
   eng/vm-kernel.sh || exit 1
 fi
 if $conformance; then
-  need podman containerd || exit 1
+  need podman containerd runc || exit 1
+  need_conda conda-dns coredns=1.8 || exit 1
   eng/suites.sh || exit 1
 fi
 

@@ -12,7 +12,7 @@ namespace Orchestrator.ApiServer.Tests;
 public sealed class LimitTests
 {
     [Theory]
-    [InlineData(null, 403)]
+    [InlineData(null, 401)]
     [InlineData("agent", 403)]
     [InlineData("server", 403)]
     [InlineData("ingress", 403)]

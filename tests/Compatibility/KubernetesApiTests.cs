@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
@@ -29,7 +30,29 @@ public sealed class KubernetesApiTests
             select new ObjectCodec(registry, kind).Present(resource);
 
         Assert.Contains(files.KubernetesObjects, each => $"{each["kind"]}" == "Widget");
-        release.AssertNoProblems("objects are served differently.", JsonLoss.Between(files.KubernetesObjects, served));
+        release.AssertNoProblems(
+            "objects are served differently.",
+            JsonLoss.Between(files.KubernetesObjects.Select(WithDefaultTolerations), served)
+        );
+    }
+
+    // 0.2 left out the two that upstream appends. Every released toleration must keep its index.
+    static JsonNode WithDefaultTolerations(JsonNode released)
+    {
+        var expected = released.DeepClone();
+        if ($"{expected["kind"]}" != "Pod" || expected["spec"]?["tolerations"] is not JsonArray list)
+            return expected;
+        foreach (var key in (string[])["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"])
+        {
+            if (list.All(each => $"{each?["key"]}" is not "" and var own && own != key))
+                list.Add(
+                    JsonNode.Parse(
+                        $$"""{"key":"{{key}}","operator":"Exists","effect":"NoExecute","tolerationSeconds":300}"""
+                    )
+                );
+        }
+
+        return expected;
     }
 
     [Theory]

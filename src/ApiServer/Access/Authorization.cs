@@ -10,13 +10,15 @@ public static class Authorization
         caller.IsAdministrator || IsPublic(access) || GrantFor(state, caller, access) is not null;
 
     /// <summary>Also notes the decision in the request's audit event.</summary>
-    /// <exception cref="ApiException">403.</exception>
+    /// <exception cref="ApiException">401 or 403.</exception>
     public static void Require(ClusterState state, Caller caller, RequestAttributes access)
     {
         var allowed = Allows(state, caller, access);
         caller.Audit?.Decided(access, allowed);
         if (!allowed)
-            throw Forbidden(access, $"User \"{caller.Name}\" cannot {access}");
+            throw caller.IsAnonymous
+                ? Unauthorized("Unauthorized")
+                : Forbidden(access, $"User \"{caller.Name}\" cannot {access}");
     }
 
     public static ApiException Unauthorized(string message) => new(401, "Unauthorized", message);

@@ -12,7 +12,7 @@ static class Impersonation
     const string AuthenticationGroup = "authentication.k8s.io";
 
     /// <summary>Null if the request asks for none.</summary>
-    /// <exception cref="ApiException">400 or 403.</exception>
+    /// <exception cref="ApiException">400, 401 or 403.</exception>
     public static Caller? Requested(ClusterState state, Caller caller, IHeaderDictionary headers)
     {
         if (!headers.Keys.Any(key => key.StartsWith("Impersonate-", StringComparison.OrdinalIgnoreCase)))

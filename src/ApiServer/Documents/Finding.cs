@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
-using Orchestrator.ApiServer.Rest;
 
 namespace Orchestrator.ApiServer.Documents;
 
@@ -12,6 +13,11 @@ sealed record Finding(string Path, string Message, JsonObject? Document)
 {
     /// <summary>Of a quoted value, since an error may have hundreds.</summary>
     const int MaxValueLength = 1024;
+
+    static readonly JsonSerializerOptions Unescaped = new(JsonSerializerOptions.Default)
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public string Kind => $"{Document?["kind"]}";
 
@@ -64,7 +70,7 @@ sealed record Finding(string Path, string Message, JsonObject? Document)
 
     static string Quote(JsonNode? value)
     {
-        var json = value is null ? [] : EncodedObjects.Encode(value);
+        var json = Encoding.UTF8.GetBytes(value?.ToJsonString(Unescaped) ?? "");
         return json.Length <= MaxValueLength
             ? Encoding.UTF8.GetString(json)
             : $"{Encoding.UTF8.GetString(json, 0, MaxValueLength)}...";

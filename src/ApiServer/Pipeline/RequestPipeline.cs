@@ -47,7 +47,7 @@ public sealed class RequestPipeline(
     public WatchSlots Watches { get; } = new();
 
     /// <summary>For a read, or for a request that a node serves.</summary>
-    /// <exception cref="ApiException">403.</exception>
+    /// <exception cref="ApiException">401 or 403.</exception>
     public void Authorize(Caller caller, RequestAttributes access) =>
         Authorization.Require(store.Current, caller, access);
 

@@ -19,6 +19,10 @@ public static class RestErrors
     public static ApiException? Translate(Exception failure, ResourceRegistry registry) =>
         failure switch
         {
+            // Clients match upstream's message, which is only this word.
+            ApiException { Code: 401, Message: not "Unauthorized" } => Access.Authorization.Unauthorized(
+                $"Unauthorized: {failure.Message}"
+            ),
             ApiException api => api,
             RejectedException rejected => Of(rejected.Problems, rejected.Steps, registry),
             NotAppliedException refused => Of(refused.Result, registry),
