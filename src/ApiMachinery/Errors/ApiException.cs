@@ -26,6 +26,15 @@ public class ApiException(int code, string reason, string message) : Exception(m
     public static ApiException NotFound(ResourceDefinition resource, string name) =>
         About(resource, name, 404, "NotFound", $"{resource.GroupResource} \"{name}\" not found");
 
+    public static ApiException MethodNotSupported(ResourceDefinition resource, string verb) =>
+        About(
+            resource,
+            "",
+            405,
+            "MethodNotAllowed",
+            $"{verb} is not supported on resources of kind \"{resource.GroupResource}\""
+        );
+
     public static ApiException AlreadyExists(ResourceDefinition resource, string name) =>
         About(resource, name, 409, "AlreadyExists", $"{resource.GroupResource} \"{name}\" already exists");
 

@@ -26,11 +26,21 @@ static class RequestPaths
 
         var verb = access.Verb;
         var verbs =
-            subresource.Length == 0 ? kind.Verbs : kind.FindSubresource(subresource)?.Verbs ?? throw NoSuchPath();
+            subresource.Length == 0
+                ? kind.Verbs
+                : kind.FindSubresource(subresource)?.Verbs
+                    ?? throw (kind.IsBuiltIn ? NoSuchPath() : ApiException.NotFound(kind, name));
         if (!verbs.Contains(verb) || (kind.Namespaced && @namespace.Length == 0 && verb is not ("list" or "watch")))
+            throw kind.IsBuiltIn ? NotAllowed() : ApiException.MethodNotSupported(kind, verb);
+        // Upstream routes custom resources by verb alone, and some clients POST to the new object's own path.
+        if (
+            subresource.Length == 0
+            && kind.IsBuiltIn
+            && (name.Length == 0 ? verb is "update" or "patch" : verb == "create")
+        )
             throw NotAllowed();
-        if (subresource.Length == 0 && (name.Length == 0 ? verb is "update" or "patch" : verb == "create"))
-            throw NotAllowed();
+        if (name.Length == 0 && verb is "update" or "patch")
+            throw ApiException.BadRequest("name must be provided");
         var tail =
             string.Concat(parts.Skip(3).Select(part => $"/{part}")) + (http.Request.Path.Value is [.., '/'] ? "/" : "");
         return new RestRequest(http, caller, registry, kind, verb, @namespace, name, subresource, tail);

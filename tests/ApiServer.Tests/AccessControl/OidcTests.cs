@@ -108,7 +108,7 @@ public sealed class OidcTests : IAsyncLifetime
             .Api.WithToken(Token("{'groups':null,'_claim_names':{'groups':'src1'}}"))
             .WhoAmIAsync();
         Assert.Equal(401, refused.Code);
-        Assert.StartsWith("Unauthorized: ", refused.At("message"));
+        Assert.StartsWith("Unauthorized: ", $"{refused.Body["message"]}");
         Assert.Contains("too many groups", refused.Text);
     }
 

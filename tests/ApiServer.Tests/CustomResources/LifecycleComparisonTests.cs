@@ -29,6 +29,35 @@ public sealed class LifecycleComparisonTests(ReferenceServer reference)
         """;
 
     [CondaFact(ReferenceApiServer.Program)]
+    public async Task Every_method_is_routed_alike_on_every_form_of_path()
+    {
+        const string Api = "paths.example.com/v1";
+        await using var both = await StartAsync(Crd("paths.example.com", Version("v1", Workload, more: Features)));
+        (string, string)[] kinds =
+        [
+            ($"/apis/{Api}/~/widgets", Custom(Api, "spec: {}")),
+            ("/api/v1/~/secrets", """{"metadata":{"name":"a"}}"""),
+        ];
+        foreach (var (collection, body) in kinds)
+        {
+            foreach (var tail in (string[])["", "/", "/a", "/a/", "/a/status", "/a/other"])
+            {
+                await both.SendAsync("POST", collection + tail, body);
+                await both.SendAsync("POST", collection, body);
+                await both.SendAsync("GET", collection + tail);
+                await both.SendAsync("PUT", collection + tail, body);
+                await PatchAsync(both, collection + tail, "{}");
+                await both.SendAsync("DELETE", collection + tail);
+            }
+        }
+
+        both.AssertSame();
+        // The name in the path is the one that was authorized.
+        var other = await both.Server.Api.SendAsync("POST", $"/apis/{Api}/namespaces/default/widgets/b", Custom(Api));
+        Assert.Equal(400, other.Code);
+    }
+
+    [CondaFact(ReferenceApiServer.Program)]
     public async Task Objects_and_subresources_are_written_and_read_alike()
     {
         const string Api = "verbs.example.com/v1",
