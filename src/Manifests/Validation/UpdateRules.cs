@@ -46,7 +46,10 @@ static class UpdateRules
     {
         var stored = live.Spec;
         var isElastic = spec.CompletionMode == CompletionMode.Indexed && spec.Completions == spec.Parallelism;
-        if (spec.Completions != stored.Completions && !isElastic)
+        // A CronJob's template lacks the default that clients are shown in its Jobs, and send back.
+        var isDefault =
+            (stored.Completions, spec.Completions) is (null, 1) && live.Metadata.Controller()?.Kind == CronJob.KindName;
+        if (spec.Completions != stored.Completions && !isElastic && !isDefault)
             yield return "completions";
         if (!SameTemplate(spec.Template, live, declaredOnly: MayLackFields(live)))
             yield return "template";

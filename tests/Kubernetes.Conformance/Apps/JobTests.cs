@@ -176,6 +176,15 @@ public sealed class JobTests : ConformanceTest
         await forbid.ExpectAsync("status.active: {0.name: $0, 1: null}", kept);
         Assert.Empty(await JobsAsync("suspended"));
 
+        // A queue suspends and resumes such a Job, which has defaults that its template lacks.
+        var job = forbid with
+        {
+            Path = forbid.Path.Replace("cronjobs/forbid", $"jobs/{kept}", StringComparison.Ordinal),
+        };
+        await job.UpdateAsync("spec.suspend: true");
+        await job.UpdateAsync("spec.suspend: false");
+        await job.ExpectAsync("spec.completions: 1");
+
         Task<Resource> CronJobAsync(string name, string spec) =>
             CreateAsync(
                 Kind.CronJob,
