@@ -17,7 +17,7 @@ namespace Orchestrator.ControlPlane;
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(
     ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor,
-    IEnumerable<ILeaderTask> tasks, TimeProvider clock, ILogger<LeaderLoops> log)
+    IEnumerable<ILeaderTask> tasks, ControlPlaneOptions options, TimeProvider clock, ILogger<LeaderLoops> log)
     : BackgroundService
 {
     /// <summary>The pause after a loop has failed: what failed may fail again.</summary>
@@ -79,7 +79,7 @@ sealed partial class LeaderLoops(
         while (true)
         {
             var state = store.Current;
-            var missing = BuiltInObjects.Missing(state, new Ids(Random.Shared.Next()));
+            var missing = BuiltInObjects.Missing(state, new Ids(Random.Shared.Next()), options.Ipv6);
             if (!missing.IsEmpty && await writer.WriteAsync(missing.Operations, "bootstrap", token) is not Applied) await Task.Delay(AfterFailure, clock, token);
             else await store.ChangeAsync(state.Revision, BuiltInObjects.Concerns, token);
         }

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
@@ -10,7 +11,7 @@ public static class BuiltInObjects
 {
     static readonly string[] SystemNamespaces = ["kube-system", "kube-public", "kube-node-lease"];
 
-    public static Plan Missing(ClusterState state, Ids ids)
+    public static Plan Missing(ClusterState state, Ids ids, Ipv6Plan? ipv6 = null)
     {
         Resource[] wanted = ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
             ? [NamespaceOf(Namespace.Default), .. SystemNamespaces.Select(NamespaceOf), IngressClass()]
@@ -19,6 +20,8 @@ public static class BuiltInObjects
             wanted = [.. wanted, SizedClass()];
         if (Routes.GatewayClasses.IsWanted(state))
             wanted = [.. wanted, Routes.GatewayClasses.Own()];
+        if (ServerFeatures.AllHave(state, ServerFeatures.AccessControl))
+            wanted = [.. wanted, ServiceCidr(ipv6)];
         return new Plan([
             .. wanted
                 .Where(each => state.Find(each.Key) is null)
@@ -33,6 +36,7 @@ public static class BuiltInObjects
                 or Routes.IngressClasses.Kind
                 or StorageClass.KindName
                 or Routes.GatewayClasses.Kind
+                or "ServiceCIDR.networking.k8s.io"
                 or Crds.StorageName
             ? change.After is null
             : change.Key == ControllerSwitches.Key
@@ -56,6 +60,18 @@ public static class BuiltInObjects
             ReclaimPolicy = ReclaimPolicy.Retain,
             OtherFields = JsonFields.Build(json => json.WriteBoolean("allowVolumeExpansion", true)),
         };
+
+    // Network add-ons and virtual clusters read the Service range from it.
+    static Unstructured ServiceCidr(Ipv6Plan? ipv6)
+    {
+        var cidrs = ipv6 is null
+            ? new JsonArray($"{ServiceNetwork.Range}")
+            : new JsonArray($"{ServiceNetwork.Range}", $"{ipv6.Services}");
+        return new Unstructured("networking.k8s.io/v1", "ServiceCIDR")
+        {
+            Metadata = new() { Name = "kubernetes" },
+        }.WithField("spec", new JsonObject { ["cidrs"] = cidrs });
+    }
 
     // The default class, because the ingress also serves Ingresses that name none.
     static Unstructured IngressClass() =>

@@ -1,6 +1,8 @@
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Tests.Hooks;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Samples;
 
@@ -10,6 +12,72 @@ public sealed class DerivedFieldTests
 {
     const string NotReady = "node.kubernetes.io/not-ready",
         Unreachable = "node.kubernetes.io/unreachable";
+
+    [Fact]
+    public async Task Taints_follow_the_conditions_and_the_cordon_and_are_not_stored_when_sent_back()
+    {
+        const string Path = "/api/v1/nodes/a";
+        await using var server = await TestApiServer.StartAsync();
+        Condition stopping = new()
+        {
+            Type = NodeConditions.Ready,
+            Status = ConditionStatus.False,
+            LastTransitionTime = DateTimeOffset.UnixEpoch,
+        };
+        Node node = new()
+        {
+            Metadata = new() { Name = "a", Uid = "a-uid" },
+            Spec = new() { Unschedulable = true },
+            Status = new()
+            {
+                Conditions =
+                [
+                    stopping,
+                    stopping with
+                    {
+                        Type = NodeConditions.MemoryPressure,
+                        Status = ConditionStatus.True,
+                    },
+                ],
+            },
+        };
+        await server.WriteAsync(new OpenSession(node));
+        var shown = (await server.Api.GetAsync(Path))["spec"].ObjectsIn("taints");
+        Assert.Equal([NotReady, NodeConditions.MemoryTaint, ConditionTaints.Cordon.Key], await KeysAsync());
+
+        await PatchAsync($$"""{"taints":[{"key":"own","effect":"NoSchedule"},{{string.Join(',', shown)}}]}""");
+        Assert.Equal(["own", NotReady, NodeConditions.MemoryTaint, ConditionTaints.Cordon.Key], await KeysAsync());
+        await PatchAsync("""{"unschedulable":null}""");
+        var live = server.Store.Current.All<Node>(Node.KindName).Single();
+        await server.WriteAsync(new UpdateStatus(live with { Status = live.Status with { Conditions = [] } }));
+
+        Assert.Equal("own", Assert.Single(live.Spec.Taints).Key);
+        Assert.Equal(["own"], await KeysAsync());
+
+        await PatchAsync("""{"taints":null,"unschedulable":true}""");
+        Assert.Equal([ConditionTaints.Cordon.Key], await KeysAsync());
+        await PatchAsync("""{"unschedulable":null}""");
+        Assert.Empty(await KeysAsync());
+
+        async Task PatchAsync(string spec) =>
+            Assert.Equal(
+                200,
+                (await server.Api.SendAsync("PATCH", Path, $$"""{"spec":{{spec}}}""", ApiClient.MergePatch)).Code
+            );
+
+        async Task<IEnumerable<string>> KeysAsync() =>
+            (await server.Api.GetAsync(Path))["spec"].ObjectsIn("taints").Select(each => each.StringIn("key"));
+    }
+
+    [Fact]
+    public async Task The_default_ServiceCIDR_has_the_Service_range()
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await server.WriteAsync([.. Reconcile.BuiltInObjects.Missing(server.Store.Current, new(1)).Operations]);
+
+        var shown = await server.Api.GetAsync("/apis/networking.k8s.io/v1/servicecidrs/kubernetes");
+        Assert.Equal(["10.96.0.0/16"], shown["spec"].StringsIn("cidrs"));
+    }
 
     [Fact]
     public async Task A_webhook_appends_to_the_default_tolerations_which_stay_out_of_the_record()

@@ -23,7 +23,7 @@ static class KnownGaps
                 "upstream's test would fail: `kubectl explain` has no descriptions of `apiVersion` and `metadata`",
             ["StatefulSet, Recreate Failed Pod"] =
                 "upstream's test would fail: a node does not reject a pod whose `hostPort` is taken. Ours sets the phase itself",
-            ["ServiceCIDR API"] = "upstream's test would fail: there is no ServiceCIDR `kubernetes`",
+            ["ServiceCIDR API"] = "the test does not read the ServiceCIDR `kubernetes`, which has no status here",
             ["OIDC Discovery (ServiceAccountIssuerDiscovery)"] = "the test verifies the token itself, not from a pod",
             ["Proxy through apiserver to a Service"] = "no backend with HTTPS",
             ["Scheduling, HostPort matching and HostIP and Protocol not-matching"] =

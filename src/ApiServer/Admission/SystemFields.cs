@@ -50,7 +50,7 @@ static class SystemFields
         wanted = (wanted, live) switch
         {
             (StatefulSet, _) when AutomaticFailover.IsOptIn(live) => AutomaticFailover.AsOptIn(wanted),
-            (Node node, Node stored) => UnreachableTaints.Without(node, stored),
+            (Node node, Node stored) => ConditionTaints.Without(node, stored),
             _ => wanted,
         };
         var updated = Apply.WithOwn(wanted, live) with

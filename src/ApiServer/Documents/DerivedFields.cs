@@ -24,10 +24,6 @@ static class DerivedFields
             AddToJob(observed.Spec, At(json, "status"));
         if (resource is PersistentVolumeClaim)
             AddDataSource(At(json, "spec"));
-        foreach (var taint in resource is Node node ? UnreachableTaints.Of(node) : [])
-            (At(json, "spec")["taints"] ??= new JsonArray())
-                .AsArray()
-                .Add(JsonSerializer.SerializeToNode(taint, ModelJson.SchemaOf<Taint>()));
         switch (resource)
         {
             case StatefulSet when At(json, "metadata")["annotations"] is JsonObject annotations:

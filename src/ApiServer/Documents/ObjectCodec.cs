@@ -9,6 +9,7 @@ using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -34,6 +35,8 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
         if (resource is Pod)
             DefaultTolerations.Add(document);
+        if (resource is Node node)
+            ShownTaints.Add(document, node);
         ProtectionFinalizers.Add(metadata, resource);
         if (!served.HasGeneration)
             metadata.Remove("generation");
@@ -63,6 +66,9 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
                 DefaultTolerations.Trimmed(shown, implied)
             );
         }
+
+        if (live is (Node node, var presented))
+            (wanted, before) = (ShownTaints.Trimmed(wanted, node), ShownTaints.Trimmed(presented, node));
 
         var liveJson = live is null ? [] : ModelJson.Encode(live.Value.Resource);
         var json = live is null

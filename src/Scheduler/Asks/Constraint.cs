@@ -86,7 +86,7 @@ sealed class Constraint
 
     public VolumeReach? Volumes { get; }
 
-    static readonly Taint Cordon = new() { Key = "node.kubernetes.io/unschedulable", Effect = TaintEffect.NoSchedule };
+    static readonly Taint Cordon = ConditionTaints.Cordon;
 
     static bool Matches(NodeSelector selector, Node node)
     {

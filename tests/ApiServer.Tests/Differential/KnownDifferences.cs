@@ -7,7 +7,7 @@ static class KnownDifferences
 {
     static readonly (string Kind, string Difference)[] All =
     [
-        // No node gets the not-ready taint.
+        // A node without an agent gets no not-ready taint.
         ("Node", @"\.spec\.taints: only upstream"),
         // An unused claim or volume is deleted at once, and a free volume is Available at once.
         ("PersistentVolume|PersistentVolumeClaim", @"\.metadata\.deletion\w+: only upstream"),
