@@ -12,7 +12,7 @@ namespace Orchestrator.Ingress.Tests;
 sealed class RunningIngress : IAsyncDisposable
 {
     readonly ProxyHost _proxy;
-    readonly HttpClient _client = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
+    readonly HttpClient _client = new(new ConnectionResetHandler(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }));
 
     RunningIngress(ProxyHost proxy, RouteConfigProvider routes, Sites sites) => (_proxy, Routes, Sites) = (proxy, routes, sites);
 

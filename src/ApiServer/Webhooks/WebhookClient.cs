@@ -154,24 +154,26 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
 
     HttpMessageInvoker NewPool(BackendTls tls) =>
         new(
-            new SocketsHttpHandler
-            {
-                UseProxy = false,
-                UseCookies = false,
-                AllowAutoRedirect = false,
-                ActivityHeadersPropagator = null,
-                RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
-                MaxConnectionsPerServer = MaxConnections,
-                EnableMultipleHttp2Connections = true,
-                ConnectTimeout = TimeSpan.FromSeconds(30),
-                // Without pings, every call would wait on a shared connection whose peer has vanished.
-                KeepAlivePingDelay = TimeSpan.FromSeconds(15),
-                SslOptions = tls.ToOptions(),
-                ConnectCallback = (context, token) =>
+            new Contracts.ConnectionResetHandler(
+                new SocketsHttpHandler
                 {
-                    context.InitialRequestMessage.Options.TryGetValue(BackendKey, out var backend);
-                    return backend!.ConnectAsync(nodes, token); // every request has one
-                },
-            }
+                    UseProxy = false,
+                    UseCookies = false,
+                    AllowAutoRedirect = false,
+                    ActivityHeadersPropagator = null,
+                    RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
+                    MaxConnectionsPerServer = MaxConnections,
+                    EnableMultipleHttp2Connections = true,
+                    ConnectTimeout = TimeSpan.FromSeconds(30),
+                    // Without pings, every call would wait on a shared connection whose peer has vanished.
+                    KeepAlivePingDelay = TimeSpan.FromSeconds(15),
+                    SslOptions = tls.ToOptions(),
+                    ConnectCallback = (context, token) =>
+                    {
+                        context.InitialRequestMessage.Options.TryGetValue(BackendKey, out var backend);
+                        return backend!.ConnectAsync(nodes, token); // every request has one
+                    },
+                }
+            )
         );
 }

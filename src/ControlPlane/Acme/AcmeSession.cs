@@ -145,7 +145,7 @@ sealed class AcmeSession : IDisposable
         }
 
         handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        var client = new HttpClient(handler)
+        var client = new HttpClient(new Contracts.ConnectionResetHandler(handler))
         {
             Timeout = RequestTimeout,
             MaxResponseContentBufferSize = MaxResponseBytes,

@@ -20,7 +20,7 @@ sealed class RegistryPeers : IDisposable
         handler.AllowAutoRedirect = false;
         credentials.Secure(handler);
         (_store, Self) = (store, options.ServerName);
-        _client = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        _client = new(new ConnectionResetHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
     public string Self { get; }

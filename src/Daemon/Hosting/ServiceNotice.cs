@@ -24,7 +24,7 @@ sealed class ServiceNotice(ServerSettings settings, IHostApplicationLifetime lif
                 return;
             }
 
-            using HttpClient asker = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = interval };
+            using HttpClient asker = new(new Contracts.ConnectionResetHandler(new SocketsHttpHandler { UseProxy = false })) { Timeout = interval };
             for (; ; await Task.Delay(interval / 2, clock, stoppingToken))
             {
                 if (await LivesAsync(asker, stoppingToken)) ServiceSocket.Tell("WATCHDOG=1");

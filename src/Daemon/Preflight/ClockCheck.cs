@@ -32,7 +32,7 @@ static partial class ClockCheck
 #pragma warning disable CA5359 // No credential is sent, and only the time is read. The CA is not known before a join.
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
 #pragma warning restore CA5359
-        using HttpClient http = new(handler) { Timeout = Timeout };
+        using HttpClient http = new(new Contracts.ConnectionResetHandler(handler)) { Timeout = Timeout };
         try
         {
             using var response = await http.GetAsync(new Uri($"https://{address}/livez"), cancel);

@@ -26,7 +26,7 @@ sealed class PodClients(PodSockets sockets) : ForwarderHttpClientFactory
         handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1; // every byte as it came
     }
 
-    protected override HttpMessageHandler WrapHandler(ForwarderHttpClientContext context, HttpMessageHandler handler) => new AtOnce(handler);
+    protected override HttpMessageHandler WrapHandler(ForwarderHttpClientContext context, HttpMessageHandler handler) => new AtOnce(new ConnectionResetHandler(handler));
 
     protected override bool CanReuseOldClient(ForwarderHttpClientContext context) =>
         base.CanReuseOldClient(context) && ((string[])[RouteConfigs.TlsKey, RouteConfigs.ConnectTimeoutKey, RouteConfigs.AllowedKey])

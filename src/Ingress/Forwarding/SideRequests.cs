@@ -25,29 +25,31 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
 
     HttpMessageInvoker NewClient(string allowed) =>
         new(
-            new SocketsHttpHandler
-            {
-                UseProxy = false,
-                UseCookies = false,
-                AllowAutoRedirect = false,
-                ConnectTimeout = TimeSpan.FromSeconds(5),
-                PooledConnectionLifetime = TimeSpan.FromMinutes(1), // so that names are resolved again
-                RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-                // Fetching the issuer that a certificate names would bypass ConnectCallback.
-                SslOptions =
+            new Contracts.ConnectionResetHandler(
+                new SocketsHttpHandler
                 {
-                    CertificateChainPolicy = new()
+                    UseProxy = false,
+                    UseCookies = false,
+                    AllowAutoRedirect = false,
+                    ConnectTimeout = TimeSpan.FromSeconds(5),
+                    PooledConnectionLifetime = TimeSpan.FromMinutes(1), // so that names are resolved again
+                    RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+                    // Fetching the issuer that a certificate names would bypass ConnectCallback.
+                    SslOptions =
                     {
-                        DisableCertificateDownloads = true,
-                        RevocationMode = X509RevocationMode.NoCheck,
+                        CertificateChainPolicy = new()
+                        {
+                            DisableCertificateDownloads = true,
+                            RevocationMode = X509RevocationMode.NoCheck,
+                        },
                     },
-                },
-                ConnectCallback = async (context, cancel) =>
-                    new NetworkStream(
-                        await sockets.ConnectAsync(context.DnsEndPoint, allowed, cancel),
-                        ownsSocket: true
-                    ),
-            }
+                    ConnectCallback = async (context, cancel) =>
+                        new NetworkStream(
+                            await sockets.ConnectAsync(context.DnsEndPoint, allowed, cancel),
+                            ownsSocket: true
+                        ),
+                }
+            )
         );
 
     /// <summary>With the client's headers and those that name the client, but without a body.</summary>

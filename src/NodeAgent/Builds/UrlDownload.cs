@@ -25,21 +25,23 @@ static class UrlDownload
         NetworkNamespace network = new(job.Sandbox.Connect(job.Cancel));
         var limits = job.Options.ImageLimits;
         using HttpClient client = new(
-            new SocketsHttpHandler
-            {
-                // Fetching the issuer that a certificate names would bypass ConnectCallback.
-                SslOptions =
+            new Contracts.ConnectionResetHandler(
+                new SocketsHttpHandler
                 {
-                    CertificateChainPolicy = new()
+                    // Fetching the issuer that a certificate names would bypass ConnectCallback.
+                    SslOptions =
                     {
-                        DisableCertificateDownloads = true,
-                        RevocationMode = X509RevocationMode.NoCheck,
+                        CertificateChainPolicy = new()
+                        {
+                            DisableCertificateDownloads = true,
+                            RevocationMode = X509RevocationMode.NoCheck,
+                        },
                     },
-                },
-                ConnectCallback = (context, cancel) => ConnectAsync(network, context.DnsEndPoint, job, cancel),
-                UseProxy = download.Proxy is not null,
-                Proxy = download.Proxy is { } proxy ? ProxyAt(proxy) : null,
-            }
+                    ConnectCallback = (context, cancel) => ConnectAsync(network, context.DnsEndPoint, job, cancel),
+                    UseProxy = download.Proxy is not null,
+                    Proxy = download.Proxy is { } proxy ? ProxyAt(proxy) : null,
+                }
+            )
         );
         using HttpRequestMessage request = new(HttpMethod.Get, download.Url);
         request.Headers.UserAgent.Add(new ProductInfoHeaderValue("orchd", null));

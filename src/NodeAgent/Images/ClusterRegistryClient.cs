@@ -29,7 +29,7 @@ sealed class ClusterRegistryClient : IDisposable
         var handler = GrpcHandler.Create(ConnectTimeout, Silence);
         handler.PooledConnectionLifetime = TimeSpan.FromMinutes(1); // to pick up a renewed certificate
         secure?.Invoke(handler);
-        _http = new HttpClient(handler)
+        _http = new HttpClient(new ConnectionResetHandler(handler))
         {
             Timeout = Timeout.InfiniteTimeSpan,
             DefaultRequestVersion = HttpVersion.Version20,

@@ -104,7 +104,7 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
             DisableCertificateDownloads = true,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        HttpClient http = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        HttpClient http = new(new Contracts.ConnectionResetHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
         http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("orch", "0.1"));
         return http;
     }

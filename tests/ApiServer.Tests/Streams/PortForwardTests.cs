@@ -93,7 +93,9 @@ public sealed partial class PortForwardTests : RunningPod
             "kubectl to listen",
             () => kubectl.Output
         );
-        return new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
+        return new HttpClient(
+            new Contracts.ConnectionResetHandler(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
+        )
         {
             BaseAddress = new Uri($"http://{address}"),
             DefaultRequestHeaders = { ConnectionClose = true },
