@@ -1,13 +1,20 @@
 namespace Orchestrator.Daemon.Hosting;
 
 /// <summary>
-/// Adds pool threads while all of them are blocked, as when the loops of many pods flush to a saturated disk.
+/// Adds pool threads while all of them are blocked, as when the loops of many pods flush to a saturated disk,
+/// and while work piles up.
 /// Heartbeats and Raft run on the same pool, to which the runtime adds only two threads a second.
 /// </summary>
 sealed class StarvationGuard : IDisposable
 {
     /// <summary>Two for each pod of a full node.</summary>
     const int MaxThreads = 256;
+
+    /// <summary>Twice the requests that one API client may have in flight, so that a flood leaves threads to Raft.</summary>
+    const int BacklogThreads = 32;
+
+    /// <summary>Checks for which those stay: a flood comes in waves.</summary>
+    const int BacklogChecks = 40;
 
     /// <summary>A quarter of the shortest election timeout.</summary>
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -31,6 +38,7 @@ sealed class StarvationGuard : IDisposable
     {
         ThreadPool.GetMinThreads(out var usual, out var completions);
         ThreadPool.GetMaxThreads(out var limit, out _);
+        var backlogLeft = 0;
         for (var minimum = usual; !_isDisposed; Thread.Sleep(Interval))
         {
             ThreadPool.GetAvailableThreads(out var available, out _);
@@ -39,6 +47,10 @@ sealed class StarvationGuard : IDisposable
             var wanted = Math.Max(usual, isStarved ? Math.Min(2 * busy, MaxThreads) : Math.Min(minimum, busy + usual));
             if (busy < usual)
                 wanted = usual;
+            backlogLeft =
+                ThreadPool.PendingWorkItemCount >= BacklogThreads ? BacklogChecks : Math.Max(0, backlogLeft - 1);
+            if (backlogLeft > 0)
+                wanted = Math.Max(wanted, BacklogThreads);
             if (wanted != minimum && ThreadPool.SetMinThreads(wanted, completions))
                 minimum = wanted;
         }

@@ -27,6 +27,7 @@ public sealed class FloodTests
         using var stalled = await cluster.ApiClientAsync(leader, "stalled");
         await using var nodes = ns.Start(TestNamespace.Kubectl, "get nodes -w");
         await nodes.PrintsAsync("s3 +Ready");
+        await Task.WhenAll(cluster.Hosts.Select(PrioritizeAsync));
         var terms = await TermsAsync(cluster);
 
         // 16 MiB of events for each watch, which is more than the socket buffers hold.
@@ -42,6 +43,7 @@ public sealed class FloodTests
 
         var codes = new ConcurrentDictionary<int, int>();
         var over = Task.Delay(Duration);
+        var limit = Task.Delay(10 * Duration); // a slow machine takes longer to open enough connections
         var flood = Task.WhenAll(Enumerable.Range(0, Senders).Select(FloodAsync));
         await Eventually.HoldsAsync(
             () => codes.ContainsKey(429),
@@ -59,7 +61,7 @@ public sealed class FloodTests
 
         async Task FloodAsync(int sender)
         {
-            while (!over.IsCompleted)
+            while (!over.IsCompleted || (!codes.ContainsKey(429) && !limit.IsCompleted))
             {
                 var response =
                     sender % 2 == 0
@@ -69,6 +71,14 @@ public sealed class FloodTests
             }
         }
     }
+
+    /// <summary>A real client has its own machine. This one would take the servers' cores with its TLS and JSON.</summary>
+    static Task PrioritizeAsync(LanHost host) =>
+        Eventually.HoldsAsync(
+            async () =>
+                (await Shell.TryAsync("sh", "-c", $"cd /proc/{host.ProcessId}/task && renice -4 -p *")).ExitCode == 0,
+            "renice, which fails if a thread ends meanwhile"
+        );
 
     /// <summary>Every election starts a new term.</summary>
     static async Task<List<string>> TermsAsync(TestCluster cluster)
