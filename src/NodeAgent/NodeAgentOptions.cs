@@ -1,5 +1,5 @@
 using System.Net;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Client;
 
@@ -49,7 +49,7 @@ public sealed record NodeAgentOptions
     /// <summary>Taints that the node has when it first comes to its cluster: <see cref="Session.JoinTaints"/>.</summary>
     public IReadOnlyList<string> Taints { get; init; } = [];
 
-    /// <summary>What of the machine is not for pods: <see cref="Session.SystemReserve"/>.</summary>
+    /// <summary>What of the machine is not for pods: <see cref="Machine.SystemReserve"/>.</summary>
     public string SystemReserved { get; init; } = "";
 
     /// <summary>Pods this node takes. The default is Kubernetes'.</summary>

@@ -16,7 +16,9 @@ using Orchestrator.NodeAgent.Pressure;
 using Orchestrator.NodeAgent.Probes;
 using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Streams;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.External;
@@ -31,6 +33,10 @@ namespace Orchestrator.NodeAgent;
 public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<NodeAgentService> log, TimeProvider? clock = null)
 {
     readonly TaskCompletionSource<AgentPods> _restored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly LoopSupervisor _supervisor = new(clock ?? TimeProvider.System, log);
+
+    /// <inheritdoc cref="LoopSupervisor.Failures"/>
+    public IReadOnlyList<string> FailedLoops => _supervisor.Failures;
 
     /// <summary>Before the machine shuts down, while the agent runs: stops all pods gracefully. The next agent starts them again.</summary>
     public async Task StopPodsAsync() => await (await _restored.Task).ShutDownAsync();
@@ -87,13 +93,13 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             storage.Volumes,
             runtimes, services, time);
         ReportBox reports = new();
-        await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, time, log);
+        await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, _supervisor, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
         pods.Restore();
         _restored.TrySetResult(pods);
-        var fencing = fences.RunAsync(cancel);
+        var fencing = _supervisor.RunAsync("fence", fences.RunAsync, cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
         using BuildService builds = new(options, images, network, upstream, time, log);
@@ -113,17 +119,33 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
-        var session = new ControlPlaneSession(options, pods, contents, network, reports, calls, services, withdrawals,
+        ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
-            storage.Upkeep.Report, () => ledger.Latest, peerProbe, time, log).RunAsync(cancel);
-        var running = Task.WhenAll(session, fencing, peerProbe.RunAsync(cancel), volumeUsage.RunAsync(cancel), builds.RunAsync(cancel), healthChecks.RunAsync(cancel),
-            ledger.RunAsync(cancel),
-            storage.Plugins.RunAsync(pods.ContentChanged, cancel),
-            storage.Upkeep.RunAsync(pods, actions.IsStanding, cancel),
-            network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), cancel), withdrawals.RunAsync(cancel), services.KeepAsync(cancel), unanswered.RunAsync(cancel), garbage.RunAsync(cancel), pressure.RunAsync(cancel), diskWatch.RunAsync(cancel), archive.RunAsync(cancel), announcer.RunAsync(cancel), policies.RunAsync(() => pods.All().Select(runner => runner.Pod), cancel));
+            storage.Upkeep.Report, () => ledger.Latest, peerProbe, _supervisor, time, log);
+        Dictionary<string, Func<CancellationToken, Task>> loops = new()
+        {
+            ["session"] = session.RunAsync,
+            ["peer probe"] = peerProbe.RunAsync,
+            ["volume usage"] = volumeUsage.RunAsync,
+            ["build cleanup"] = builds.RunAsync,
+            ["health check port"] = healthChecks.RunAsync,
+            ["volume ledger"] = ledger.RunAsync,
+            ["plugin registration"] = token => storage.Plugins.RunAsync(pods.ContentChanged, token),
+            ["external volume"] = token => storage.Upkeep.RunAsync(pods.PodOf, actions.IsStanding, token),
+            ["network resync"] = token => network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), token),
+            ["endpoint withdrawal"] = withdrawals.RunAsync,
+            ["service resync"] = services.KeepAsync,
+            ["conntrack cleanup"] = unanswered.RunAsync,
+            ["image garbage collection"] = garbage.RunAsync,
+            ["eviction"] = pressure.RunAsync,
+            ["disk usage"] = diskWatch.RunAsync,
+            ["pod archive"] = archive.RunAsync,
+            ["address announcement"] = announcer.RunAsync,
+            ["network policy"] = token => policies.RunAsync(() => pods.All().Select(runner => runner.Pod), token),
+        };
         try
         {
-            await running;
+            await Task.WhenAll(fencing, _supervisor.RunAsync(loops, cancel));
         }
         finally
         {

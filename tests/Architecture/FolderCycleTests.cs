@@ -10,6 +10,7 @@ public sealed class FolderCycleTests
     [InlineData("ControlPlane")]
     [InlineData("ApiServer")]
     [InlineData("ApiMachinery")]
+    [InlineData("NodeAgent")]
     public void The_folders_of_a_project_use_each_other_in_one_direction(string project)
     {
         var folders = Directory

@@ -276,6 +276,7 @@ sealed partial class AgentSession(
         pressed = DiskPressure.WithSummary(pressed ?? node, beat.DiskSummary) ?? pressed;
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
         var told = HostReports.AfterHeartbeat(store.Current, skewed ?? pressed ?? node, beat.Unreachable.Select(peer => (peer.Name, peer.Tunnelled)), beat.ShuttingDown, now);
+        told = HostReports.WithFailedLoops(told, beat.FailedLoops, now);
         if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
         if (ReferenceEquals(told, node)) return;
         var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told)] };

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Orchestrator.Contracts;
 using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
+using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.Store.Raft;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Text.RegularExpressions;
 using Orchestrator.Daemon.Hosting;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Session;
 using Orchestrator.Oci.Client;
 

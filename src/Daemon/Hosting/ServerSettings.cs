@@ -2,7 +2,7 @@ using System.Net;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.Daemon.Hosting;
 

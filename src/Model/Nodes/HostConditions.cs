@@ -14,5 +14,9 @@ public static class HostConditions
 
     public const string ShuttingDown = "ShuttingDown";
 
-    public static bool Has(string type) => type is DuplicateIdentity or AddressLost or PeersUnreachable or ShuttingDown;
+    /// <summary>A background loop of the agent failed within the last minute.</summary>
+    public const string AgentLoopFailed = "AgentLoopFailed";
+
+    public static bool Has(string type) =>
+        type is AgentLoopFailed or DuplicateIdentity or AddressLost or PeersUnreachable or ShuttingDown;
 }

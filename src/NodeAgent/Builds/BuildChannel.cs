@@ -2,7 +2,7 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Builds;
 

@@ -1,4 +1,4 @@
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Builds;

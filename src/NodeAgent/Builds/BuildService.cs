@@ -3,9 +3,9 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Builds.Running;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Names;
-using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;

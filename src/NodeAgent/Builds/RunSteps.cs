@@ -6,7 +6,7 @@ using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.NodeAgent.Builds.Running;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Nodes;
 

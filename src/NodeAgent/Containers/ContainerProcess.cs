@@ -1,7 +1,6 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
-using Orchestrator.NodeAgent.Pods;
 
 namespace Orchestrator.NodeAgent.Containers;
 

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
-using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Pods;
 

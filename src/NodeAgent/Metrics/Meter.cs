@@ -1,4 +1,5 @@
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Pods;
 
 namespace Orchestrator.NodeAgent.Metrics;

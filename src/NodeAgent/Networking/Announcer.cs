@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Networking.Netlink;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Networking;
 

@@ -1,4 +1,4 @@
-using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;

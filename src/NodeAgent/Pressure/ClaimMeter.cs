@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;

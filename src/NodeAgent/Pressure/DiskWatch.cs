@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
 

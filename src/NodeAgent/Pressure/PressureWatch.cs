@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Pods;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
-using Orchestrator.NodeAgent.Metrics;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.Reconcile.Nodes;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.Reconcile.Nodes;
 

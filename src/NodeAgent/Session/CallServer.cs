@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Images;
-using Orchestrator.NodeAgent.Logs;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Streams;
+using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.Oci;
 

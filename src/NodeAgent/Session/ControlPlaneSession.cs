@@ -10,6 +10,8 @@ using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Supervision;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Session;
 
@@ -20,7 +22,7 @@ namespace Orchestrator.NodeAgent.Session;
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
     Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences,
-    Func<StorageReport?> storage, Func<string> volumes, PeerProbe peerProbe, TimeProvider time, ILogger log)
+    Func<StorageReport?> storage, Func<string> volumes, PeerProbe peerProbe, LoopSupervisor supervisor, TimeProvider time, ILogger log)
 {
     const int BeatsPerMetrics = 5, BeatsPerInventory = 10;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
@@ -94,7 +96,7 @@ sealed partial class ControlPlaneSession(
             pods.TellAgain(runner);
 
         withdrawals.Use(connection.Client);
-        var following = services.FollowAsync(connection.Client, ending.Token);
+        var following = supervisor.RunAsync("service watch", token => services.FollowAsync(connection.Client, token), ending.Token);
         var sending = SendAsync(call.RequestStream, ending.Token);
         try
         {
@@ -122,7 +124,8 @@ sealed partial class ControlPlaneSession(
             if (_measuring is { IsCompleted: true } measured)
             {
                 _measuring = null;
-                if (await measured is { } metrics) await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);
+                if (measured.Exception is { } failure) supervisor.Report("metrics", failure.GetBaseException());
+                else if (await measured is { } metrics) await stream.WriteAsync(new AgentMessage { Metrics = metrics }, cancel);
             }
 
             if (next.IsCompleted)
@@ -145,6 +148,7 @@ sealed partial class ControlPlaneSession(
                 told.Storage = storage();
                 if (inventory != volumes() || sequence % BeatsPerInventory == 0) told.Volumes = inventory = volumes();
                 told.Unreachable.AddRange(peerProbe.Unreachable);
+                told.FailedLoops.AddRange(supervisor.Failures);
                 told.ShuttingDown = pods.IsShuttingDown;
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);
                 if (sequence % BeatsPerMetrics == 1) _measuring ??= Task.Run(() => meter.Take(pods.All()), CancellationToken.None);

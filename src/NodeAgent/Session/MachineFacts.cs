@@ -1,15 +1,12 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
-using Orchestrator.Model.Pods;
-using Orchestrator.Model.Values;
-using Orchestrator.NodeAgent.Metrics;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Netlink;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.Oci;
 using Orchestrator.Reconcile.Nodes;
 
@@ -20,11 +17,9 @@ namespace Orchestrator.NodeAgent.Session;
 /// </summary>
 static class MachineFacts
 {
-    const long MillicoresPerCore = 1000;
-
     public static Node Describe(NodeAgentOptions options, FencePromise promise)
     {
-        var capacity = Capacity(options);
+        var capacity = MachineResources.Capacity(options);
         return new Node
         {
             Metadata = new ObjectMeta { Name = options.NodeName, Labels = Labels(options) },
@@ -50,25 +45,6 @@ static class MachineFacts
                 },
             }.Promising(promise, (int)NodeLease.Fence.TotalSeconds),
         };
-    }
-
-    /// <summary>What the node has for its pods.</summary>
-    public static Dictionary<string, Quantity> Capacity(NodeAgentOptions options) => new()
-    {
-        [ResourceNames.Cpu] = Quantity.FromMillicores(Environment.ProcessorCount * MillicoresPerCore),
-        [ResourceNames.Memory] = Quantity.FromBytes(MachineConsumption.Bytes(File.ReadAllLines("/proc/meminfo"), "MemTotal:")),
-        [ResourceNames.EphemeralStorage] = Quantity.FromBytes(Supplies.Read(options.DataDirectory)[Signal.Disk].Capacity),
-        [ResourceNames.Pods] = Quantity.FromCount(options.MaxPods),
-    };
-
-    /// <summary>Without CAP_SYS_RESOURCE a process can give its children no oom_score_adj below its own (proc_pid_oom_score_adj(5)).</summary>
-    public static int LeastOomScore()
-    {
-        const string effective = "CapEff:";
-        const int sysResource = 24;
-        var line = File.ReadLines("/proc/self/status").First(text => text.StartsWith(effective, StringComparison.Ordinal));
-        var capabilities = ulong.Parse(line[effective.Length..].Trim(), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
-        return (capabilities >> sysResource & 1) == 1 ? -1000 : int.Parse(File.ReadAllText("/proc/self/oom_score_adj"), CultureInfo.InvariantCulture);
     }
 
     /// <summary>True when the node's address was taken from the machine, as by DHCP.</summary>

@@ -3,7 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.NodeAgent.Streams;

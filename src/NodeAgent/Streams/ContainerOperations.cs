@@ -3,8 +3,8 @@ using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Streams;
 

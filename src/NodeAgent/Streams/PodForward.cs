@@ -2,9 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Streams;
 

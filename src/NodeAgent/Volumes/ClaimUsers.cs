@@ -2,7 +2,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
-using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.NodeAgent.Volumes;

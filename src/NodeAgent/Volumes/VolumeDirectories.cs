@@ -1,7 +1,7 @@
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
-using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes.Sized;
 using Orchestrator.Reconcile.Nodes;

@@ -44,6 +44,16 @@ public static class HostReports
     public static bool IsShuttingDown(Node node) =>
         node.Status.Conditions.Find(HostConditions.ShuttingDown) is { } said && said.Message == ShutdownMessage(node);
 
+    public static Node WithFailedLoops(Node node, IReadOnlyList<string> failures, DateTimeOffset now) =>
+        With(
+            node,
+            HostConditions.AgentLoopFailed,
+            failures is []
+                ? null
+                : $"its agent is restarting failed loops ({string.Join("; ", failures.Take(MaxNames))}); see its log",
+            now
+        );
+
     public static bool HasClone(Node node, DateTimeOffset now) => CloneAge(node, now) < CloneExpiry;
 
     /// <summary>A clone retries every second, and only some of its attempts are written.</summary>

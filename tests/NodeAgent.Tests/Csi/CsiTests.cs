@@ -1,11 +1,11 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
-using Orchestrator.NodeAgent.Csi.Protocol;
-using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Tests.Machine;
 using Orchestrator.NodeAgent.Tests.Volumes;
+using Orchestrator.NodeAgent.Volumes.Csi.Protocol;
 using Orchestrator.Testing;
 
 namespace Orchestrator.NodeAgent.Tests.Csi;

@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Orchestrator.NodeAgent.Csi.Protocol;
 using Orchestrator.NodeAgent.Syscalls;
-using Capability = Orchestrator.NodeAgent.Csi.Protocol.NodeServiceCapability.Types.RPC.Types.Type;
+using Orchestrator.NodeAgent.Volumes.Csi.Protocol;
+using Capability = Orchestrator.NodeAgent.Volumes.Csi.Protocol.NodeServiceCapability.Types.RPC.Types.Type;
 
 namespace Orchestrator.NodeAgent.Tests.Csi;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Logs;
-using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Tests.Machine;
 using Orchestrator.Reconcile.Pods;
 using Orchestrator.Testing;

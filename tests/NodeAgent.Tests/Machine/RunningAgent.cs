@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
-using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Tests.Images;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;

@@ -1,3 +1,4 @@
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Metrics;
 
 namespace Orchestrator.NodeAgent.Tests.Metrics;

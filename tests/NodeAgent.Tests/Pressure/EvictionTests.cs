@@ -1,7 +1,7 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Values;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Tests.Machine;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.Reconcile.Nodes;

@@ -1,6 +1,7 @@
 using System.Net;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Values;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Session;
 
 namespace Orchestrator.NodeAgent.Tests.Session;

@@ -1,5 +1,5 @@
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Tests.Session;
 

@@ -2,10 +2,10 @@ using System.Diagnostics;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Cni;
 using Orchestrator.NodeAgent.Networking.Names;
-using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds.Running;
@@ -135,7 +135,7 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
         if (runtime.Knows(workspace.Id))
             await runtime.ForceDeleteAsync(workspace.Id, CancellationToken.None);
         // A runtime that was killed while it created the container has no record of these.
-        await CleanUp.KillLeftAsync(Cgroup, CancellationToken.None);
+        await LeftoverProcesses.KillAsync(Cgroup, CancellationToken.None);
         PodCgroups.Remove(Cgroup);
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Networking.Netlink;
+using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeAgent.Networking.Services;
 
@@ -56,7 +57,7 @@ sealed partial class UnansweredConnections(NetworkNamespace home, TimeProvider t
         }
     }
 
-    public Task RunAsync(CancellationToken cancel) => Task.WhenAll(LeadAwayAsync(cancel), PartAsync(cancel));
+    public Task RunAsync(CancellationToken cancel) => LoopGroup.RunAsync([LeadAwayAsync, PartAsync], cancel);
 
     async Task PartAsync(CancellationToken cancel)
     {

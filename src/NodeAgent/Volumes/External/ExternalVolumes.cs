@@ -2,8 +2,8 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Csi;
-using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeAgent.Uplink;
+using Orchestrator.NodeAgent.Volumes.Csi;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 

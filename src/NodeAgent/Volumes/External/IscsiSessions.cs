@@ -2,8 +2,8 @@ using System.Net;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Csi;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Volumes.Csi;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 

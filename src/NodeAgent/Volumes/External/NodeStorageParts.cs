@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Csi;
-using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Uplink;
+using Orchestrator.NodeAgent.Volumes.Csi;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 

@@ -4,8 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Csi;
-using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Volumes.Csi;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 
@@ -62,7 +61,7 @@ sealed partial class VolumeUpkeep(
             : null;
 
     /// <param name="isStanding">Whether a pod's namespaces exist, so that containers may run.</param>
-    public async Task RunAsync(AgentPods pods, Func<string, bool> isStanding, CancellationToken cancel)
+    public async Task RunAsync(Func<string, Pod?> podOf, Func<string, bool> isStanding, CancellationToken cancel)
     {
         foreach (var problem in volumes.Records.Unreadable)
             LogUnreadable(log, problem);
@@ -106,7 +105,7 @@ sealed partial class VolumeUpkeep(
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        Pod? PodOf(MountRecord record) => pods.All().FirstOrDefault(runner => runner.Uid == record.PodUid)?.Pod;
+        Pod? PodOf(MountRecord record) => podOf(record.PodUid);
     }
 
     async Task TryAsync(
