@@ -17,6 +17,15 @@ public static class HostConditions
     /// <summary>A background loop of the agent failed within the last minute.</summary>
     public const string AgentLoopFailed = "AgentLoopFailed";
 
+    /// <summary>A device plugin reports a device as unhealthy, or is not running.</summary>
+    public const string DevicesUnhealthy = "DevicesUnhealthy";
+
     public static bool Has(string type) =>
-        type is AgentLoopFailed or DuplicateIdentity or AddressLost or PeersUnreachable or ShuttingDown;
+        type
+            is AgentLoopFailed
+                or DevicesUnhealthy
+                or DuplicateIdentity
+                or AddressLost
+                or PeersUnreachable
+                or ShuttingDown;
 }

@@ -17,15 +17,7 @@ static class UnixGrpc
         CancellationToken cancel
     )
     {
-        SocketsHttpHandler handler = new()
-        {
-            UseProxy = false,
-            ConnectCallback = (_, token) => ConnectAsync(socket, token),
-        };
-        using var channel = GrpcChannel.ForAddress(
-            "http://localhost",
-            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true }
-        );
+        using var channel = Open(socket);
         try
         {
             using var running = call(
@@ -46,7 +38,20 @@ static class UnixGrpc
         }
     }
 
-    static async ValueTask<Stream> ConnectAsync(string path, CancellationToken cancel)
+    public static GrpcChannel Open(string socket)
+    {
+        SocketsHttpHandler handler = new()
+        {
+            UseProxy = false,
+            ConnectCallback = (_, token) => ConnectAsync(socket, token),
+        };
+        return GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true }
+        );
+    }
+
+    public static async ValueTask<Stream> ConnectAsync(string path, CancellationToken cancel)
     {
         Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
