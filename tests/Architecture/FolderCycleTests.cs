@@ -11,6 +11,8 @@ public sealed class FolderCycleTests
     [InlineData("ApiServer")]
     [InlineData("ApiMachinery")]
     [InlineData("NodeAgent")]
+    [InlineData("Ingress")]
+    [InlineData("Cli")]
     public void The_folders_of_a_project_use_each_other_in_one_direction(string project)
     {
         var folders = Directory

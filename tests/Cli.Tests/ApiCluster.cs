@@ -159,14 +159,14 @@ sealed class ApiCluster : IAsyncDisposable
         );
 
     public T? Find<T>(string target)
-        where T : Resource => (T?)_store.Current.Find(Commands.Target.Read([target])[0].KeyIn(Namespace.Default));
+        where T : Resource => (T?)_store.Current.Find(Connection.Target.Read([target])[0].KeyIn(Namespace.Default));
 
     public T Stored<T>(string target)
         where T : Resource => Assert.IsAssignableFrom<T>(Find<T>(target));
 
     /// <summary>The object as kubectl would get it.</summary>
     public JsonObject Shown(string target) =>
-        new ObjectCodec(BuiltInResources.Registry, Commands.Target.Read([target])[0].Kind).Present(
+        new ObjectCodec(BuiltInResources.Registry, Connection.Target.Read([target])[0].Kind).Present(
             Stored<Resource>(target)
         );
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Orchestrator.Cli.Diagnosis;
-using Orchestrator.Cli.Output;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;

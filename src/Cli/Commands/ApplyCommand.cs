@@ -31,7 +31,7 @@ static class ApplyCommand
             using var cluster = shared.Connect(parsed);
             try
             {
-                Output.Warnings losses = new();
+                Connection.Warnings losses = new();
                 if (!request.DryRun && Confirmation.IsNeeded(parsed.GetValue(yes)) && set.Objects.Any(each => DataPrompt.CanDestroyData(each.Resource.Kind)))
                 {
                     var trial = await cluster.AskAsync(client => client.ApplyAsync(new(request) { DryRun = true, RequestId = "" }, cancellationToken: token).ResponseAsync);
@@ -72,7 +72,7 @@ static class ApplyCommand
         request.Objects.AddRange(PlanFiles.Read(id).Select(line => ByteString.CopyFromUtf8(line)));
         using var cluster = shared.Connect(parsed);
         var reply = await cluster.AskPlannerAsync(client => client.ApplyPlanAsync(request, cancellationToken: token).ResponseAsync);
-        LossesOf(reply).ForEach(new Output.Warnings().Print);
+        LossesOf(reply).ForEach(new Connection.Warnings().Print);
         Report(reply, dryRun: false, shared.Namespace(parsed));
         return 0;
     }

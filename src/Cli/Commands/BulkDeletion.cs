@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Storage;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
+using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 
 namespace Orchestrator.Cli.Commands;

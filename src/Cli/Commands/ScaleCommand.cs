@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 

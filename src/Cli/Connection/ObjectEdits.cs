@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Patching;
-using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 

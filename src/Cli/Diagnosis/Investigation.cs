@@ -1,6 +1,5 @@
 using System.Text;
 using Grpc.Core;
-using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Autoscaling;

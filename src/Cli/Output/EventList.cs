@@ -1,4 +1,3 @@
-using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Model.Events;
 using Orchestrator.Model.Meta;

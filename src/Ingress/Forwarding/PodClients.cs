@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Middleware;
 using Orchestrator.Ingress.Routing;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -41,7 +40,7 @@ sealed class PodClients(PodSockets sockets) : ForwarderHttpClientFactory
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             // Without one the framework sends a request again when a kept connection ends, also one that changes something.
-            if (request.Content is null && request.Method != HttpMethod.Connect && !RetryMiddleware.ChangesNothing(request.Method.Method)) request.Content = new ByteArrayContent([]);
+            if (request.Content is null && request.Method != HttpMethod.Connect && !RetryPolicy.IsSafe(request.Method.Method)) request.Content = new ByteArrayContent([]);
             if (request.Content is { Headers.ContentLength: null } content) request.Content = new Flushed(content);
             return base.SendAsync(request, cancellationToken);
         }

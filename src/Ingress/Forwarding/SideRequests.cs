@@ -7,7 +7,6 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Orchestrator.Ingress.Forwarding.FastPath;
-using Orchestrator.Ingress.Middleware;
 using Orchestrator.Ingress.Routing;
 using Yarp.ReverseProxy;
 
@@ -80,7 +79,7 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
         Func<HttpRequestMessage> create,
         string backend,
         CancellationToken cancel,
-        int attempts = RetryMiddleware.MaxTries,
+        int attempts = RetryPolicy.MaxTries,
         IEnumerable<string>? allowed = null
     )
     {

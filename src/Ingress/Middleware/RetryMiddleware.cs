@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Orchestrator.Ingress.Forwarding;
 using Yarp.ReverseProxy;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Model;
@@ -13,9 +14,6 @@ namespace Orchestrator.Ingress.Middleware;
 /// <param name="present">Knows the pods of now: a request may have waited for its answer while all of them were replaced, and their addresses been given to others.</param>
 sealed class RetryMiddleware(RequestDelegate next, IProxyStateLookup present)
 {
-    /// <summary>How many pods are tried for one request.</summary>
-    public const int MaxTries = 3;
-
     /// <summary>Milliseconds for which the pods of a request's beginning are good when its backend has gone by that name: no address passes on as fast.</summary>
     const long Fresh = 5000;
 
@@ -23,11 +21,11 @@ sealed class RetryMiddleware(RequestDelegate next, IProxyStateLookup present)
     {
         var proxy = context.GetReverseProxyFeature();
         var (before, began) = (proxy.AvailableDestinations, Environment.TickCount64); // kept here, because load balancing leaves only its choice in the feature
-        HashSet<string> tried = new(MaxTries, StringComparer.Ordinal);
+        HashSet<string> tried = new(RetryPolicy.MaxTries, StringComparer.Ordinal);
         for (var attempt = 1; ; attempt++)
         {
             await next(context);
-            if (attempt == MaxTries || !MayTryAgain(context)) return;
+            if (attempt == RetryPolicy.MaxTries || !MayTryAgain(context)) return;
             if (proxy.ProxiedDestination is { } failed) tried.Add(failed.DestinationId);
             var pods = present.TryGetCluster(proxy.Cluster.Config.ClusterId, out var backend) ? backend.DestinationsState.AvailableDestinations : Environment.TickCount64 - began < Fresh ? before : [];
             List<DestinationState> untried = [.. pods.Where(each => !tried.Contains(each.DestinationId))];
@@ -43,7 +41,7 @@ sealed class RetryMiddleware(RequestDelegate next, IProxyStateLookup present)
         if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested || context.GetForwarderErrorFeature() is not { } failure) return false;
         if (NeverConnected(failure)) return true;
         var hasBody = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true;
-        return failure.Error is ForwarderError.Request && !hasBody && ChangesNothing(context.Request.Method);
+        return failure.Error is ForwarderError.Request && !hasBody && RetryPolicy.IsSafe(context.Request.Method);
     }
 
     // A pod that refuses is an error of the request; one that does not answer at all, as when its machine is gone, is a timeout of the connection.
@@ -53,6 +51,4 @@ sealed class RetryMiddleware(RequestDelegate next, IProxyStateLookup present)
         { Error: ForwarderError.RequestTimedOut, Exception: OperationCanceledException { InnerException: TimeoutException } } => true,
         _ => false,
     };
-
-    public static bool ChangesNothing(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method);
 }

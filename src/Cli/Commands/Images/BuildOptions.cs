@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Orchestrator.Cli.Connection;
 
 namespace Orchestrator.Cli.Commands.Images;
 

@@ -5,14 +5,13 @@ using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Selectors;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 
-namespace Orchestrator.Cli.Commands;
+namespace Orchestrator.Cli.Connection;
 
 /// <summary>Where, and by which labels and fields, objects are looked for.</summary>
 sealed record Query(string Namespace, string Selector)

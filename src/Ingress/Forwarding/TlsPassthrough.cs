@@ -2,13 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Forwarding;
-using Orchestrator.Ingress.Middleware;
 using Orchestrator.Ingress.Routing;
+using Orchestrator.Ingress.Tls;
 using Yarp.ReverseProxy;
 using Yarp.ReverseProxy.Model;
 
-namespace Orchestrator.Ingress.Tls;
+namespace Orchestrator.Ingress.Forwarding;
 
 /// <summary>Looks at each ClientHello, and relays the connections of passthrough hosts to a pod undecrypted.</summary>
 sealed class TlsPassthrough(RouteConfigProvider routes, IProxyStateLookup backends, PodSockets sockets)
@@ -81,7 +80,7 @@ sealed class TlsPassthrough(RouteConfigProvider routes, IProxyStateLookup backen
     async Task<Socket?> ConnectAsync(DestinationState[] pods, string? allowed)
     {
         Random.Shared.Shuffle(pods);
-        foreach (var url in pods.Take(RetryMiddleware.MaxTries).Select(pod => new Uri(pod.Model.Config.Address)))
+        foreach (var url in pods.Take(RetryPolicy.MaxTries).Select(pod => new Uri(pod.Model.Config.Address)))
         {
             try
             {

@@ -1,7 +1,7 @@
 using System.Text;
-using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Commands.Volumes;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Output;
 using Orchestrator.Model;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Configuration;
@@ -11,7 +11,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Tables;
 using Orchestrator.Model.Workloads;
 
-namespace Orchestrator.Cli.Output;
+namespace Orchestrator.Cli.Commands;
 
 /// <summary>An object told to a person: what it is, what it should be, what is seen of it, and why it is not as it should be.</summary>
 sealed class Description

@@ -1,8 +1,8 @@
 using System.Text;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Cli.Diagnosis;
+using Orchestrator.Cli.Output;
 
-namespace Orchestrator.Cli.Output;
+namespace Orchestrator.Cli.Diagnosis;
 
 /// <summary>Findings for a terminal.</summary>
 static class FindingText

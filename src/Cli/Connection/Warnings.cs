@@ -1,4 +1,4 @@
-namespace Orchestrator.Cli.Output;
+namespace Orchestrator.Cli.Connection;
 
 /// <summary>Prints the servers' warnings to standard error, each once however many responses carry it.</summary>
 sealed class Warnings

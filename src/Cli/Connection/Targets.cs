@@ -1,8 +1,7 @@
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests.Checking;
 
-namespace Orchestrator.Cli.Commands;
+namespace Orchestrator.Cli.Connection;
 
 /// <summary>Objects as they are named on the command line: <c>pods</c>, <c>pod web-1 web-2</c>, <c>deploy/web</c>, <c>deploy,svc</c>.</summary>
 /// <param name="Name">Null for all of the kind.</param>

@@ -1,11 +1,10 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
-using Orchestrator.Ingress.Routing;
 using Yarp.ReverseProxy.LoadBalancing;
 using Yarp.ReverseProxy.Model;
 
-namespace Orchestrator.Ingress.Forwarding;
+namespace Orchestrator.Ingress.Routing;
 
 /// <summary>Rendezvous hashing: every ingress picks the same pod for a key, and a pod that leaves moves only its keys.</summary>
 sealed class HashedChoice : ILoadBalancingPolicy

@@ -4,7 +4,7 @@ using Orchestrator.Contracts;
 using Yarp.ReverseProxy.LoadBalancing;
 using Yarp.ReverseProxy.Model;
 
-namespace Orchestrator.Ingress.Forwarding;
+namespace Orchestrator.Ingress.Routing;
 
 /// <summary>
 /// Gives each of several services its weight of the requests, the pods of a canary their share of their service's, and the others the rest; among either the less busy of two by chance has it.
