@@ -96,6 +96,9 @@ public sealed record NodeAgentOptions
     /// <summary>Where CNI plugins are looked for, in turn. The defaults are those of the project and of Debian.</summary>
     public IReadOnlyList<string> CniPlugins { get; init; } = ["/opt/cni/bin", "/usr/lib/cni"];
 
+    /// <summary>Where CDI files are. A later directory overrides an earlier one.</summary>
+    public IReadOnlyList<string> CdiDirectories { get; init; } = ["/etc/cdi", "/var/run/cdi"];
+
     /// <summary>Where CSI drivers register and mount; null for /var/lib/kubelet, once a pod mounts that.</summary>
     public string? KubeletDirectory { get; init; }
 

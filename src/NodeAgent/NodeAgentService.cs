@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Logs;
@@ -21,6 +22,7 @@ using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.NodeAgent.Volumes.Backups;
+using Orchestrator.NodeAgent.Volumes.Csi;
 using Orchestrator.NodeAgent.Volumes.External;
 using Orchestrator.NodeAgent.Volumes.Moves;
 
@@ -73,7 +75,10 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         NodeLease lease = new(time);
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
-        var storage = NodeStorageParts.Create(options, contents, lease, time, log);
+        KubeletDirectory kubelet = new(options);
+        DeviceInventory devices = new(Path.Combine(data, "devices.json"), uid => _restored.Task.Result.ActivePodOf(uid), time); // asked only once a plugin is connected
+        DevicePlugins devicePlugins = new(devices, _supervisor, time, log);
+        var storage = NodeStorageParts.Create(options, kubelet, devicePlugins, contents, lease, time, log);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard)
         {
             External = storage.Volumes.Records,
@@ -121,7 +126,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
-            storage.Upkeep.Report, () => ledger.Latest, peerProbe, _supervisor, time, log);
+            storage.Upkeep.Report, () => ledger.Latest, peerProbe, devices, _supervisor, time, log);
         Dictionary<string, Func<CancellationToken, Task>> loops = new()
         {
             ["session"] = session.RunAsync,
@@ -131,6 +136,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["health check port"] = healthChecks.RunAsync,
             ["volume ledger"] = ledger.RunAsync,
             ["plugin registration"] = token => storage.Plugins.RunAsync(pods.ContentChanged, token),
+            ["device plugin"] = token => devicePlugins.RunAsync(pods.ContentChanged, token),
+            ["device plugin registration"] = token => new RegistrationServer(kubelet.DevicePlugins, devicePlugins, time, log).RunAsync(kubelet.InUse, token),
             ["external volume"] = token => storage.Upkeep.RunAsync(pods.PodOf, actions.IsStanding, token),
             ["network resync"] = token => network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), token),
             ["endpoint withdrawal"] = withdrawals.RunAsync,

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Orchestrator.Model.Pods;
 using Orchestrator.Scheduler.Asks;
 using Orchestrator.Scheduler.Topology;
@@ -56,6 +57,9 @@ readonly record struct Devices(ulong Whole, int Shared)
 sealed partial class Fleet
 {
     readonly short[][] _devices;
+
+    /// <summary>Each node's unhealthy or missing devices, a bit each. Nothing is ever free on them.</summary>
+    readonly ulong[] _unavailable;
     readonly List<Occupant>?[] _pods;
     readonly List<HostPort>?[] _ports;
     readonly Dictionary<string, int>?[] _owners;
@@ -103,6 +107,7 @@ sealed partial class Fleet
         var (shape, node) = (occupant.Shape, occupant.Node);
         var at = node * Stride;
         foreach (var column in shape.Ask.Columns) Free[at + column] -= shape.Ask.Values[column];
+        Free[at + Amounts.Gpu] += OnUnavailable(occupant);
         (_pods[node] ??= []).Add(occupant);
         if (shape.Ports.Length > 0) (_ports[node] ??= []).AddRange(shape.Ports);
         if (shape.Owner is { } owner) (_owners[node] ??= new Dictionary<string, int>(StringComparer.Ordinal))[owner] = SiblingsOn(node, owner) + 1;
@@ -118,6 +123,7 @@ sealed partial class Fleet
         var ask = shape.Ask;
         var at = node * Stride;
         foreach (var column in ask.Columns) Free[at + column] += ask.Values[column];
+        Free[at + Amounts.Gpu] -= OnUnavailable(occupant);
         if (ask.WantsGpu) ReturnDevices(ask, node, occupant.Devices);
         foreach (var port in shape.Ports) _ports[node]!.Remove(port); // taken with the pod
         if (shape.Owner is { } owner && _owners[node] is { } owners && --owners[owner] == 0) owners.Remove(owner);
@@ -202,8 +208,16 @@ sealed partial class Fleet
         Recount(node);
     }
 
+    /// <summary>What a pod holds of devices that are not allocatable, in thousandths.</summary>
+    int OnUnavailable(Occupant occupant)
+    {
+        var (unavailable, (whole, shared)) = (_unavailable[occupant.Node], occupant.Devices);
+        return (BitOperations.PopCount(whole & unavailable) * Amounts.Device) + (shared >= 0 && (unavailable >> shared & 1) != 0 ? occupant.Shape.Ask.Share : 0);
+    }
+
     void Recount(int node)
     {
+        for (var bits = _unavailable[node]; bits != 0; bits &= bits - 1) _devices[node][BitOperations.TrailingZeroCount(bits)] = 0;
         var (whole, largest) = (0, 0);
         foreach (var free in _devices[node])
         {

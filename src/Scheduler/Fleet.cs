@@ -34,6 +34,7 @@ sealed partial class Fleet
         Stride = Amounts.Count + SpareColumns;
         Allocatable = new long[Nodes.Count * Stride];
         _devices = new short[Nodes.Count][];
+        _unavailable = new ulong[Nodes.Count];
         WholeDevices = new int[Nodes.Count];
         LargestShare = new int[Nodes.Count];
         _pods = new List<Occupant>?[Nodes.Count];
@@ -114,13 +115,16 @@ sealed partial class Fleet
             }
         }
 
-        devices = Math.Clamp(devices, 0, MaxDevices);
-        Allocatable[at + Amounts.Gpu] = devices * Amounts.Device;
+        // Allocatable counts the healthy devices; the others keep their numbers.
+        var unavailable = Nodes[node].Metadata.Annotations.ContainsKey(NodeDevices.Annotation) ? NodeDevices.Unavailable(Nodes[node]).GetValueOrDefault(ResourceNames.Gpu, []) : [];
+        devices = Math.Min(Math.Clamp(devices, 0, MaxDevices) + unavailable.Length, MaxDevices);
         var shares = devices == 0 ? [] : new short[devices];
         Array.Fill(shares, (short)Amounts.Device);
         _devices[node] = shares;
-        WholeDevices[node] = shares.Length;
-        LargestShare[node] = shares.Length > 0 ? Amounts.Device : 0;
+        foreach (var number in unavailable)
+            if (number < devices) _unavailable[node] |= 1ul << number;
+        Recount(node);
+        Allocatable[at + Amounts.Gpu] = WholeDevices[node] * Amounts.Device;
     }
 
     /// <summary>As many as fit into the bits that say which of them a pod has.</summary>

@@ -44,6 +44,7 @@ sealed partial class AgentSession(
 
     /// <summary>From the hello. It is stripped from the log while an older server is a member, so heartbeats write it again.</summary>
     int? _movableFenceSeconds;
+    IEnumerable<string> _registeredResources = [];
 
     /// <param name="caller">The agent's certificate. It names the only node that it may speak for.</param>
     public async Task RunAsync(Identity caller, IAsyncStreamReader<AgentMessage> incoming, IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
@@ -114,11 +115,13 @@ sealed partial class AgentSession(
     async Task<NodeSession> OpenAsync(Node said, bool isServer, bool starts, bool isAddressLost, CancellationToken token)
     {
         _movableFenceSeconds = said.Status.MovableFenceSeconds;
+        _registeredResources = said.Status.Allocatable.Keys;
         var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still be running on the previous machine named {said.Name}; this one is admitted once those are fenced");
         await CheckMachineAsync(state, said, isAddressLost, token);
         var known = state.Find<Node>(Node.KindName, "", said.Name);
+        said = said with { Status = ExtendedResources.CarriedOver(said.Status, known?.Status) };
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
         var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
         if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
@@ -276,10 +279,12 @@ sealed partial class AgentSession(
         pressed = DiskPressure.WithSummary(pressed ?? node, beat.DiskSummary) ?? pressed;
         var skewed = ahead is { } known ? ClockSkew.Told(pressed ?? node, known, now) : null;
         var told = HostReports.AfterHeartbeat(store.Current, skewed ?? pressed ?? node, beat.Unreachable.Select(peer => (peer.Name, peer.Tunnelled)), beat.ShuttingDown, now);
+        var devices = beat.Devices.Select(each => new DeviceReport(each.Resource, each.Count, each.Unhealthy, each.Missing));
+        told = ExtendedResources.AfterHeartbeat(told, devices, _registeredResources, now);
         told = HostReports.WithFailedLoops(told, beat.FailedLoops, now);
         if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
         if (ReferenceEquals(told, node)) return;
-        var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told)] };
+        var command = new Command(Guid.NewGuid().ToString("N"), now, $"node/{session.Node}") { Fence = new Fence { Session = session }, Operations = [new UpdateStatus(told) { WithMetadata = !ReferenceEquals(told.Metadata, node.Metadata) }] };
         try
         {
             if (await store.WriteAsync(command, token) is not Applied) return;

@@ -7,13 +7,6 @@ namespace Orchestrator.NodeAgent.Containers;
 /// <summary>Lets a container open the devices of the hostPath volumes that <see cref="NodeAccess.Devices"/> lists.</summary>
 static class MappedDevices
 {
-    static readonly EnumerationOptions Below = new()
-    {
-        RecurseSubdirectories = true,
-        MaxRecursionDepth = 3,
-        AttributesToSkip = FileAttributes.ReparsePoint,
-    };
-
     /// <summary>Call it before the volumes are made, which would put a directory in the place of an unplugged device.</summary>
     /// <exception cref="IOException">The node lacks one.</exception>
     public static void Require(Pod pod)
@@ -47,8 +40,5 @@ static class MappedDevices
             listed.Value
         );
 
-    static IEnumerable<DeviceNode> NodesAt(string path) =>
-        (Directory.Exists(path) ? Directory.EnumerateFiles(path, "*", Below) : [path])
-            .Select(DeviceNode.At)
-            .OfType<DeviceNode>();
+    static IEnumerable<DeviceNode> NodesAt(string path) => DeviceNode.Below(path).Select(found => found.Node);
 }

@@ -5,6 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
@@ -22,7 +23,7 @@ namespace Orchestrator.NodeAgent.Session;
 sealed partial class ControlPlaneSession(
     NodeAgentOptions options, AgentPods pods, ContentStore contents, AgentNetwork network, ReportBox reports, CallServer calls, ServiceFollower services,
     Withdrawals withdrawals, Meter meter, PressureWatch pressure, NodeLease lease, PodFences fences,
-    Func<StorageReport?> storage, Func<string> volumes, PeerProbe peerProbe, LoopSupervisor supervisor, TimeProvider time, ILogger log)
+    Func<StorageReport?> storage, Func<string> volumes, PeerProbe peerProbe, DeviceInventory devices, LoopSupervisor supervisor, TimeProvider time, ILogger log)
 {
     const int BeatsPerMetrics = 5, BeatsPerInventory = 10;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
@@ -148,6 +149,7 @@ sealed partial class ControlPlaneSession(
                 told.Storage = storage();
                 if (inventory != volumes() || sequence % BeatsPerInventory == 0) told.Volumes = inventory = volumes();
                 told.Unreachable.AddRange(peerProbe.Unreachable);
+                told.Devices.AddRange(devices.Report());
                 told.FailedLoops.AddRange(supervisor.Failures);
                 told.ShuttingDown = pods.IsShuttingDown;
                 await stream.WriteAsync(new AgentMessage { Beat = told }, cancel);

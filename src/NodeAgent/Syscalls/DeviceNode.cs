@@ -11,6 +11,20 @@ sealed record DeviceNode(bool IsBlock, uint Major, uint Minor, int Mode, uint Ui
     const uint StatxBasic = 0x7ff;
     const int TypeMask = 0xF000, Block = 0x6000, Character = 0x2000, Permissions = 0xFFF;
 
+    static readonly EnumerationOptions Nested = new()
+    {
+        RecurseSubdirectories = true,
+        MaxRecursionDepth = 3,
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
+
+    /// <summary>The device at a path, or those in a directory.</summary>
+    public static IEnumerable<(string Path, DeviceNode Node)> Below(string path)
+    {
+        foreach (var file in Directory.Exists(path) ? Directory.EnumerateFiles(path, "*", Nested) : [path])
+            if (At(file) is { } node) yield return (file, node);
+    }
+
     /// <summary>The device that a path leads to; null for anything else, and where nothing is.</summary>
     public static DeviceNode? At(string path)
     {

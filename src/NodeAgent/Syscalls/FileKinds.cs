@@ -24,6 +24,7 @@ static class FileKinds
     const int Regular = 0x8000;
     const int Directory = 0x4000;
     const int Link = 0xA000;
+    const int Socket = 0xC000;
 
     /// <summary>True for a regular file.</summary>
     public static bool IsRegular(SafeFileHandle file) => TypeOf(file) == Regular;
@@ -33,6 +34,13 @@ static class FileKinds
 
     /// <summary>True for a symbolic link, opened itself.</summary>
     public static bool IsLink(SafeFileHandle file) => TypeOf(file) == Link;
+
+    /// <summary>False also where nothing is.</summary>
+    public static bool IsSocket(string path)
+    {
+        Span<byte> stat = stackalloc byte[StatxBytes];
+        return Libc.Statx(Libc.AtFdCwd, path, 0, StatxBasic, stat) == 0 && (BinaryPrimitives.ReadUInt16LittleEndian(stat[ModeOffset..]) & TypeMask) == Socket;
+    }
 
     /// <summary>Whose it is, and who may do what with it.</summary>
     public static (uint Owner, uint Group, UnixFileMode Mode) Permissions(SafeFileHandle file)

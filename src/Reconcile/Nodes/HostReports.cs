@@ -88,7 +88,7 @@ public static class HostReports
         + (names.Count > MaxNames ? " and others" : "");
 
     /// <param name="message">Null removes the condition.</param>
-    static Node With(Node node, string type, string? message, DateTimeOffset now) =>
+    internal static Node With(Node node, string type, string? message, DateTimeOffset now) =>
         node.Status.Conditions.Find(type)?.Message == message ? node
         : message is null ? WithAll(node, [.. node.Status.Conditions.Where(each => each.Type != type)])
         : Set(node, type, message, now);

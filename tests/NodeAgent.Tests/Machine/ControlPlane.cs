@@ -44,6 +44,8 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     /// <summary>What the node last said that it is short of.</summary>
     public IReadOnlyList<string> Pressures { get; private set; } = [];
 
+    public Beat LastHeartbeat { get; private set; } = new();
+
     /// <summary>What the node last said of its drivers and volumes.</summary>
     public StorageReport? Storage { get; private set; }
 
@@ -210,7 +212,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
             LastHello = hello;
         if (message.Beat is { } told)
         {
-            (Pressures, Storage) = ([.. told.Pressures], told.Storage);
+            (Pressures, Storage, LastHeartbeat) = ([.. told.Pressures], told.Storage, told);
             Interlocked.Increment(ref _beats);
         }
 

@@ -17,10 +17,15 @@ sealed class KubeletDirectory(NodeAgentOptions options)
     const uint MsShared = 1 << 20;
 
     readonly Lock _lock = new();
+    readonly TaskCompletionSource _prepared = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public string Root { get; } = Path.TrimEndingDirectorySeparator(options.KubeletDirectory ?? Default);
 
     public string Registry => Path.Combine(Root, "plugins_registry");
+
+    public string DevicePlugins => Path.Combine(Root, "device-plugins");
+
+    public Task InUse => IsInUse ? Task.CompletedTask : _prepared.Task;
 
     public bool IsInUse => options.KubeletDirectory is not null || File.Exists(UsedMarker);
 
@@ -41,10 +46,11 @@ sealed class KubeletDirectory(NodeAgentOptions options)
     {
         lock (_lock)
         {
-            foreach (var part in (string[])["", "pods", "plugins", "plugins_registry"])
+            foreach (var part in (string[])["", "pods", "plugins", "plugins_registry", "device-plugins"])
                 PrivateDirectory.Make(Path.Combine(Root, part));
             if (!IsInUse)
                 DurableFile.Replace(UsedMarker, []);
+            _prepared.TrySetResult();
             if (MountTable.Propagates(Root, bothWays: true))
                 return;
             if (!MountTable.IsMountPoint(Root))

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Plugins;
 using Orchestrator.NodeAgent.Volumes.Csi.Protocol;
 
@@ -10,7 +11,7 @@ namespace Orchestrator.NodeAgent.Volumes.Csi;
 /// The CSI drivers of this node. A driver is registered for as long as its registrar's socket is in the kubelet's
 /// registry, so a restarted agent finds them all again.
 /// </summary>
-sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time, ILogger log)
+sealed partial class PluginRegistry(KubeletDirectory kubelet, DevicePlugins devices, TimeProvider time, ILogger log)
 {
     static readonly TimeSpan ScanEvery = TimeSpan.FromMilliseconds(500),
         Retry = TimeSpan.FromSeconds(2),
@@ -38,7 +39,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
             do
             {
                 Scan(registered, cancel);
-                _isKnown |= _sockets.Values.All(entry => entry.Plugin is not null || entry.Problem is not null);
+                _isKnown |= _sockets.Values.All(entry => entry.IsRegistered || entry.Problem is not null);
             } while (await timer.WaitForNextTickAsync(cancel));
         }
         finally
@@ -70,7 +71,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
         {
             if (
                 _sockets.GetOrAdd(path, _ => new Entry(created)) is
-                { Plugin: null, Registering.IsCompleted: true } entry
+                { IsRegistered: false, Registering.IsCompleted: true } entry
             )
                 entry.Registering = TryRegisterAsync(path, entry, registered, cancel);
         }
@@ -99,7 +100,9 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
         try
         {
             entry.Plugin = await RegisterAsync(path, cancel);
-            LogRegistered(log, entry.Plugin.Name, entry.Plugin.Socket);
+            entry.IsRegistered = true;
+            if (entry.Plugin is { } driver)
+                LogRegistered(log, driver.Name, driver.Socket);
             registered();
         }
         catch (IOException e)
@@ -111,7 +114,8 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
         }
     }
 
-    static async Task<CsiPlugin> RegisterAsync(string path, CancellationToken cancel)
+    /// <summary>Null for a device plugin, which may register here too.</summary>
+    async Task<CsiPlugin?> RegisterAsync(string path, CancellationToken cancel)
     {
         var info = await UnixGrpc.CallAsync(
             path,
@@ -120,17 +124,21 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
             Timeout,
             cancel
         );
+        var endpoint =
+            info.Endpoint.Length == 0 ? path : info.Endpoint.Replace("unix://", "", StringComparison.Ordinal);
         var problem =
-            info.Type != "CSIPlugin" ? $"plugins of type {info.Type} are not supported"
+            info.Type == "DevicePlugin" ? devices.Register(info.Name, endpoint, info.SupportedVersions)
+            : info.Type != "CSIPlugin" ? $"plugins of type {info.Type} are not supported"
             : !DriverName().IsMatch(info.Name) ? $"\"{info.Name}\" is not a valid name of a CSI driver"
             : !info.SupportedVersions.Any(version => version.TrimStart('v').Split('.')[0] == "1")
                 ? $"CSI driver {info.Name} supports no version 1.x of the specification"
             : null;
 
         // A driver that is not up yet is retried without a word: a registrar exits when it hears of a failure.
-        var endpoint =
-            info.Endpoint.Length == 0 ? path : info.Endpoint.Replace("unix://", "", StringComparison.Ordinal);
-        var plugin = problem is null ? await CsiPlugin.ConnectAsync(info.Name, endpoint, cancel) : null;
+        var plugin =
+            problem is null && info.Type == "CSIPlugin"
+                ? await CsiPlugin.ConnectAsync(info.Name, endpoint, cancel)
+                : null;
         problem ??= plugin?.Info.NodeId is "" ? $"CSI driver {info.Name} has no id for this node" : null;
         RegistrationStatus status = new() { PluginRegistered = problem is null, Error = problem ?? "" };
         await UnixGrpc.CallAsync(
@@ -140,7 +148,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
             Timeout,
             cancel
         );
-        return problem is null && plugin is not null ? plugin : throw new IOException(problem);
+        return problem is null ? plugin : throw new IOException(problem);
     }
 
     // It becomes a directory's name.
@@ -159,6 +167,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, TimeProvider time,
     sealed class Entry(DateTime created)
     {
         public volatile CsiPlugin? Plugin;
+        public volatile bool IsRegistered;
         public volatile string? Problem;
 
         public DateTime Created => created;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes.Csi;
@@ -11,16 +12,17 @@ sealed record NodeStorageParts(ExternalVolumes Volumes, PluginRegistry Plugins, 
 {
     public static NodeStorageParts Create(
         NodeAgentOptions options,
+        KubeletDirectory kubelet,
+        DevicePlugins devicePlugins,
         ContentStore contents,
         NodeLease lease,
         TimeProvider time,
         ILogger log
     )
     {
-        KubeletDirectory kubelet = new(options);
         if (options.KubeletDirectory is not null)
             kubelet.Prepare();
-        PluginRegistry plugins = new(kubelet, time, log);
+        PluginRegistry plugins = new(kubelet, devicePlugins, time, log);
         CsiMounter csi = new(plugins, kubelet, contents);
         DeviceMounter devices = new(options, new IscsiSessions(options, contents, time));
         ExternalVolumes volumes = new(new(options.DataDirectory), contents, lease, kubelet, csi, new(options), devices);
