@@ -76,6 +76,11 @@ sealed partial class SharedOptions
 
     readonly Option<int> _drainTimeout = new(DrainTimeoutOption) { Description = "the timeout of --drain-on-stop, in seconds", DefaultValueFactory = _ => 300 };
 
+    readonly Option<string?> _cri = new("--cri-endpoint")
+    {
+        Description = "run pods on containerd instead of orun: its socket, such as unix:///run/containerd/containerd.sock",
+    };
+
     readonly Option<string> _cgroup = new("--cgroup-root") { Description = "the parent cgroup of this node's containers", DefaultValueFactory = _ => "/orch" };
 
     readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, or 0.0.0.0 for all (default: that of --advertise)");
@@ -107,7 +112,7 @@ sealed partial class SharedOptions
             foreach (var option in new Option[] { _join, _token, _tokenFile }) command.Options.Add(option);
         }
 
-        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _volumeTrash, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
+        foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _volumeTrash, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cri, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
         command.Options.Add(_kubelet);
         _builds.AddTo(command);
@@ -143,10 +148,16 @@ sealed partial class SharedOptions
             CniPlugins = [.. (parsed.GetValue(_cniPlugins) ?? []).Select(Path.GetFullPath)],
             DrainPatience = parsed.GetValue(_drain) ? Seconds(parsed.GetValue(_drainTimeout)) : null,
             CgroupRoot = parsed.GetValue(_cgroup)!, // has a default
+            CriSocket = parsed.GetValue(_cri) is { Length: > 0 } endpoint ? SocketFrom(endpoint) : null,
             JsonLogs = parsed.GetValue(_logFormat) == "json",
             Verbose = parsed.GetValue(_verbose),
         };
     }
+
+    static string SocketFrom(string endpoint) =>
+        (endpoint.StartsWith("unix://", StringComparison.Ordinal) ? endpoint["unix://".Length..] : endpoint) is ['/', _, ..] path
+            ? Path.GetFullPath(path)
+            : throw new StartException($"--cri-endpoint {endpoint} must be a Unix socket, such as unix:///run/containerd/containerd.sock");
 
     static RegistryMirror MirrorFrom(string text)
     {

@@ -101,6 +101,9 @@ sealed record ServerSettings
     /// <summary>The cgroup below which this node's containers stand.</summary>
     public string CgroupRoot { get; init; } = "/orch";
 
+    /// <summary>The socket of the containerd that runs the pods; null for orun.</summary>
+    public string? CriSocket { get; init; }
+
     /// <summary>Registries that are spoken to without TLS, as host:port.</summary>
     public IReadOnlyList<string> InsecureRegistries { get; init; } = [];
 
