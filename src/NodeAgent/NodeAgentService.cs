@@ -5,12 +5,14 @@ using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Logs;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Cni;
 using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
+using Orchestrator.NodeAgent.Orun;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
 using Orchestrator.NodeAgent.Probes;
@@ -57,12 +59,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using var images = OpenImages(options with { Registries = registries });
         images.Sweep();
         PodPlaces places = new(data, options.RunDirectory);
-        PodRuntimes runtimes = new(options.RuntimeHandlerDirectory, places);
-        OciRuntime runtime = new(
-            options.RuntimeProgram,
-            Path.Combine(options.RunDirectory, "runtime"),
-            runtimes.OfContainer
-        );
+        OrunRuntime runtime = new(options, places, time, log);
         using PolicyFilter policies = new(home, time, log) { PodRange = () => network.Pods };
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
@@ -82,16 +79,17 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ledger.Rescan();
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log) { Ledger = ledger };
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
-        PodActions actions = new(options, places, images, network, withdrawals, volumes, guard, archive, contents, new TerminationMessages(places, time),
-            runtime,
-            new ProbeRunner(home, runtime, time),
-            upstream,
-            policies,
-            ports,
-            CniOf(options, home, places),
-            fences,
-            storage.Volumes,
-            runtimes, services, time);
+        PodNetwork podNetwork = new(options, places, network, CniOf(options, home, places), policies, ports, withdrawals, services, upstream);
+        PodVolumes podVolumes = new(options, volumes, guard, storage.Volumes, contents);
+        PodImages podImages = new(options, places, images, contents, time);
+        PodResizer resizer = new(options, runtime, SystemReserve.Allocatable(MachineResources.Capacity(options), options));
+        TerminationMessages messages = new(places, time);
+        ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, messages);
+        PodActions actions = new(runtime, podVolumes, podImages, resizer,
+            new SandboxSteps(options, places, runtime, podNetwork, podVolumes, resizer, contents, archive),
+            new ContainerSteps(options, places, runtime, builder, fences, resizer, time),
+            new LifecycleSteps(runtime, podNetwork, podImages, new ProbeRunner(home, runtime, time), time),
+            messages);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, _supervisor, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
@@ -106,7 +104,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
             new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
-        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, actions, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places),
+        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
             volumeCalls, builds, log);
         DriveInfo disk = new(data);
@@ -131,7 +129,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["health check port"] = healthChecks.RunAsync,
             ["volume ledger"] = ledger.RunAsync,
             ["plugin registration"] = token => storage.Plugins.RunAsync(pods.ContentChanged, token),
-            ["external volume"] = token => storage.Upkeep.RunAsync(pods.PodOf, actions.IsStanding, token),
+            ["external volume"] = token => storage.Upkeep.RunAsync(pods.PodOf, runtime.HasSandbox, token),
             ["network resync"] = token => network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), token),
             ["endpoint withdrawal"] = withdrawals.RunAsync,
             ["service resync"] = services.KeepAsync,

@@ -6,7 +6,7 @@ using Orchestrator.NodeAgent.Images;
 
 namespace Orchestrator.NodeAgent.Containers;
 
-/// <summary>Everything a container's config.json is made from.</summary>
+/// <summary>Everything a container's config.json is made from. The runtime fills in the cgroup, shared memory and namespaces.</summary>
 sealed record ContainerPlace
 {
     public required PodContent Content { get; init; }
@@ -14,7 +14,7 @@ sealed record ContainerPlace
     public required Container Container { get; init; }
     public required LocalImage Image { get; init; }
     public required string Rootfs { get; init; }
-    public required string CgroupsPath { get; init; }
+    public string CgroupsPath { get; init; } = "";
     public required IReadOnlyList<ContainerMount> Mounts { get; init; }
 
     public IReadOnlyList<ContainerDevice> Devices { get; init; } = [];
@@ -30,7 +30,7 @@ sealed record ContainerPlace
     public string? SeLinuxLabel { get; init; }
 
     /// <summary>The directory that all containers of the pod have at /dev/shm.</summary>
-    public required string SharedMemory { get; init; }
+    public string SharedMemory { get; init; } = "";
 
     /// <summary>Paths of the pod's shared namespaces; null where the node's own is used.</summary>
     public string? NetworkNamespace { get; init; }

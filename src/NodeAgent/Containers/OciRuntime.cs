@@ -7,7 +7,7 @@ namespace Orchestrator.NodeAgent.Containers;
 /// The OCI runtime as a program: starts a pod's shim, runs a command inside a container.
 /// </summary>
 /// <param name="otherOf">The runtime of a container, by its id, if that is another one.</param>
-sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>? otherOf = null)
+sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>? otherOf = null) : IContainerCommands
 {
     static readonly TimeSpan ShimTimeout = TimeSpan.FromSeconds(30);
 
@@ -35,6 +35,8 @@ sealed class OciRuntime(string program, string root, Func<string, OtherRuntime?>
         otherOf?.Invoke(id) is { } other
             ? [other.Program, "--root", other.Root, .. arguments]
             : [program, "--root", Root, .. arguments];
+
+    public (IReadOnlyList<string> Command, string Id) FreezerOf(string id) => (Command(id), id);
 
     /// <summary>Changes the limits of a running container.</summary>
     /// <param name="resources">As linux.resources of the runtime-spec.</param>

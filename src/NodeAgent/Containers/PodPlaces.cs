@@ -55,6 +55,9 @@ sealed partial class PodPlaces(string data, string run)
 
     public static string IdOf(string uid, string container, int instance) => ContainerId.Of(Safe(uid), Safe(container), instance);
 
+    // An id is the pod's uid, the container's name and the instance, with dots between them.
+    public static string UidOf(string id) => string.Join('.', id.Split('.')[..^2]);
+
     /// <summary>The uids that anything is left of in the run or container directories.</summary>
     public IReadOnlySet<string> Found() => new[] { _run, _containers, _logs }
         .SelectMany(Directory.EnumerateDirectories).Select(path => Path.GetFileName(path)).ToHashSet();

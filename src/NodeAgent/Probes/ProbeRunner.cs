@@ -13,7 +13,7 @@ namespace Orchestrator.NodeAgent.Probes;
 /// Does one try of a probe, from the node to the pod. Whatever goes wrong is a failed try, never an exception:
 /// what follows from it is decided elsewhere.
 /// </summary>
-sealed class ProbeRunner(NetworkNamespace home, OciRuntime runtime, TimeProvider time)
+sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, TimeProvider time)
 {
     const int LowestSuccess = 200;
     const int LowestFailure = 400;

@@ -3,6 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.Reconcile.Pods;
 
@@ -12,7 +13,7 @@ namespace Orchestrator.NodeAgent.Streams;
 /// A command that a user runs inside a running container, or the container's own process that a user attaches to. A command lasts no longer than somebody looks on: with a terminal that hangs up
 /// then, without one it is told SIGTERM.
 /// </summary>
-sealed class ContainerExec(OciRuntime runtime, PodPlaces places, PodActions actions, string directory)
+sealed class ContainerExec(PodActions actions, ContainerAccess access)
 {
     /// <summary>After the command's end its streams are looked at this often with nothing to send, in case that something it left running still writes.</summary>
     const int SilentLooks = 10;
@@ -25,7 +26,7 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, PodActions acti
     {
         if (start.Operation is { Process: null })
         {
-            await new ContainerOperations(actions, runner, start, asker, cancel).ServeAsync();
+            await new ContainerOperations(access, runner, start, asker, cancel).ServeAsync();
             return;
         }
 
@@ -81,9 +82,7 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, PodActions acti
         var id = PodPlaces.IdOf(runner.Uid, container, facts.Instances - 1);
         if (start.Attach)
         {
-            var spec = runner.Pod.Spec.AllContainers().First(each => each.Name == container);
-            var once = spec is { StdinOnce: true, Tty: false } && start.Stdin;
-            AttachedContainer attached = new(await new ShimClient(places.RunOf(runner.Uid)).AttachAsync(id, once, cancel), once);
+            var attached = await actions.Runtime.AttachAsync(id, runner.Pod.ContainerNamed(container), start, cancel);
             if (start.Size is { Columns: > 0, Rows: > 0 } size)
                 attached.Resize(size);
             if (starts)
@@ -91,19 +90,7 @@ sealed class ContainerExec(OciRuntime runtime, PodPlaces places, PodActions acti
             return attached;
         }
 
-        if (start.Operation?.Process is { } asked && (!start.Tty || runtime.IsOther(id)))
-        {
-            if (start.Tty) throw new NotSupportedException("under another runtime class a command with options can't have a terminal");
-            var description = ProcessFile.Write(directory, places.BundleOf(runner.Uid, id), start);
-            var line = asked.Detach
-                ? ["sh", "-c", "exec \"$@\" <>/dev/null >&0 2>&0", "sh", .. runtime.Command(id, "exec", "--detach", "--process", description.Path, id)]
-                : runtime.Command(id, "exec", "--process", description.Path, id);
-            return new PipedCommand(Syscalls.ExternalProgram.Start(line), description);
-        }
-
-        return start.Tty
-            ? await TerminalCommand.StartAsync(runtime, id, places.BundleOf(runner.Uid, id), start, directory, cancel)
-            : new PipedCommand(runtime.BeginExec(id, start.Command));
+        return await actions.Runtime.BeginExecAsync(id, start, cancel);
     }
 
     /// <summary>Hands on what the one who asked sends, and ends when they are gone.</summary>

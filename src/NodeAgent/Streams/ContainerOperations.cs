@@ -3,14 +3,13 @@ using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Streams;
 
 /// <summary>What the agent does for a container without a program of its image: copy files, signal, list processes.</summary>
 sealed class ContainerOperations(
-    PodActions actions,
+    ContainerAccess access,
     PodRunner runner,
     ExecStart start,
     Asker asker,
@@ -30,7 +29,7 @@ sealed class ContainerOperations(
                 ContainerOperation.KindOneofCase.Signal => SignalAsync(operation.Signal),
                 ContainerOperation.KindOneofCase.ListProcesses => ListProcessesAsync(),
                 ContainerOperation.KindOneofCase.ImageConfig => PrintAsync(
-                    await actions.ImageConfigAsync(runner, _container, cancel)
+                    await access.ImageConfigAsync(runner, _container, cancel)
                 ),
                 ContainerOperation.KindOneofCase.Process or ContainerOperation.KindOneofCase.None =>
                     throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
@@ -41,7 +40,7 @@ sealed class ContainerOperations(
 
     async Task ReadAsync(ReadFiles request)
     {
-        var (root, path) = await actions.OpenFilesAsync(runner, _container, request.Path, toWrite: false, cancel);
+        var (root, path) = await access.OpenFilesAsync(runner, _container, request.Path, toWrite: false, cancel);
         using (root)
             await new ContainerFiles(root, path).ReadAsync(request, SendAsync, cancel);
     }
@@ -52,34 +51,27 @@ sealed class ContainerOperations(
             throw new NotSupportedException("files can't be written to a pod with hostUsers: false");
         var known = runner.Facts.Of(_container).Config?.User;
         var user = known is null
-            ? await actions.UserOfHeldAsync(runner, _container, cancel)
+            ? await access.UserOfHeldAsync(runner, _container, cancel)
             : new ProcessUser((uint)known.Uid, (uint)known.Gid, []);
-        var (root, path) = await actions.OpenFilesAsync(runner, _container, request.Path, toWrite: true, cancel);
+        var (root, path) = await access.OpenFilesAsync(runner, _container, request.Path, toWrite: true, cancel);
         using (root)
         {
             await using var frames = asker.ReceiveAsync(cancel).GetAsyncEnumerator(cancel);
-            ContainerFileWriter writer = new(
-                new(root, path),
-                user,
-                PrivateDirectory.Make(actions.Places.ContainersOf(runner.Uid)),
-                frames
-            );
+            ContainerFileWriter writer = new(new(root, path), user, access.StagingOf(runner.Uid), frames);
             await writer.RunAsync(request, skipped => SendAsync(new() { File = skipped }), cancel);
         }
     }
 
     Task SignalAsync(string name) =>
-        actions
-            .ShimOf(runner.Uid)
-            .KillAsync(
-                PodPlaces.IdOf(runner.Uid, _container, runner.Facts.Of(_container).Instances - 1),
-                Signals.Parse(name) ?? throw new ArgumentException($"invalid signal: {name}"),
-                cancel
-            );
+        access.SignalAsync(
+            PodPlaces.IdOf(runner.Uid, _container, runner.Facts.Of(_container).Instances - 1),
+            Signals.Parse(name) ?? throw new ArgumentException($"invalid signal: {name}"),
+            cancel
+        );
 
     async Task ListProcessesAsync()
     {
-        foreach (var pid in actions.ProcessesOf(runner.Uid, _container).Order())
+        foreach (var pid in access.ProcessesOf(runner.Uid, _container).Order())
         {
             string[] status;
             string command;

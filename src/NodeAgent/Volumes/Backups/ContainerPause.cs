@@ -27,7 +27,7 @@ static class ContainerPause
     /// <summary>Runs the work while all the containers are frozen.</summary>
     /// <exception cref="IOException">One was not frozen all the time.</exception>
     public static async Task<T> DuringAsync<T>(
-        OciRuntime runtime,
+        IContainerCommands runtime,
         IEnumerable<string> containers,
         int maxSeconds,
         Func<CancellationToken, Task<T>> work,
@@ -39,10 +39,8 @@ static class ContainerPause
         try
         {
             var seconds = maxSeconds.ToString(CultureInfo.InvariantCulture);
-            foreach (var id in containers)
-                holders.Add(
-                    ExternalProgram.Start(["/bin/sh", "-c", Script, "pause", seconds, id, .. runtime.Command(id)])
-                );
+            foreach (var (command, id) in containers.Select(runtime.FreezerOf))
+                holders.Add(ExternalProgram.Start(["/bin/sh", "-c", Script, "pause", seconds, id, .. command]));
             foreach (var holder in holders)
             {
                 if (await holder.StandardOutput.ReadLineAsync(cancel) is null)

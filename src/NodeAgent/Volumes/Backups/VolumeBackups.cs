@@ -17,7 +17,7 @@ namespace Orchestrator.NodeAgent.Volumes.Backups;
 sealed class VolumeBackups(
     VolumeDirectories directories,
     ClaimUsers users,
-    OciRuntime runtime,
+    IContainerCommands runtime,
     string scratch,
     TimeProvider clock
 )

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Syscalls;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>A command that a user runs inside a container: with pipes, or with a terminal.</summary>
 /// <param name="runtime">The runtime's program, whose end is the command's.</param>

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Orchestrator.Contracts;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>A command with three pipes, as a shell without a terminal would start it.</summary>
 sealed class PipedCommand(Process runtime, ProcessFile? description = null) : OwnCommand(runtime)

@@ -1,7 +1,7 @@
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
 
-namespace Orchestrator.NodeAgent.Pods;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>
 /// What the containers of one pod have at /dev/shm: programs that work together share memory there (shm_overview(7)). It ends with the pod's run directory.

@@ -4,7 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>A command with a terminal of its own.</summary>
 sealed class TerminalCommand : OwnCommand

@@ -2,29 +2,39 @@ using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Machine;
+using Orchestrator.NodeAgent.Pods;
+using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
-using Orchestrator.Oci;
 
-namespace Orchestrator.NodeAgent.Pods;
+namespace Orchestrator.NodeAgent.Streams;
 
 /// <summary>The files, image and processes of a container, whether or not it runs.</summary>
-sealed partial class PodActions
+sealed class ContainerAccess(
+    NodeAgentOptions options,
+    PodPlaces places,
+    IPodRuntime runtime,
+    PodVolumes volumes,
+    PodImages images
+)
 {
-    readonly Lock _mountingKept = new();
-
     public IReadOnlySet<int> ProcessesOf(string uid, string container) =>
         PodCgroups.Processes(options.CgroupOf(uid, container));
 
+    public Task SignalAsync(string id, int signal, CancellationToken cancel) => runtime.SignalAsync(id, signal, cancel);
+
+    /// <summary>For files on their way into a container. They count towards the pod's disk usage.</summary>
+    public string StagingOf(string uid) => PrivateDirectory.Make(places.ContainersOf(uid));
+
     public async Task<byte[]> ImageConfigAsync(PodRunner runner, string container, CancellationToken cancel) =>
-        images.ReadConfig((await ImageOfAsync(runner, container, cancel)).Content);
+        images.ReadConfig(await ImageOfAsync(runner, container, cancel));
 
     /// <summary>Who a container would run as that has not been created.</summary>
     public async Task<ProcessUser> UserOfHeldAsync(PodRunner runner, string container, CancellationToken cancel)
     {
         var image = await ImageOfAsync(runner, container, cancel);
         var named = runner.Pod.Metadata.Annotations.GetValueOrDefault(ContainerAnnotations.User);
-        return ImageUser.Resolve(MountKept(runner.Uid, container, image), named ?? image.Content.Process.User);
+        return ImageUser.Resolve(images.MountKept(runner.Uid, container, image), named ?? image.Content.Process.User);
     }
 
     /// <summary>The tree that holds a path of the container, and the path within it.</summary>
@@ -42,12 +52,12 @@ sealed partial class PodActions
         path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, "/"));
         if (
             facts.Of(name).Instances > 0
-            && await OpenRunningAsync(uid, PodPlaces.IdOf(uid, name, facts.Of(name).Instances - 1), cancel)
+            && await runtime.OpenRootAsync(PodPlaces.IdOf(uid, name, facts.Of(name).Instances - 1), cancel)
                 is { } running
         )
             return (running, path);
 
-        var container = Find(pod, name);
+        var container = pod.ContainerNamed(name);
         var mount = container
             .VolumeMounts.Where(each =>
                 MountOrder.Clean(each.MountPath) is var top && (top == path || MountOrder.IsInside(path, top))
@@ -68,12 +78,12 @@ sealed partial class PodActions
                     $"container {name} is not running, so its volume at {inner.MountPath} has to be copied separately"
                 );
             CheckWritable(container.SecurityContext?.ReadOnlyRootFilesystem == true);
-            return (new(MountKept(uid, name, await ImageOfAsync(runner, name, cancel))), path);
+            return (new(images.MountKept(uid, name, await ImageOfAsync(runner, name, cancel))), path);
         }
 
-        guard.Check(pod, wasSetUp: true);
+        volumes.Verify(pod);
         var whole = volumes.MountsOf(
-            ContentOf(pod),
+            volumes.ContentOf(pod),
             container with
             {
                 VolumeMounts = [mount with { SubPath = null }],
@@ -90,30 +100,8 @@ sealed partial class PodActions
         }
     }
 
-    async Task<RootedTree?> OpenRunningAsync(string uid, string id, CancellationToken cancel)
-    {
-        if (await RunningPidAsync(uid, id, cancel) is not { } pid)
-            return null;
-        if (runtime.IsOther(id))
-            throw new NotSupportedException("files can't be copied under another runtime class; use `orch cp`");
-        RootedTree root = new($"/proc/{pid}/root");
-        // The number may have gone to a process of the node meanwhile.
-        if (await RunningPidAsync(uid, id, cancel) == pid)
-            return root;
-        root.Dispose();
-        return null;
-    }
-
-    /// <summary>The root filesystem that outlives a container's restarts. It stays mounted until the pod is torn down.</summary>
-    string MountKept(string uid, string container, LocalImage image)
-    {
-        var directory = Path.Combine(places.KeptOf(uid, container), $"{image.Content.Config}"[^16..]);
-        lock (_mountingKept)
-            return RootFilesystem.Mount(image.Layers, directory, _users.Find(uid));
-    }
-
     Task<LocalImage> ImageOfAsync(PodRunner runner, string container, CancellationToken cancel) =>
         runner.Facts.Of(container).ImageId is { } id && !runner.IsTerminating
-            ? images.OpenAsync(Find(runner.Pod, container).Image, Digest.Parse(id.Split('@')[^1]), cancel)
+            ? images.OpenAsync(runner.Pod.ContainerNamed(container), id, cancel)
             : throw new InvalidOperationException($"container {container} has no image on the node");
 }

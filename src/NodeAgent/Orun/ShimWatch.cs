@@ -2,19 +2,19 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.Reconcile.Pods;
 
-namespace Orchestrator.NodeAgent.Pods;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>
 /// Watches the shim of one pod and tells its runner what the containers do. After an agent's restart this is how
 /// running containers are found again, and how ends that nobody saw are learned.
 /// </summary>
-sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvider time, ILogger log) : IDisposable
+sealed partial class ShimWatch(IWatchedPod runner, OciRuntime runtime, PodPlaces places, TimeProvider time, ILogger log) : IPodWatch
 {
     static readonly TimeSpan Again = TimeSpan.FromMilliseconds(500);
-    const int UnknownExitCode = 137;
 
     readonly SemaphoreSlim _turn = new(1, 1);
     readonly Channel<bool> _doubts = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -36,7 +36,7 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
     public void Dispose() => _turn.Dispose();
 
     /// <summary>Has told again what has ended. An end that came before the word that its container was made meant nothing to the runner then.</summary>
-    public void Doubt() => _doubts.Writer.TryWrite(true);
+    public void Resync() => _doubts.Writer.TryWrite(true);
 
     public Task RunAsync(CancellationToken cancel) => LoopGroup.RunAsync([FollowAsync, SettleDoubtsAsync], cancel);
 
@@ -46,8 +46,8 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
         {
             await foreach (var _ in _doubts.Reader.ReadAllAsync(cancel))
             {
-                var living = Living(runner.Facts);
-                foreach (var seen in await actions.ShimOf(runner.Uid).TryListAsync(cancel) ?? [])
+                var living = runner.Living();
+                foreach (var seen in await new ShimClient(places.RunOf(runner.Uid)).TryListAsync(cancel) ?? [])
                     if (seen.Status == ShimContainer.Stopped && living.Exists(one => one.Id == seen.Id)) await TellAsync(seen, cancel);
             }
         }
@@ -73,17 +73,13 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
         }
     }
 
-    /// <summary>An end that nobody saw.</summary>
-    public static ContainerExit Unknown(string why, DateTimeOffset now) =>
-        new(UnknownExitCode, Signal: null, OutOfMemory: false, StartedAt: null, FinishedAt: now) { IsUnknown = true, Message = why };
-
     async Task WatchAsync(CancellationToken cancel)
     {
         try
         {
             // Known before the shim is asked: what it does not list then is really gone.
-            var known = Living(runner.Facts);
-            var shim = actions.ShimOf(runner.Uid);
+            var known = runner.Living();
+            var shim = new ShimClient(places.RunOf(runner.Uid));
             // Mostly it serves: asking costs far less than the program that looks for itself.
             if (!await shim.IsServingAsync(cancel) && !await InTurnAsync(() => ReviveAsync(cancel), cancel))
                 return;
@@ -107,9 +103,9 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
     /// <summary>False for a pod that has been taken down meanwhile.</summary>
     async Task<bool> ReviveAsync(CancellationToken cancel)
     {
-        var directory = actions.Places.RunOf(runner.Uid);
+        var directory = places.RunOf(runner.Uid);
         if (!Directory.Exists(directory)) return false;
-        await actions.Runtime.EnsureShimAsync(directory, cancel);
+        await runtime.EnsureShimAsync(directory, cancel);
         return true;
     }
 
@@ -118,7 +114,7 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
         if (ContainerId.Parse(runner.Uid, seen.Id) is not { } id)
             return;
         if (seen.Status == ShimContainer.Stopped)
-            runner.Happened(new PodEvent.Exited(id.Container, id.Instance, await WithMessageAsync(ExitOf(seen), id.Container, id.Instance, cancel)));
+            await runner.ExitedAsync(id.Container, id.Instance, ExitOf(seen), cancel);
         else if (seen.Status == ShimContainer.Running)
             runner.Happened(new PodEvent.Started(id.Container, id.Instance, seen.StartedAt ?? time.GetUtcNow()));
     }
@@ -129,10 +125,14 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
     {
         foreach ((var name, var instance, var id) in lost)
         {
-            var told = ReadExit(actions.Places.ExitFileOf(runner.Uid, id)) is { } exit ? await WithMessageAsync(exit, name, instance, cancel) : null;
-            if (told is null)
-                await actions.Runtime.ForceDeleteAsync(id, cancel);
-            runner.Happened(new PodEvent.Exited(name, instance, told ?? Unknown("its shim died", time.GetUtcNow())));
+            if (ReadExit(places.ExitFileOf(runner.Uid, id)) is { } exit)
+            {
+                await runner.ExitedAsync(name, instance, exit, cancel);
+                continue;
+            }
+
+            await runtime.ForceDeleteAsync(id, cancel);
+            runner.ContainerLost(name, instance, "its shim died");
         }
     }
 
@@ -150,30 +150,8 @@ sealed partial class ShimWatch(PodRunner runner, PodActions actions, TimeProvide
         }
     }
 
-    async Task<ContainerExit> WithMessageAsync(ContainerExit exit, string name, int instance, CancellationToken cancel)
-    {
-        var container = runner.Pod.Spec.AllContainers().FirstOrDefault(container => container.Name == name);
-        return container is null
-            ? exit
-            : exit with
-            {
-                Message = await actions.Messages.ReadAsync(
-                    runner.Pod,
-                    runner.Uid,
-                    container,
-                    instance,
-                    exit.ExitCode != 0,
-                    cancel
-                ),
-            };
-    }
-
     static ContainerExit ExitOf(ShimContainer seen) =>
         new(seen.ExitCode, seen.Signal > 0 ? seen.Signal : null, seen.OomKilled, seen.StartedAt, seen.FinishedAt ?? DateTimeOffset.UnixEpoch) { IsFenced = seen.Fenced };
-
-    List<(string Name, int Instance, string Id)> Living(PodFacts facts) =>
-        [.. facts.Containers.Where(pair => pair.Value.Stage is ContainerStage.Created or ContainerStage.Running)
-            .Select(pair => (pair.Key, pair.Value.Instances - 1, PodPlaces.IdOf(runner.Uid, pair.Key, pair.Value.Instances - 1)))];
 
     [LoggerMessage(110, LogLevel.Warning, "pod {Namespace}/{Pod}: reconnecting to its shim: {Why}")]
     private static partial void LogWatchBroken(ILogger log, string @namespace, string pod, string why);

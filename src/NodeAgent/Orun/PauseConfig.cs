@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.NodeAgent.Containers;
 
-namespace Orchestrator.NodeAgent.Containers;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>
 /// The config.json of the container that holds a pod's shared PID namespace. The other containers see its process, so

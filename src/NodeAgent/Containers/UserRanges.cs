@@ -1,8 +1,7 @@
 using System.Globalization;
-using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 
-namespace Orchestrator.NodeAgent.Pods;
+namespace Orchestrator.NodeAgent.Containers;
 
 /// <summary>Which pod has which of the node's users for its own. A pod's choice stands in its run directory and ends with it, as everything that runs by it does.</summary>
 sealed class UserRanges(PodPlaces places)

@@ -1,8 +1,6 @@
-using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
-using Orchestrator.NodeAgent.Contents;
 
-namespace Orchestrator.NodeAgent.Pods;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>
 /// Which OCI runtime runs a pod. It is chosen once, so a RuntimeClass may be deleted while its pods run.
@@ -13,17 +11,10 @@ sealed class PodRuntimes(string handlers, PodPlaces places)
     /// <summary>The handler that every node has.</summary>
     const string BuiltIn = "orun";
 
-    /// <exception cref="IOException">
-    /// The class or its handler is missing. The default runtime never stands in.
-    /// </exception>
-    public void Choose(Pod pod, string uid, ContentStore contents)
+    /// <exception cref="IOException">The handler is missing. The default runtime never stands in.</exception>
+    public void Choose(string uid, string? handler)
     {
-        if (RuntimeClass.KeyOf(pod.Spec) is not { } key)
-            return;
-        var handler = RuntimeClass
-            .Read(contents.Find(key) ?? throw new MissingContentException($"RuntimeClass \"{key.Name}\" not found"))
-            .Handler;
-        if (handler == BuiltIn)
+        if (handler is null or BuiltIn)
             return;
         var program = Path.GetFullPath(Path.Combine(handlers, handler));
         if (!PodPlaces.IsSafe(handler) || !File.Exists(program))
@@ -37,6 +28,5 @@ sealed class PodRuntimes(string handlers, PodPlaces places)
             ? new OtherRuntime(File.ReadAllText(places.RuntimeFileOf(uid)), places.RuntimeRootOf(uid))
             : null;
 
-    // An id is the pod's uid, the container's name and the instance, with dots between them.
-    public OtherRuntime? OfContainer(string id) => Of(string.Join('.', id.Split('.')[..^2]));
+    public OtherRuntime? OfContainer(string id) => Of(PodPlaces.UidOf(id));
 }

@@ -3,7 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>
 /// A file that describes a command for the runtime: the container's own process, with other arguments, and the terminal's size in it, so that

@@ -2,8 +2,9 @@ using System.Buffers.Binary;
 using Google.Protobuf;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Runtimes;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Orun;
 
 /// <summary>A container's own process. It goes on when the one who looked on has left.</summary>
 /// <param name="once">True: its input is over then, or when no more is typed (Container.stdinOnce).</param>

@@ -1,6 +1,6 @@
 using Orchestrator.Contracts;
 
-namespace Orchestrator.NodeAgent.Streams;
+namespace Orchestrator.NodeAgent.Runtimes;
 
 /// <summary>A process inside a container with somebody at its streams.</summary>
 abstract class RunningCommand : IDisposable
