@@ -89,7 +89,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PodImages podImages = new(options, places, images, contents, time);
         PodResizer resizer = new(options, runtime, SystemReserve.Allocatable(MachineResources.Capacity(options), options));
         TerminationMessages messages = new(places, time);
-        ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, messages);
+        ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, new PodDevices(devices, devicePlugins, options.CdiDirectories), messages);
         PodActions actions = new(runtime, podVolumes, podImages, resizer,
             new SandboxSteps(options, places, runtime, podNetwork, podVolumes, resizer, contents, archive),
             new ContainerSteps(options, places, runtime, builder, fences, resizer, time),

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Images;
 
 namespace Orchestrator.NodeAgent.Containers;
@@ -18,6 +19,8 @@ sealed record ContainerPlace
     public required IReadOnlyList<ContainerMount> Mounts { get; init; }
 
     public IReadOnlyList<ContainerDevice> Devices { get; init; } = [];
+
+    public DeviceSettings DeviceSettings { get; init; } = new();
 
     /// <summary>Those of the pod's namespace.</summary>
     public IReadOnlyList<Model.Services.Service> Services { get; init; } = [];
@@ -126,6 +129,7 @@ static class OciConfig
             config["process"]?["apparmorProfile"] = profile;
         if (place.SeLinuxLabel is { } label)
             config["process"]?["selinuxLabel"] = label;
+        DeviceConfig.Apply(config, place.DeviceSettings, place.Mounts, user);
         return System.Text.Encoding.UTF8.GetBytes(config.ToJsonString());
     }
 

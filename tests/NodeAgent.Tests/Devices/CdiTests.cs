@@ -1,5 +1,5 @@
 using Orchestrator.NodeAgent.Devices.Cdi;
-using Orchestrator.Testing;
+using Orchestrator.NodeAgent.Tests.Machine;
 
 namespace Orchestrator.NodeAgent.Tests.Devices;
 

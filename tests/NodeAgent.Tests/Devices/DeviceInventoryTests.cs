@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Devices;
-using Orchestrator.Testing;
+using Orchestrator.NodeAgent.Tests.Machine;
 
 namespace Orchestrator.NodeAgent.Tests.Devices;
 
