@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds orch, orchd and orun into artifacts/bin; `./build.sh package` makes packages of them.
+# Builds orch, orchd, orchd-node and orun into artifacts/bin; `./build.sh package` makes packages of them.
 set -euo pipefail
 cd "$(dirname "$0")"
 if [ "${1:-}" = --help ] || [ "${1:-}" = -h ]; then
   echo "usage: ./build.sh [--force]   builds what has changed since the last time, or everything"
-  echo "       ./build.sh PROGRAM     only orch, orchd or orun"
+  echo "       ./build.sh PROGRAM     only orch, orchd, orchd-node or orun"
   echo "       ./build.sh package     Debian packages and an archive with an install script, in artifacts/packages"
   exit 0
 fi
@@ -38,10 +38,11 @@ build() { # PROGRAM PROJECT ITS-PROJECTS...
 force=no only=""
 case ${1:-} in
   --force) force=yes ;;
-  orch | orchd | orun) only=$1 ;;
+  orch | orchd | orchd-node | orun) only=$1 ;;
 esac
 build orun Runtime
 build orch Cli Model ApiMachinery Manifests Scheduler Contracts Oci Dockerfiles Compose
-build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress Oci Dockerfiles
+build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress Oci Dockerfiles NodeHost
+build orchd-node NodeDaemon NodeHost Model Reconcile Contracts NodeAgent Ingress Oci Dockerfiles
 if [ "${1:-}" = package ]; then exec eng/package.sh; fi
-[ -n "$only" ] || echo "orch, orchd and orun are in $out"
+[ -n "$only" ] || echo "orch, orchd, orchd-node and orun are in $out"

@@ -1,17 +1,21 @@
-using System.CommandLine;
 using Orchestrator.Daemon.Commands;
-using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Edge;
+using Orchestrator.NodeHost.Hosting;
 
 SocketThreads.OnePerCore();
 WorkerThreads.EnoughToWait();
 // Before the command line is built: the edge process has no options, and would load the control plane for them.
-return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? EdgeHost.RunAsync : () =>
+return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? () => EdgeHost.RunAsync(AssemblyPreload.Run) : () =>
 {
     var root = CommandTree.Create();
-    var parsed = root.Parse(Configuration.Complete(root, args, Environment.GetEnvironmentVariables()));
+    var arguments = Configuration.Complete(root, args, Environment.GetEnvironmentVariables());
+    var parsed = root.Parse(arguments);
+    var command = parsed.CommandResult.Command;
 
-    // Commands that may run pods limit their own stop, which takes longer when the machine shuts down.
-    var forPods = parsed.CommandResult.Command.Name is "server" or "agent" or "dev" ? HostShutdown.StopPodsTimeout : TimeSpan.Zero;
-    return parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = SharedOptions.StopTime(parsed) + forPods });
-});
+    // Help and usage errors have another action, and are printed here.
+    if (command.Name is "agent" or "ingress" && parsed.Action == command.Action && NativeProgram.IsInstalled) NativeProgram.Exec(arguments);
+    return Invocation.RunAsync(parsed);
+}, ServerRole.Explain);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;

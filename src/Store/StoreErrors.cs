@@ -87,14 +87,6 @@ public sealed class CommandTooLargeException(string what, int bytes, int limit)
 /// <summary>The members of the cluster can't be changed as was asked; they are as they were.</summary>
 public sealed class MembershipException(string why) : InvalidOperationException(why);
 
-/// <summary>Another process works in the data directory.</summary>
-public sealed class DataDirectoryInUseException(string directory, string holder, Exception? cause = null)
-    : IOException($"The data directory {directory} is in use by {holder}: stop it, or choose another directory.", cause)
-{
-    /// <summary>The directory that was asked for.</summary>
-    public string Directory { get; } = directory;
-}
-
 /// <summary>The data directory was made for other servers than the one it is opened for.</summary>
 public sealed class NotAMemberException(string directory, IPEndPoint self, IEnumerable<EndPoint> members)
     : InvalidOperationException(

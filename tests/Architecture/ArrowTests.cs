@@ -25,11 +25,13 @@ public sealed class ArrowTests
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
         ["Ingress"] = ["Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose"],
-        ["Daemon"] = ["Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
+        ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent", "Ingress"],
+        ["NodeDaemon"] = ["NodeHost"],
+        ["Daemon"] = ["NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
         ["Runtime"] = [],
     };
 
-    static readonly Dictionary<string, string> Programs = new() { ["Cli"] = "orch", ["Daemon"] = "orchd", ["Runtime"] = "orun" };
+    static readonly Dictionary<string, string> Programs = new() { ["Cli"] = "orch", ["Daemon"] = "orchd", ["NodeDaemon"] = "orchd-node", ["Runtime"] = "orun" };
 
     public static TheoryData<string> Rooms => [.. Directory.EnumerateDirectories(RepoRoot.Below("src")).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 

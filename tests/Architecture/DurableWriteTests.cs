@@ -9,7 +9,7 @@ public sealed class DurableWriteTests
     static readonly string[] Exempt =
     [
         "Contracts/DurableFile.cs",
-        "Daemon/Edge/ControlSocket.cs", // a socket, which ends with its process
+        "NodeHost/Edge/ControlSocket.cs", // a socket, which ends with its process
         "NodeAgent/Builds/", // the cache is flushed as a whole, and dropped after a power cut before that
         "NodeAgent/Volumes/ContentDirectory.cs", // written again when the pod is set up
         "NodeAgent/Volumes/ImageVolumes.cs", // ends with its container

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using Orchestrator.ControlPlane;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 

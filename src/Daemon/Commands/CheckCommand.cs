@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Orchestrator.Daemon.Hosting;
 using Orchestrator.Daemon.Preflight;
+using Orchestrator.Daemon.Server;
 using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -32,7 +34,7 @@ static class CheckCommand
             async (parsed, token) =>
             {
                 var wanted = parsed.GetRequiredValue(roles);
-                var settings = shared.Read(parsed) with
+                var settings = new ServerSettings(shared.Read(parsed)) with
                 {
                     Server = wanted.Contains("server"),
                     Agent = wanted.Contains("agent"),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using Orchestrator.Contracts;
+using Orchestrator.NodeHost.Commands;
 
 namespace Orchestrator.Daemon.Commands;
 

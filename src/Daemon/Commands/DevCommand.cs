@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Commands;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -28,8 +29,8 @@ static class DevCommand
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) =>
         {
-            var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed, fallback: IPAddress.Loopback)));
-            return OrchdHost.RunAsync(settings with
+            var settings = addresses.With(parsed, access.With(parsed, new ServerSettings(shared.Read(parsed, fallback: IPAddress.Loopback))));
+            return ServerRole.RunAsync(settings with
             {
                 Server = true,
                 IsDev = true,

@@ -3,7 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Registry;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Hosting;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Commands;
@@ -23,7 +25,7 @@ static class RecoverCommand
             "Recover from a permanent loss of quorum: continue with this server alone. Writes that it has not received are lost.\n"
             + "Example: orchd server recover --advertise 10.0.0.1 --yes") { yes };
         shared.AddTo(command, joins: false);
-        command.SetAction((parsed, token) => RunAsync(shared.Read(parsed), parsed.GetValue(yes), token));
+        command.SetAction((parsed, token) => RunAsync(new ServerSettings(shared.Read(parsed)), parsed.GetValue(yes), token));
         return command;
     }
 

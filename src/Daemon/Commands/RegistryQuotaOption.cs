@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Orchestrator.Contracts;
-using Orchestrator.Daemon.Edge;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.Store.Raft;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Edge;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -25,7 +26,7 @@ static class ResetCommand
         shared.AddTo(command, joins: false);
         command.SetAction(async (parsed, token) =>
         {
-            var settings = shared.Read(parsed, fallback: System.Net.IPAddress.Loopback);
+            var settings = new ServerSettings(shared.Read(parsed, fallback: System.Net.IPAddress.Loopback));
             Machine.CheckRoot();
             using var held = Directory.Exists(settings.DataDirectory) ? DataDirectoryLock.Take(settings.DataDirectory) : null; // what a daemon works on is not taken away from under it
             var agent = OrchdHost.AgentOptions(settings);

@@ -3,7 +3,9 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Backups;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Hosting;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Commands;
@@ -76,7 +78,7 @@ sealed class RestoreCommand
             {
                 try
                 {
-                    await RunAsync(parsed, shared.Read(parsed), token);
+                    await RunAsync(parsed, new ServerSettings(shared.Read(parsed)), token);
                     return 0;
                 }
                 catch (Exception) when (token.IsCancellationRequested)

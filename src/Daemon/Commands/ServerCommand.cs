@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Orchestrator.ControlPlane;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Commands;
 
@@ -95,7 +97,7 @@ static class ServerCommand
         command.SetAction(
             (parsed, token) =>
             {
-                var settings = addresses.With(parsed, access.With(parsed, shared.Read(parsed))) with
+                var settings = addresses.With(parsed, access.With(parsed, new ServerSettings(shared.Read(parsed)))) with
                 {
                     Server = true,
                     Agent = parsed.GetValue(agent),
@@ -139,7 +141,7 @@ static class ServerCommand
                 settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
                 if (parsed.GetValue(ingress))
                     settings = shared.WithIngress(parsed, settings);
-                return OrchdHost.RunAsync(settings, token);
+                return ServerRole.RunAsync(settings, token);
             }
         );
         return command;

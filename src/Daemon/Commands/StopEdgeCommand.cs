@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Net;
-using Orchestrator.Daemon.Edge;
-using Orchestrator.Store.Raft;
+using Orchestrator.Contracts;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Edge;
 
 namespace Orchestrator.Daemon.Commands;
 

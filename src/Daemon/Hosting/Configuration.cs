@@ -1,6 +1,8 @@
 using System.Collections;
 using System.CommandLine;
 using Orchestrator.Manifests.Checking;
+using Orchestrator.NodeHost.Commands;
+using Orchestrator.NodeHost.Hosting;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -12,9 +14,9 @@ namespace Orchestrator.Daemon.Hosting;
 /// </summary>
 static class Configuration
 {
-    public const string DefaultFile = "/etc/orchd/config.yaml";
+    public const string DefaultFile = SharedOptions.DefaultConfig;
 
-    public const string FileOption = "--config";
+    public const string FileOption = SharedOptions.ConfigOption;
 
     const string Prefix = "ORCHD_";
 

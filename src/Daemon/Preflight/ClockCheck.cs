@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Preflight;
 

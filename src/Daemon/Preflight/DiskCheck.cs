@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
 
 namespace Orchestrator.Daemon.Preflight;
 

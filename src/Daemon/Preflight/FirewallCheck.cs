@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Orchestrator.Daemon.Hosting;
+using Orchestrator.Daemon.Server;
 using Orchestrator.NodeAgent.Networking;
 
 namespace Orchestrator.Daemon.Preflight;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts;
 using LibraryNotLeader = DotNext.Net.Cluster.Consensus.Raft.NotLeaderException;
 
 namespace Orchestrator.Store.Raft;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 using Orchestrator.Testing;
 

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Tests.Security;
 using Orchestrator.Store;

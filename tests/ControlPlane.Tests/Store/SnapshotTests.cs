@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.StoreHost;

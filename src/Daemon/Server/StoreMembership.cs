@@ -1,0 +1,139 @@
+using System.Net;
+using Grpc.Core;
+using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ControlPlane.Security;
+using Orchestrator.NodeHost.Hosting;
+using Orchestrator.Store;
+
+namespace Orchestrator.Daemon.Server;
+
+/// <summary>How a server becomes a member of the Raft cluster.</summary>
+static class StoreMembership
+{
+    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// Before the store of a server is opened for the first time: it is noted as a learner and takes a snapshot, or it is the first. A server that was here before and has no data any
+    /// more has forgotten what it acknowledged, and whom it voted for: it would make the others lose writes.
+    /// </summary>
+    /// <returns>
+    /// With the members that it begins with: those that vote and itself, so that it can vote for one of them from the moment that they count on it. One that had to be told first could
+    /// leave a cluster of two without a leader for good. Until they count on it they give it no vote: its log lacks the entry that says so.
+    /// </returns>
+    /// <exception cref="StartException">It can't join, or its data are lost.</exception>
+    public static async Task<StoreOptions> EnterAsync(
+        Membership membership,
+        ServerSettings settings,
+        StoreOptions options,
+        PeerClients peers,
+        CancellationToken token
+    )
+    {
+        var others = membership.Servers.Where(server => server != settings.ApiOf(settings.Advertise)).ToList();
+        if (others.Count == 0)
+        {
+            return membership.Founded || ClusterAuthority.IsBeingMade(membership.Files)
+                ? options
+                : throw new StartException(
+                    $"this machine created its cluster, but {options.DataDirectory} is empty; is its disk mounted? An empty cluster would stop every pod. If the data is lost, restore a backup with `orchd server restore FILE`, or start over with `orchd reset`, which deletes this machine's volumes unless you add --keep-volumes"
+                );
+        }
+
+        List<string> silent = [];
+        foreach (var server in others)
+        {
+            try
+            {
+                var asked = new Maintenance.MaintenanceClient(peers.Channel(server));
+                var members = await asked.ListMembersAsync(
+                    new ListMembersRequest(),
+                    deadline: DateTime.UtcNow + AskTimeout,
+                    cancellationToken: token
+                );
+                if (
+                    members.Members.Any(member =>
+                        member.Raft == options.RaftEndpoint.ToString() && member.Role != MemberRole.Learner
+                    ) || !membership.HasJoined
+                )
+                    throw Lost(settings, options, server);
+                await asked.AddMemberAsync(
+                    new AddMemberRequest
+                    {
+                        Name = settings.Name,
+                        Raft = options.RaftEndpoint.ToString(),
+                        Api = settings.ApiOf(settings.Advertise).ToString(),
+                        Version = BuildInfo.Version,
+                    },
+                    deadline: DateTime.UtcNow + options.OperationTimeout,
+                    cancellationToken: token
+                );
+                // Nobody sends a learner the log: it has what it begins with.
+                var index = settings.Learner
+                    ? (
+                        await asked.StatusAsync(
+                            new StatusRequest(),
+                            deadline: DateTime.UtcNow + AskTimeout,
+                            cancellationToken: token
+                        )
+                    ).AppliedIndex
+                    : 0;
+                await ClusterStore.FetchSnapshotAsync(options, [peers.At(server)], index, token);
+                if (settings.Learner)
+                    return options;
+                var voters = members
+                    .Members.Where(member => member.Role != MemberRole.Learner)
+                    .Select(member => IPEndPoint.Parse(member.Raft))
+                    .Append(options.RaftEndpoint);
+                return options with
+                {
+                    Join = false,
+                    Members = [.. voters.Select(raft => new StoreMember(raft, settings.ApiOf(raft.Address)))],
+                };
+            }
+            catch (RpcException refused) when (!token.IsCancellationRequested)
+            {
+                silent.Add($"{server.Authority}: {refused.Reason()}");
+            }
+            catch (NoLeaderException late)
+            {
+                silent.Add($"{server.Authority}: {late.Message}");
+            }
+        }
+
+        throw new StartException(
+            $"no server of the cluster is available to add this one ({string.Join("; ", silent)}); start it again when one is"
+        );
+    }
+
+    /// <summary>Tells the members that a server's data was opened at another address, so that <c>orch status</c> shows it.</summary>
+    public static Task ReportMisplacedAsync(
+        ServerSettings settings,
+        NotAMemberException misplaced,
+        PeerClients peers,
+        CancellationToken token
+    ) =>
+        Task.WhenAll(
+            misplaced.Members.Select(async member =>
+            {
+                try
+                {
+                    await new Maintenance.MaintenanceClient(peers.Channel(settings.ApiOf(member.Address))).StatusAsync(
+                        new StatusRequest { MisplacedAt = misplaced.Self.ToString() },
+                        deadline: DateTime.UtcNow + (2 * AskTimeout),
+                        cancellationToken: token
+                    );
+                }
+                catch (RpcException)
+                {
+                    // Expected at the old address of a server that has moved. The start fails with the reason either way.
+                }
+            })
+        );
+
+    static StartException Lost(ServerSettings settings, StoreOptions options, Uri server) =>
+        new(
+            $"the cluster at {server.Authority} lists this server as a voter, but {options.DataDirectory} is empty: its Raft log and vote are lost. "
+                + $"Remove it with `orch cluster remove {settings.Name}`, run `orchd reset --keep-volumes`, and join with a new token"
+        );
+}

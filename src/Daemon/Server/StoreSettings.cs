@@ -1,0 +1,44 @@
+using System.Net;
+using Orchestrator.Contracts.Security;
+using Orchestrator.ControlPlane.Registry;
+using Orchestrator.ControlPlane.Security;
+using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Store;
+
+namespace Orchestrator.Daemon.Server;
+
+/// <summary>The store of a server, from the server's settings.</summary>
+static class StoreSettings
+{
+    /// <summary>Several thousand status changes: hours of a small cluster on a full disk.</summary>
+    const long ReserveBytes = 16 << 20;
+
+    /// <param name="tls">How Raft's connections are secured; null where nothing is connected, as for a restore.</param>
+    /// <param name="joined">Whether this server has come to a cluster that was there already.</param>
+    public static StoreOptions Of(ServerSettings settings, ServerTls? tls = null, bool joined = false)
+    {
+        var self = RaftOf(settings, settings.Advertise);
+        var options = new StoreOptions(DirectoryOf(settings), self, joined ? [] : [new StoreMember(self, settings.ApiOf(settings.Advertise))])
+        {
+            ServerName = settings.Name,
+            Join = joined,
+            Keys = new KeyFile(Path.Combine(settings.CredentialDirectory, "secrets.keys")),
+            LocalSnapshots = SnapshotsOf(settings),
+            ReserveBytes = ReserveBytes,
+            PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
+            Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
+        };
+        if (settings.ElectionTimeout is { } timeout) options = options.WithElectionTimeout(timeout);
+        return (settings.History is { } history ? options with { HistoryRevisions = history.Revisions, HistoryAge = history.Age } : options).UnderstoodByAll();
+    }
+
+    public static string DirectoryOf(ServerSettings settings) => Path.Combine(settings.DataDirectory, "store");
+
+    public static LocalSnapshots SnapshotsOf(ServerSettings settings) =>
+        new(Path.Combine(settings.DataDirectory, "snapshots"), Path.Combine(settings.CredentialDirectory, "snapshots.key"));
+
+    public static RegistryStorage RegistryOf(ServerSettings settings) =>
+        new(Path.Combine(settings.DataDirectory, "registry")) { QuotaBytes = settings.RegistryQuotaBytes };
+
+    public static IPEndPoint RaftOf(ServerSettings settings, IPAddress server) => new(server, settings.Ports.Raft);
+}

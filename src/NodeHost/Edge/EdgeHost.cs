@@ -1,0 +1,154 @@
+using System.Net;
+using System.Net.Quic;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Orchestrator.NodeAgent.Networking.Names;
+using Orchestrator.NodeHost.Hosting;
+using Serilog.Extensions.Logging;
+
+namespace Orchestrator.NodeHost.Edge;
+
+/// <summary>The edge process: runs the ingress and the node's DNS server, detached from the daemon that started it.</summary>
+static class EdgeHost
+{
+    static readonly TimeSpan SocketCheckInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Reads its settings from standard input and serves until it is signalled.</summary>
+    /// <param name="beforeReady">Runs when everything has started.</param>
+    public static async Task<int> RunAsync(Action? beforeReady = null)
+    {
+        if (!Console.IsInputRedirected)
+            throw new StartException(
+                "the edge process is started by orchd itself; run `orchd server`, `orchd agent` or `orchd ingress`"
+            );
+        Libc.Check(Libc.Setsid(), "setsid");
+        using StreamReader input = new(Console.OpenStandardInput());
+        var json = await input.ReadToEndAsync();
+        var settings = EdgeSettings.Parse(json);
+        using LogPipe pipe = new(Logs.FormatterOf(settings.LogFormat));
+        await using var log = Logs.Configure(settings.Name, settings.Verbose).WriteTo.Sink(pipe).CreateLogger();
+        using SerilogLoggerFactory logs = new(log);
+
+        using var predecessor = await ControlSocket.RequestAsync(
+            settings.DataDirectory,
+            ControlSocket.Listeners,
+            ControlSocket.Timeout,
+            CancellationToken.None
+        );
+        ListenerSet listeners = new(predecessor?.Descriptors ?? []);
+        using CancellationTokenSource stopping = new();
+        var dns = settings.Dns
+            ? NodeDns.RunAsync(
+                settings.RunDirectory,
+                listeners.Open,
+                TimeProvider.System,
+                logs.CreateLogger(nameof(NodeDns)),
+                stopping.Token
+            )
+            : null;
+        await using var ingress = settings.Ingress is null ? null : await StartIngressAsync(settings, listeners, log);
+        listeners.CloseInheritedExcept([]);
+        beforeReady?.Invoke();
+
+        TaskCompletionSource terminated = new(TaskCreationOptions.RunContinuationsAsynchronously),
+            replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var onTerminate = Catch(PosixSignal.SIGTERM, terminated);
+        using var onInterrupt = Catch(PosixSignal.SIGINT, terminated);
+        using var onReplaced = Catch((PosixSignal)EdgeProcesses.ReplacedSignal, replaced);
+        using var control = ControlSocket.Listen(settings.DataDirectory);
+        var serving = ServeAsync(control, HandleAsync, log, stopping.Token);
+        await using (var output = Console.OpenStandardOutput())
+            await output.WriteAsync("ready\n"u8.ToArray());
+        pipe.ReplaceStandardStreams();
+
+        Task?[] endings =
+        [
+            terminated.Task,
+            replaced.Task,
+            serving,
+            dns,
+            ingress?.Failed,
+            SocketRemovedAsync(settings.DataDirectory, log),
+        ];
+        var first = await Task.WhenAny(endings.OfType<Task>());
+        await stopping.CancelAsync();
+        if (ingress is not null)
+            await ingress.StopAsync(hasSuccessor: first == replaced.Task);
+        await Task.WhenAll(first, dns ?? Task.CompletedTask);
+        return 0;
+
+        async Task<(string, IReadOnlyList<SafeHandle>)> HandleAsync(string request) =>
+            request switch
+            {
+                ControlSocket.Status => (json, [pipe.ReadEnd]),
+                ControlSocket.Listeners => ("", listeners.Descriptors()),
+                _ when ingress is not null && request.StartsWith(ControlSocket.Metrics, StringComparison.Ordinal) => (
+                    await ingress.ScrapeAsync(request[ControlSocket.Metrics.Length..]),
+                    []
+                ),
+                _ => throw new InvalidOperationException($"unknown request '{request}'"),
+            };
+    }
+
+    static async Task<EdgeIngress> StartIngressAsync(EdgeSettings settings, ListenerSet listeners, Serilog.ILogger log)
+    {
+        IPEndPoint[] endpoints =
+        [
+            .. new[] { settings.Ingress!.Endpoint, settings.Ingress.TlsEndpoint }
+                .OfType<string>()
+                .Select(IPEndPoint.Parse),
+        ]; // the caller has checked
+        // The predecessor goes first if it has a port that can't be shared, as is msquic's. Connections to the shared ones wait in their queues.
+        var exclusive = endpoints.Any(listeners.Overlaps) || QuicListener.IsSupported;
+        listeners.CloseInheritedExcept(endpoints);
+        if (exclusive)
+            await EdgeProcesses.StopAsync(settings.DataDirectory, EdgeProcesses.ReplacedSignal);
+        var sockets = endpoints
+            .Select(
+                (endpoint, index) =>
+                    Listening.OpenIngress(endpoint, isTls: index > 0, () => listeners.Open(endpoint, SocketType.Stream))
+            )
+            .ToList();
+        return await EdgeIngress.StartAsync(settings, sockets, log);
+    }
+
+    static PosixSignalRegistration Catch(PosixSignal signal, TaskCompletionSource received) =>
+        PosixSignalRegistration.Create(signal, context =>
+        {
+            context.Cancel = true;
+            received.TrySetResult();
+        });
+
+    static async Task ServeAsync(
+        Socket control,
+        Func<string, Task<(string, IReadOnlyList<SafeHandle>)>> handle,
+        Serilog.ILogger log,
+        CancellationToken stopping
+    )
+    {
+        using var closing = stopping.Register(control.Dispose);
+        while (true)
+            _ = RespondAsync(await control.AcceptAsync(stopping));
+
+        async Task RespondAsync(Socket client)
+        {
+            try
+            {
+                await ControlSocket.RespondAsync(client, handle);
+            }
+            catch (Exception failure)
+            {
+                log.Warning("A request to the edge process failed: {Problem}", failure.Message);
+            }
+        }
+    }
+
+    // With its data directory deleted, no orchd could find this process again, and it would hold its ports until a reboot.
+    static async Task SocketRemovedAsync(string dataDirectory, Serilog.ILogger log)
+    {
+        var path = ControlSocket.PathIn(dataDirectory);
+        while (File.Exists(path))
+            await Task.Delay(SocketCheckInterval);
+        log.Warning("The edge process stops because {Path} was removed", path);
+    }
+}

@@ -1,0 +1,161 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+using Orchestrator.NodeHost.Hosting;
+
+namespace Orchestrator.NodeHost.Edge;
+
+/// <summary>The daemon's side of the edge process: adopts, starts or replaces it, and restarts it when it exits or hangs.</summary>
+sealed class EdgeSupervisor : IAsyncDisposable
+{
+    static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>The least time between two restarts.</summary>
+    static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
+
+    readonly string _directory;
+    readonly EdgeSettings? _settings;
+    readonly Serilog.ILogger _log;
+    readonly CancellationTokenSource _stopping = new();
+    readonly PosixSignalRegistration _onInterrupt;
+    readonly bool _wasRunning;
+    readonly Task _supervising;
+    volatile Task _exited = Task.CompletedTask;
+    volatile bool _interrupted;
+    bool _daemonStarted;
+
+    public EdgeSupervisor(NodeSettings settings, Serilog.ILogger log)
+    {
+        (_directory, _settings, _log) = (settings.DataDirectory, EdgeSettings.Of(settings), log);
+        // Runs before the command line's own handler, which blocks: the last one registered is called first.
+        _onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => _interrupted = true);
+        _wasRunning = EdgeProcesses.Find(_directory).Count > 0;
+        Started = _settings is null
+            ? EdgeProcesses.StopAsync(_directory)
+            : Task.Run(() => EnsureAsync(_settings, _stopping.Token));
+        _supervising = _settings is null ? Task.CompletedTask : SuperviseAsync(_settings, _stopping.Token);
+    }
+
+    /// <summary>Completes when the edge process serves, or fails with the reason.</summary>
+    public Task Started { get; }
+
+    /// <summary>False while a needed edge process is not running.</summary>
+    public bool IsReady => _settings is null || !_exited.IsCompleted;
+
+    /// <summary>From now on the edge process outlives this daemon. A failed start leaves none behind that was not there before.</summary>
+    public void DaemonStarted() => _daemonStarted = true;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _supervising;
+        if (_interrupted || !(_daemonStarted || _wasRunning))
+            await EdgeProcesses.StopAsync(_directory);
+        else if (!_exited.IsCompleted)
+            _log.Information("The edge process keeps running; `orchd stop-edge` stops it");
+        _onInterrupt.Dispose();
+        _stopping.Dispose();
+    }
+
+    async Task SuperviseAsync(EdgeSettings settings, CancellationToken stopping)
+    {
+        await Started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the daemon's start reports it
+        while (Started.IsCompletedSuccessfully && !stopping.IsCancellationRequested)
+        {
+            await _exited.WaitAsync(CheckInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                stopping.ThrowIfCancellationRequested();
+                if (!_exited.IsCompleted)
+                {
+                    (await StatusAsync(stopping))?.Dispose();
+                    continue;
+                }
+
+                _log.Warning("The edge process has exited and is restarted");
+                await EnsureAsync(settings, stopping);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception failure)
+            {
+                _log.Error("The edge process can't be restarted, which is retried: {Problem}", failure.Message);
+            }
+
+            await Task.Delay(RestartInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    async Task EnsureAsync(EdgeSettings settings, CancellationToken cancel)
+    {
+        var running = await StatusAsync(cancel);
+        if (running is null)
+            await EdgeProcesses.StopAsync(_directory); // any that is left may hold ports, and can't hand them over
+        else
+            Attach(running);
+
+        if (running?.Text == settings.ToJson())
+        {
+            _log.Information("Adopted the edge process {Process}", running.Process);
+            return;
+        }
+
+        var started = await StartAsync(settings, cancel);
+        Attach(started);
+        if (running is null)
+            _log.Information("Started the edge process {Process}", started.Process);
+        else
+            _log.Information(
+                "Replaced the edge process {Previous} by {Process}: the program or its settings have changed",
+                running.Process,
+                started.Process
+            );
+    }
+
+    /// <summary>Follows this one's log, and has all others drain: its predecessor, and any that a killed daemon was starting.</summary>
+    void Attach(ControlResponse edge)
+    {
+        _exited = LogPipe.CopyAsync(edge.Descriptors[0]);
+        foreach (var other in EdgeProcesses.Find(_directory).Where(process => process != edge.Process))
+            EdgeProcesses.Signal(other, EdgeProcesses.ReplacedSignal);
+    }
+
+    async Task<ControlResponse> StartAsync(EdgeSettings settings, CancellationToken cancel)
+    {
+        try
+        {
+            var (process, error) = await EdgeProcesses.StartAsync(settings, cancel);
+            var status = await StatusAsync(cancel);
+            if (status?.Process == process)
+                return status;
+            status?.Dispose();
+            throw new StartException(
+                error.StartsWith("orchd: ", StringComparison.Ordinal)
+                    ? error["orchd: ".Length..].Trim()
+                    : $"the edge process exited while it started; if it says nothing here, `dmesg` may show a lack of memory. {error}".Trim()
+            );
+        }
+        catch (Win32Exception failure)
+        {
+            throw new StartException(
+                $"the edge process can't be started: {failure.Message}; check the installation in {AppContext.BaseDirectory}"
+            );
+        }
+    }
+
+    /// <returns>Null if none runs, or it was hung and has been killed.</returns>
+    async Task<ControlResponse?> StatusAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await ControlSocket.RequestAsync(_directory, ControlSocket.Status, ControlSocket.Timeout, cancel);
+        }
+        catch (TimeoutException hung)
+        {
+            _log.Error("Killing the edge process: {Problem}", hung.Message);
+            await EdgeProcesses.StopAsync(_directory, Libc.SigKill);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
+using Orchestrator.NodeHost.Edge;
+
+namespace Orchestrator.NodeHost.Hosting;
+
+/// <summary>Tries the ports before anything is started, so that one that can't be had is named in one line.</summary>
+static class Listening
+{
+    /// <exception cref="StartException">A port can't be listened on.</exception>
+    public static void Check(NodeSettings settings)
+    {
+        if (Problems(settings).FirstOrDefault() is { } problem) throw new StartException(problem);
+    }
+
+    /// <summary>Each with its remedy.</summary>
+    public static IEnumerable<string> Problems(NodeSettings settings) =>
+        Try((new IPEndPoint(settings.Advertise, 0), "the others", "--advertise")) is { } noAddress
+            ? [noAddress]
+            : Wanted(settings).Select(Try).OfType<string>();
+
+    /// <exception cref="StartException">The port can't be listened on.</exception>
+    public static Socket OpenIngress(IPEndPoint endpoint, bool isTls, Func<Socket> open)
+    {
+        try
+        {
+            return open();
+        }
+        catch (SocketException refused)
+        {
+            var (_, what, option) = Ingress(endpoint, isTls);
+            throw new StartException(Explanation(refused, endpoint, what, option));
+        }
+    }
+
+    static (IPEndPoint Endpoint, string What, string Option) Ingress(IPEndPoint endpoint, bool isTls) =>
+        isTls ? (endpoint, "the ingress's HTTPS", "--ingress-tls-port") : (endpoint, "the ingress", "--ingress-port");
+
+    static string? Try((IPEndPoint Endpoint, string What, string Option) port)
+    {
+        try
+        {
+            using var socket = new Socket(port.Endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(port.Endpoint);
+            socket.Listen();
+            return null;
+        }
+        catch (SocketException refused)
+        {
+            return Explanation(refused, port.Endpoint, port.What, port.Option);
+        }
+    }
+
+    static IEnumerable<(IPEndPoint Endpoint, string What, string Option)> Wanted(NodeSettings settings)
+    {
+        const string Ports = "--port";
+        if (settings.Server)
+        {
+            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Api), "the API", Ports);
+            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Raft), "Raft", Ports);
+            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Silo), "sessions", Ports);
+        }
+
+        yield return (settings.Health, "health and metrics", Ports);
+        if (settings.Ingress is not { } ingress) yield break;
+        // A running edge process may have the ports. Then only the address is tried, and a successor reports a port that is taken.
+        var hasEdge = EdgeProcesses.Find(settings.DataDirectory).Count > 0;
+        yield return Ingress(hasEdge ? new IPEndPoint(ingress.Address, 0) : ingress, isTls: false);
+        if (settings.IngressTls is { } tls && !hasEdge) yield return Ingress(tls, isTls: true);
+    }
+
+    static string Explanation(SocketException refused, IPEndPoint endpoint, string what, string option) => refused.SocketErrorCode switch
+    {
+        SocketError.AddressAlreadyInUse => $"{endpoint}, for {what}, is already in use; stop the program that uses it (see ss -ltnp) or choose another port with {option}",
+        SocketError.AddressNotAvailable => $"this machine has no address {endpoint.Address}; set --advertise to one that `ip address` lists",
+        SocketError.AccessDenied => $"{endpoint}, for {what}, is a privileged port; start as root or choose another port with {option}",
+        _ => $"{endpoint}, for {what}: failed to listen: {refused.Message}",
+    };
+}

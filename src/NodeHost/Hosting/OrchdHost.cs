@@ -1,0 +1,177 @@
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Orchestrator.Contracts;
+using Orchestrator.NodeHost.Edge;
+using Orchestrator.NodeAgent;
+using Orchestrator.Oci.Client;
+using Serilog;
+using Serilog.Extensions.Logging;
+
+namespace Orchestrator.NodeHost.Hosting;
+
+/// <summary>Composes one orchd process from its parts and runs it until it is told to stop.</summary>
+static class OrchdHost
+{
+    /// <param name="createServer">Null on a machine that is not a server.</param>
+    public static async Task<int> RunAsync(NodeSettings settings, ServerFactory? createServer, CancellationToken token)
+    {
+        using var guard = new StarvationGuard();
+        var shutdown = new HostShutdown(settings);
+        return await shutdown.LimitStopAsync(Task.Run(() => RunAsync(settings, createServer, shutdown, token), CancellationToken.None), token);
+    }
+
+    static async Task<int> RunAsync(NodeSettings settings, ServerFactory? createServer, HostShutdown shutdown, CancellationToken token)
+    {
+        if (settings.Agent) Machine.CheckForContainers();
+        Machine.CheckDirectory(settings.DataDirectory);
+        Listening.Check(settings);
+        using var held = DataDirectoryLock.Take(settings.DataDirectory);
+        await using var log = Logs.Create(settings);
+        using var logs = new SerilogLoggerFactory(log);
+        using var server = createServer?.Invoke(log, logs);
+        if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
+        var membership = await Membership.PrepareAsync(settings, server, TimeProvider.System, log, token);
+        await using var edge = new EdgeSupervisor(settings, log);
+        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
+        if (server is not null) await server.OpenAsync(membership, agent, token);
+        Announce(log, settings);
+        await using var app = Build(settings, membership, server, agent, log);
+        app.MapHealth(settings, edge, server);
+        await edge.Started.WaitAsync(token);
+        await app.StartAsync(token);
+        edge.DaemonStarted();
+        log.Information("{Name} is up", settings.Name);
+        if (membership.Founded && server is not null) await server.PrintJoinCommandsAsync(app.Services, token);
+        var failed = server?.Failed ?? new TaskCompletionSource<Exception>().Task; // without a store nothing of it can fail
+        var stopped = StoppedAsync(app, BeforeStopAsync, token);
+        var first = await Task.WhenAny(stopped, failed);
+        if (first == failed)
+        {
+            log.Fatal(await failed, "The Raft log failed: this server stops, and its data is left unchanged");
+            await app.StopAsync(CancellationToken.None);
+        }
+
+        await stopped;
+        if (server is not null) await server.CloseAsync();
+        return first == failed ? 1 : 0;
+
+        async Task BeforeStopAsync()
+        {
+            if (settings.DrainPatience is { } patience) await new Draining(membership, TimeProvider.System, log).RunAsync(patience);
+            if (agent is not null) await shutdown.StopPodsIfDueAsync(agent, log);
+        }
+    }
+
+    /// <param name="before">What is done between the signal and the stop, while everything still runs.</param>
+    static async Task StoppedAsync(WebApplication app, Func<Task> before, CancellationToken token)
+    {
+        var stopping = app.Lifetime.ApplicationStopping;
+        using var asked = CancellationTokenSource.CreateLinkedTokenSource(token, stopping);
+        await Task.Delay(Timeout.InfiniteTimeSpan, asked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopping.IsCancellationRequested) await before();
+        app.Lifetime.StopApplication();
+        await app.WaitForShutdownAsync(CancellationToken.None);
+    }
+
+    static WebApplication Build(NodeSettings settings, Membership membership, IServerRole? server, AgentHost? agent, Serilog.ILogger log)
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
+        builder.Configuration.Sources.Clear();
+        builder.Services.AddSerilog(log);
+        builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton<IHostLifetime, SignalsAreHeardElsewhere>();
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
+        builder.Services.AddPrometheusMetrics();
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.Listen(settings.Health, listen => listen.Protocols = HttpProtocols.Http1);
+        });
+        server?.AddTo(builder);
+        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, server, TimeProvider.System, log));
+        builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, server));
+        if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
+
+        var app = builder.Build();
+        server?.Map(app);
+        return app;
+    }
+
+    /// <param name="membership">Null to clean up only.</param>
+    public static NodeAgentOptions AgentOptions(NodeSettings settings, Membership? membership = null) => new()
+    {
+        NodeName = settings.Name,
+        Address = settings.Advertise,
+        DataDirectory = Path.Combine(settings.DataDirectory, "agent"),
+        RunDirectory = settings.RunDirectory,
+        KeyFile = Path.Combine(settings.CredentialDirectory, "agent-cache.key"),
+        Servers = membership?.Servers ?? (IReadOnlyList<Uri>)[],
+        JoinAddresses = [.. settings.Join.Select(Joining.AddressOf)],
+        ServersHeard = membership is null ? null : membership.Servers.Heard,
+        ConfigureConnections = membership is null ? null : membership.Files.Secure,
+        Labels = WithRoles(settings),
+        Taints = settings.Taints,
+        SystemReserved = settings.SystemReserved,
+        ImageGcHighPercent = settings.ImageGcHighPercent,
+        BuildCacheBytes = settings.BuildCacheBytes,
+        BuildMemoryBytes = settings.BuildMemoryBytes,
+        VolumeTrash = settings.VolumeTrash,
+        EvictionHard = settings.EvictionHard,
+        KubeletDirectory = settings.KubeletDirectory,
+        CniConfigurations = settings.CniConfigurations,
+        CniPlugins = settings.CniPlugins,
+        CgroupRoot = settings.CgroupRoot,
+        Registries = new RegistryOptions
+        {
+            Insecure = settings.InsecureRegistries.ToHashSet(StringComparer.Ordinal),
+            AuthFile = membership is null || settings.RegistryAuth is null ? null : Checked(settings.RegistryAuth),
+            Mirrors = settings.RegistryMirrors,
+            CertificateDirectory = settings.RegistryCertificates,
+        },
+    };
+
+    static string Checked(string file)
+    {
+        try
+        {
+            DockerConfig.Parse(File.ReadAllText(file));
+            return file;
+        }
+        catch (Exception unread) when (unread is IOException or UnauthorizedAccessException or FormatException)
+        {
+            throw new StartException($"--registry-auth {file} can't be used: {unread.Message}");
+        }
+    }
+
+    /// <summary>The given labels and the roles that this process has, as <c>get nodes</c> shows them.</summary>
+    static Dictionary<string, string> WithRoles(NodeSettings settings)
+    {
+        var labels = new Dictionary<string, string>(settings.Labels, StringComparer.Ordinal);
+        if (settings.Server) labels.TryAdd("node-role.kubernetes.io/control-plane", "");
+        if (settings.Ingress is not null) labels.TryAdd("node-role.kubernetes.io/ingress", "");
+        return labels;
+    }
+
+    static void Announce(Serilog.ILogger log, NodeSettings settings)
+    {
+        log.Information("orchd {Version} as {Name}, data in {Directory}", BuildInfo.Version, settings.Name, settings.DataDirectory);
+        if (settings.Server)
+        {
+            log.Information("listening on {Address} with mutual TLS: API {Api}, Raft {Raft}, sessions {Silo}",
+                settings.Advertise, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
+        }
+
+        if (!NativeProgram.IsInstalled) log.Information("{Program} is not installed, so the agent and the edge process use more memory", NativeProgram.Location);
+        log.Information("health and metrics on {Health}, loopback only", settings.Health);
+        foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
+            log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);
+        if (settings.Ingress is { } ingress) log.Information("ingress listening on {Ingress}", ingress);
+    }
+
+    /// <summary>The command line turns signals into the cancellation of what runs; the framework's own hearing would stop it before its time.</summary>
+    internal sealed class SignalsAreHeardElsewhere : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
