@@ -72,6 +72,17 @@ sealed partial class SharedOptions
         Description = "where CSI drivers register and mount volumes, if their manifests do not say /var/lib/kubelet",
     };
 
+    readonly Option<int?> _kubeletPort = new("--kubelet-port")
+    {
+        Description = "serve the kubelet's read-only endpoints over HTTPS on this port, usually 10250, under RBAC",
+    };
+
+    readonly Option<string> _podLogs = new("--pod-log-dir")
+    {
+        Description = "where log shippers find the kubelet's pods/ and containers/ directories; none disables them",
+        DefaultValueFactory = _ => "/var/log",
+    };
+
     readonly Option<bool> _drain = new(DrainOption) { Description = "drain the node before this process stops; otherwise its pods keep running" };
 
     readonly Option<int> _drainTimeout = new(DrainTimeoutOption) { Description = "the timeout of --drain-on-stop, in seconds", DefaultValueFactory = _ => 300 };
@@ -115,6 +126,8 @@ sealed partial class SharedOptions
         foreach (var option in new Option[] { _name, _advertise, _data, _run, _port, _labels, _taints, _reserved, _insecure, _registryAuth, _mirrors, _registryCertificates, _imageGc, _evictionHard, _volumeTrash, _cniConfigurations, _cniPlugins, _drain, _drainTimeout, _cri, _cgroup, _ingressAddress, _ingressPort, _ingressTlsPort, _ingressProxies, _ingressHeaders, _ingressLog, _logFormat, _verbose, _config })
             command.Options.Add(option);
         command.Options.Add(_kubelet);
+        command.Options.Add(_kubeletPort);
+        command.Options.Add(_podLogs);
         _builds.AddTo(command);
     }
 
@@ -144,6 +157,8 @@ sealed partial class SharedOptions
             VolumeTrash = parsed.GetValue(_volumeTrash) is >= 0 and <= 24 * 365 and var hours ? TimeSpan.FromHours(hours) : throw new StartException("--volume-trash-hours: must be from 0 to 8760"),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
             KubeletDirectory = parsed.GetValue(_kubelet) is { } kubelet ? Path.GetFullPath(kubelet) : null,
+            KubeletPort = parsed.GetValue(_kubeletPort) is { } kubeletPort ? InRange(_kubeletPort.Name, kubeletPort, MaxPort) : null,
+            PodLogDirectory = parsed.GetValue(_podLogs) is { Length: > 0 } podLogs and not "none" ? Path.GetFullPath(podLogs) : null,
             CniConfigurations = parsed.GetValue(_cniConfigurations) is { } configurations ? Path.GetFullPath(configurations) : null,
             CniPlugins = [.. (parsed.GetValue(_cniPlugins) ?? []).Select(Path.GetFullPath)],
             DrainPatience = parsed.GetValue(_drain) ? Seconds(parsed.GetValue(_drainTimeout)) : null,

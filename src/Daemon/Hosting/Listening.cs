@@ -62,6 +62,7 @@ static class Listening
         }
 
         yield return (settings.Health, "health and metrics", Ports);
+        if (settings is { Agent: true, KubeletPort: { } kubelet }) yield return (new IPEndPoint(settings.Advertise, kubelet), "the kubelet endpoints", "--kubelet-port");
         if (settings.Ingress is not { } ingress) yield break;
         // A running edge process may have the ports. Then only the address is tried, and a successor reports a port that is taken.
         var hasEdge = EdgeProcesses.Find(settings.DataDirectory).Count > 0;

@@ -95,6 +95,12 @@ sealed record ServerSettings
     /// <summary>For CSI drivers; null for /var/lib/kubelet.</summary>
     public string? KubeletDirectory { get; init; }
 
+    /// <summary>Of the kubelet's read-only endpoints; null if only <c>nodes/proxy</c> reaches them.</summary>
+    public int? KubeletPort { get; init; }
+
+    /// <summary>Gets the kubelet's pods/ and containers/ log directories; null for none.</summary>
+    public string? PodLogDirectory { get; init; }
+
     /// <summary>Where CNI plugins are looked for.</summary>
     public IReadOnlyList<string> CniPlugins { get; init; } = [];
 
