@@ -76,11 +76,20 @@ record NodeSettings
     /// <summary>For CSI drivers; null for /var/lib/kubelet.</summary>
     public string? KubeletDirectory { get; init; }
 
+    /// <summary>Of the kubelet's read-only endpoints; null if only <c>nodes/proxy</c> reaches them.</summary>
+    public int? KubeletPort { get; init; }
+
+    /// <summary>Gets the kubelet's pods/ and containers/ log directories; null for none.</summary>
+    public string? PodLogDirectory { get; init; }
+
     /// <summary>Where CNI plugins are looked for.</summary>
     public IReadOnlyList<string> CniPlugins { get; init; } = [];
 
     /// <summary>The cgroup below which this node's containers stand.</summary>
     public string CgroupRoot { get; init; } = "/orch";
+
+    /// <summary>The socket of the containerd that runs the pods; null for orun.</summary>
+    public string? CriSocket { get; init; }
 
     /// <summary>Registries that are spoken to without TLS, as host:port.</summary>
     public IReadOnlyList<string> InsecureRegistries { get; init; } = [];
