@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Orchestrator.Contracts;
 using Orchestrator.Daemon.Server;
+using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Edge;

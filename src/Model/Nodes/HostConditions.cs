@@ -14,5 +14,18 @@ public static class HostConditions
 
     public const string ShuttingDown = "ShuttingDown";
 
-    public static bool Has(string type) => type is DuplicateIdentity or AddressLost or PeersUnreachable or ShuttingDown;
+    /// <summary>A background loop of the agent failed within the last minute.</summary>
+    public const string AgentLoopFailed = "AgentLoopFailed";
+
+    /// <summary>A device plugin reports a device as unhealthy, or is not running.</summary>
+    public const string DevicesUnhealthy = "DevicesUnhealthy";
+
+    public static bool Has(string type) =>
+        type
+            is AgentLoopFailed
+                or DevicesUnhealthy
+                or DuplicateIdentity
+                or AddressLost
+                or PeersUnreachable
+                or ShuttingDown;
 }

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.RegularExpressions;
-using Orchestrator.NodeHost.Hosting;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Session;
+using Orchestrator.NodeHost.Hosting;
 using Orchestrator.Oci.Client;
 
 namespace Orchestrator.NodeHost.Commands;

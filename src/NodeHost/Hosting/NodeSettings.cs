@@ -1,6 +1,6 @@
 using System.Net;
 using Orchestrator.Contracts.Security;
-using Orchestrator.NodeAgent.Pressure;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.NodeHost.Hosting;
 

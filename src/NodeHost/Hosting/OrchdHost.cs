@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
-using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeAgent;
+using Orchestrator.NodeHost.Edge;
 using Orchestrator.Oci.Client;
 using Serilog;
 using Serilog.Extensions.Logging;
