@@ -58,14 +58,18 @@ public sealed class ArrowTests
         Assert.DoesNotContain(References(room), name => name is "System.Net.Sockets" or "System.Net.Http" or "System.Diagnostics.Process" or "System.IO.Pipes");
     }
 
-    static List<string> References(string room)
+    internal static PEReader Open(string room)
     {
         var assembly = Programs.GetValueOrDefault(room) ?? $"Orchestrator.{room}";
         var built = RepoRoot.Below("src", room, "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name); // the configuration of these tests
         var file = Directory.Exists(built) ? Directory.EnumerateFiles(built, $"{assembly}.dll", SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() : null;
         Assert.True(file is not null, $"src/{room} is not built; `dotnet build Orchestrator.sln` builds all that is looked at here");
-        using var stream = File.OpenRead(file!); // asserted above
-        using var image = new PEReader(stream);
+        return new PEReader(File.OpenRead(file!)); // asserted above
+    }
+
+    static List<string> References(string room)
+    {
+        using var image = Open(room);
         var metadata = image.GetMetadataReader();
         return [.. metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name))];
     }

@@ -1,3 +1,4 @@
+using System.Reflection.Metadata;
 using System.Text.Json.Nodes;
 using Orchestrator.Testing;
 
@@ -19,5 +20,26 @@ public sealed class NativeProgramTests
                 name
             )
         );
+    }
+
+    /// <summary>The analyzers miss this call in a collection expression, and the native compiler needs minutes to report it.</summary>
+    [Theory]
+    [InlineData("NodeAgent")]
+    [InlineData("NodeHost")]
+    public void Native_code_does_not_call_the_reflective_JsonArray_Add(string project)
+    {
+        using var image = ArrowTests.Open(project);
+        var metadata = image.GetMetadataReader();
+        var calls = metadata
+            .MemberReferences.Select(metadata.GetMemberReference)
+            .Any(member =>
+                member.Parent.Kind == HandleKind.TypeReference
+                && metadata.GetString(metadata.GetTypeReference((TypeReferenceHandle)member.Parent).Name)
+                    == nameof(JsonArray)
+                && metadata.GetString(member.Name) == nameof(JsonArray.Add)
+                && metadata.GetBlobReader(member.Signature).ReadSignatureHeader().IsGeneric
+            );
+
+        Assert.False(calls, "write `new JsonArray([.. items])` instead of `[.. items]`, and `Add((JsonNode)item)`");
     }
 }

@@ -82,7 +82,7 @@ sealed record BuiltImage(byte[] Manifest, byte[] Config)
             JsonObject entry = new() { ["created"] = Format(created), ["created_by"] = step.Text };
             if (step.IsEmpty)
                 entry["empty_layer"] = true;
-            history.Add(entry);
+            history.Add((JsonNode)entry);
         }
 
         config["created"] = Format(created);

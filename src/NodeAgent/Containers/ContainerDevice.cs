@@ -17,11 +17,17 @@ sealed record ContainerDevice(string Path, DeviceNode Node, bool ReadOnly)
             var list = (linux["devices"] ??= new JsonArray()).AsArray();
             list.RemoveAll(other => $"{other?["path"]}" == device.Path);
             list.Add(
-                device.Json(("path", device.Path), ("fileMode", OwnerAndGroup), ("uid", user.Uid), ("gid", user.Gid))
+                (JsonNode)
+                    device.Json(
+                        ("path", device.Path),
+                        ("fileMode", OwnerAndGroup),
+                        ("uid", user.Uid),
+                        ("gid", user.Gid)
+                    )
             );
             linux["resources"]
                 ?["devices"]?.AsArray()
-                .Add(device.Json(("allow", true), ("access", device.ReadOnly ? "rm" : "rwm")));
+                .Add((JsonNode)device.Json(("allow", true), ("access", device.ReadOnly ? "rm" : "rwm")));
         }
     }
 

@@ -9,7 +9,7 @@ static class HostDevices
     // Every container has its own of these.
     static readonly string[] Own = ["console", "fd", "mqueue", "ptmx", "pts", "shm"];
 
-    public static JsonArray Json() => [.. Find("/dev")];
+    public static JsonArray Json() => new([.. Find("/dev")]);
 
     static IEnumerable<JsonNode> Find(string directory)
     {

@@ -44,7 +44,7 @@ static class MountList
         ];
         // A volume replaces the default mount at its place, and one at /dev all those below it too.
         var taken = mounts.Select(mount => Path.GetFullPath(mount.Destination, "/").TrimEnd('/')).ToHashSet();
-        return [.. defaults.Where(mount => !IsReplaced($"{mount["destination"]}")), .. mounts.Select(Bind)];
+        return new([.. defaults.Where(mount => !IsReplaced($"{mount["destination"]}")), .. mounts.Select(Bind)]);
 
         bool IsReplaced(string path) =>
             taken.Contains(path) || (taken.Contains("/dev") && path.StartsWith("/dev/", StringComparison.Ordinal));

@@ -85,7 +85,7 @@ static class OciConfig
         var limits = ProcessLimits.Read(place.Pod.Metadata.Annotations, (key, problem) => throw new ContainerConfigException($"{key}: {problem}"));
         var linux = Linux(place, privileged, limits.Pids);
         foreach (var rule in MappedDevices.Rules(place.Pod, place.Container))
-            linux["resources"]?["devices"]?.AsArray().Add(rule);
+            linux["resources"]?["devices"]?.AsArray().Add((JsonNode)rule);
         ContainerDevice.AddTo(linux, place.Devices, user);
         JsonObject config = new()
         {
@@ -129,13 +129,13 @@ static class OciConfig
         return System.Text.Encoding.UTF8.GetBytes(config.ToJsonString());
     }
 
-    public static JsonArray Texts(IEnumerable<string> values) => [.. values.Select(value => JsonValue.Create(value))];
+    public static JsonArray Texts(IEnumerable<string> values) => new([.. values.Select(value => JsonValue.Create(value))]);
 
-    static JsonArray Numbers(IEnumerable<uint> values) => [.. values.Select(value => JsonValue.Create(value))];
+    static JsonArray Numbers(IEnumerable<uint> values) => new([.. values.Select(value => JsonValue.Create(value))]);
 
     public static JsonArray Namespaces(ContainerPlace place)
     {
-        JsonArray namespaces =
+        List<JsonNode> namespaces =
             place.Pod.Spec.HostPid && place.PidNamespace is null ? [] : [Namespace("pid", place.PidNamespace)];
         namespaces.Add(Namespace("mount"));
         namespaces.Add(Namespace("cgroup"));
@@ -146,7 +146,7 @@ static class OciConfig
                 namespaces.Add(Namespace(type, path));
         }
 
-        return namespaces;
+        return new([.. namespaces]);
     }
 
     static JsonObject Linux(ContainerPlace place, bool privileged, long pids)

@@ -61,23 +61,23 @@ static class ResourceLimits
     /// Limits of each process (getrlimit(2)): no core dumps, which a program of the host may take, outside of the container's limits (core(5)). It is spared only at a limit of one byte, which no
     /// file has room in either. Who is privileged has the node's own.
     /// </summary>
-    public static JsonArray OfProcess(bool privileged, params IReadOnlyList<Ulimit> asked) =>
+    public static JsonArray OfProcess(bool privileged, params IReadOnlyList<Ulimit> asked) => new(
     [
         .. asked.Where(limit => privileged || limit is not { Name: "core", Hard: 0 })
             .UnionBy(privileged ? [] : [new Ulimit("core", 1, 1)], limit => limit.Name)
             .Select(limit => new JsonObject { ["type"] = $"RLIMIT_{limit.Name.ToUpperInvariant()}", ["soft"] = limit.Soft, ["hard"] = limit.Hard }),
-    ];
+    ]);
 
     public static long Shares(long millicores) =>
         Math.Clamp(millicores * SharesPerCore / MillicoresPerCore, SmallestShares, LargestShares);
 
     // All denied but the devices every program expects (runtime-spec, config-linux.md, "Default Devices").
-    static JsonArray Devices() =>
+    static JsonArray Devices() => new(
     [
         new JsonObject { ["allow"] = false, ["access"] = "rwm" },
         Allow("c", 1, 3, "rwm"), Allow("c", 1, 5, "rwm"), Allow("c", 1, 7, "rwm"), Allow("c", 1, 8, "rwm"), Allow("c", 1, 9, "rwm"),
         Allow("c", 5, 0, "rwm"), Allow("c", 5, 2, "rwm"), Allow("c", 136, null, "rwm"),
-    ];
+    ]);
 
     static JsonObject Allow(string? type, int? major, int? minor, string access)
     {

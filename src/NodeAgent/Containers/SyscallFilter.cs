@@ -79,7 +79,7 @@ static class SyscallFilter
     internal static JsonObject Json(IReadOnlyList<string> capabilities)
     {
         var permitted = Permitted.Where(each => capabilities.Contains(each.Capability)).SelectMany(each => each.Calls);
-        JsonArray rules = [new JsonObject { ["names"] = OciConfig.Texts(Denied.Except(permitted)), ["action"] = "SCMP_ACT_ERRNO", ["errnoRet"] = Eperm }];
+        List<JsonNode> rules = [new JsonObject { ["names"] = OciConfig.Texts(Denied.Except(permitted)), ["action"] = "SCMP_ACT_ERRNO", ["errnoRet"] = Eperm }];
         if (!capabilities.Contains(Administrator)) DenyNamespaces(rules);
         return new JsonObject
         {
@@ -87,11 +87,11 @@ static class SyscallFilter
             ["architectures"] = OciConfig.Texts(HostPlatform.Architecture == "arm64"
                 ? ["SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"]
                 : ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"]),
-            ["syscalls"] = rules,
+            ["syscalls"] = new JsonArray([.. rules]),
         };
     }
 
-    static void DenyNamespaces(JsonArray rules)
+    static void DenyNamespaces(List<JsonNode> rules)
     {
         foreach (var flag in NamespaceFlags)
         {

@@ -27,7 +27,7 @@ sealed class ProcessFile : IDisposable
         process["args"] = OciConfig.Texts(start.Command);
         if (start.Size is { Columns: > 0, Rows: > 0 } size) process["consoleSize"] = new JsonObject { ["height"] = size.Rows, ["width"] = size.Columns };
         if (start.Tty && process["env"] is JsonArray environment && !environment.Any(each => each?.GetValue<string>().StartsWith(Terminal, StringComparison.Ordinal) == true))
-            environment.Add(JsonValue.Create(Terminal + "xterm"));
+            environment.Add((JsonNode)(Terminal + "xterm"));
         ProcessFile file = new(System.IO.Path.Combine(PrivateDirectory.Make(directory), $"{Guid.NewGuid():N}.json"));
         File.WriteAllText(file.Path, process.ToJsonString());
         return file;

@@ -7,6 +7,9 @@ sealed class AgentHost(NodeAgentOptions options, ILoggerFactory logs) : Backgrou
 {
     readonly NodeAgentService _agent = new(options, logs.CreateLogger<NodeAgentService>());
 
+    /// <inheritdoc cref="NodeAgentService.FailedLoops"/>
+    public IReadOnlyList<string> FailedLoops => _agent.FailedLoops;
+
     /// <inheritdoc cref="NodeAgentService.StopPodsAsync"/>
     public async Task StopPodsAsync() => await await Task.WhenAny(_agent.StopPodsAsync(), ExecuteTask ?? Task.CompletedTask);
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
+using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeHost.Hosting;
 
@@ -11,7 +12,7 @@ namespace Orchestrator.NodeHost.Hosting;
 /// new certificate.
 /// </summary>
 /// <param name="serverCertificate">Null on a machine that is not a server.</param>
-sealed class CertificateRenewal(Membership membership, IServerCredentials? serverCertificate, TimeProvider clock, Serilog.ILogger log) : BackgroundService
+sealed class CertificateRenewal(Membership membership, IServerCredentials? serverCertificate, LoopSupervisor loops, TimeProvider clock, Serilog.ILogger log) : BackgroundService
 {
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
 
@@ -34,7 +35,10 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
     readonly double _share = Renewal.Earliest + (Random.Shared.NextDouble() * (Renewal.Latest - Renewal.Earliest));
     readonly SemaphoreSlim _replacing = new(1);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(RenewInTimeAsync(stoppingToken), FollowAuthorityAsync(stoppingToken), KeepSansAsync(stoppingToken));
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
+        loops.RunAsync("certificate renewal", RenewInTimeAsync, stoppingToken),
+        loops.RunAsync("CA watch", FollowAuthorityAsync, stoppingToken),
+        serverCertificate is null ? Task.CompletedTask : loops.RunAsync("certificate SANs", KeepSansAsync, stoppingToken));
 
     public override void Dispose()
     {
@@ -100,8 +104,9 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
                 await RenewAsync(channel, token);
                 return;
             }
-            catch (RpcException refused) when (!token.IsCancellationRequested)
+            catch (RpcException refused)
             {
+                token.ThrowIfCancellationRequested();
                 refusals.Add($"{server.Authority}: {refused.Reason()}");
             }
             catch (IOException full)

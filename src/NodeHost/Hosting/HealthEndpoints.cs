@@ -5,9 +5,12 @@ namespace Orchestrator.NodeHost.Hosting;
 /// <summary>What other programs ask to learn whether this one lives and can serve.</summary>
 static class HealthEndpoints
 {
-    public static void MapHealth(this WebApplication app, NodeSettings settings, EdgeSupervisor edge, IServerRole? server)
+    public static void MapHealth(this WebApplication app, NodeSettings settings, EdgeSupervisor edge, IServerRole? server, Func<IReadOnlyList<string>> failedLoops)
     {
-        app.MapGet("/healthz", () => "ok").OnHealthPort(settings);
+        // Not in /livez: the watchdog would kill an agent whose other loops still serve.
+        app.MapGet("/healthz", () => failedLoops() is [_, ..] failed
+            ? Results.Text(string.Concat(failed.Select(loop => $"failed loop: {loop}\n")), statusCode: StatusCodes.Status503ServiceUnavailable)
+            : Results.Text("ok")).OnHealthPort(settings);
         app.MapGet("/livez", () => "ok").OnHealthPort(settings);
         app.MapGet("/readyz", () =>
         {

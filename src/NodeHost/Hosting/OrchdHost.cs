@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeHost.Edge;
 using Orchestrator.Oci.Client;
 using Serilog;
@@ -34,8 +35,9 @@ static class OrchdHost
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         if (server is not null) await server.OpenAsync(membership, agent, token);
         Announce(log, settings);
-        await using var app = Build(settings, membership, server, agent, log);
-        app.MapHealth(settings, edge, server);
+        LoopSupervisor loops = new(TimeProvider.System, logs.CreateLogger<LoopSupervisor>());
+        await using var app = Build(settings, membership, server, agent, loops, log);
+        app.MapHealth(settings, edge, server, () => [.. loops.Failures, .. agent?.FailedLoops ?? []]);
         await edge.Started.WaitAsync(token);
         await app.StartAsync(token);
         edge.DaemonStarted();
@@ -72,7 +74,7 @@ static class OrchdHost
         await app.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    static WebApplication Build(NodeSettings settings, Membership membership, IServerRole? server, AgentHost? agent, Serilog.ILogger log)
+    static WebApplication Build(NodeSettings settings, Membership membership, IServerRole? server, AgentHost? agent, LoopSupervisor loops, Serilog.ILogger log)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
@@ -87,7 +89,7 @@ static class OrchdHost
             kestrel.Listen(settings.Health, listen => listen.Protocols = HttpProtocols.Http1);
         });
         server?.AddTo(builder);
-        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, server, TimeProvider.System, log));
+        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, server, loops, TimeProvider.System, log));
         builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, server));
         if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
 

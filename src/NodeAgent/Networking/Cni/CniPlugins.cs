@@ -75,14 +75,14 @@ sealed class CniPlugins(NetworkNamespace home, IReadOnlyList<string> directories
         return configuration;
     }
 
-    static JsonArray PortsOf(Pod pod) =>
+    static JsonArray PortsOf(Pod pod) => new(
     [
         .. from container in pod.Spec.Containers
            from port in container.Ports
            where port.HostPort is not null
            let mapping = new JsonObject { ["hostPort"] = port.HostPort, ["containerPort"] = port.Port, ["protocol"] = port.Protocol.ToString().ToLowerInvariant() }
            select port.HostIP is { Length: > 0 } own ? new JsonObject(mapping.Select(static each => KeyValuePair.Create(each.Key, each.Value?.DeepClone()))) { ["hostIP"] = own } : mapping,
-    ];
+    ]);
 
     // Bursts are bits, and as the kubelet has them: what fits.
     static JsonObject Rates(Bandwidth bandwidth)
