@@ -43,6 +43,6 @@ esac
 build orun Runtime
 build orch Cli Model ApiMachinery Manifests Scheduler Contracts Oci Dockerfiles Compose
 build orchd Daemon Model ApiMachinery Store ApiServer Manifests Scheduler Reconcile Contracts ControlPlane NodeAgent Ingress Oci Dockerfiles NodeHost
-build orchd-node NodeDaemon NodeHost Model Reconcile Contracts NodeAgent Ingress Oci Dockerfiles
+build orchd-node NodeDaemon NodeHost Model Reconcile Contracts NodeAgent Oci Dockerfiles
 if [ "${1:-}" = package ]; then exec eng/package.sh; fi
 [ -n "$only" ] || echo "orch, orchd, orchd-node and orun are in $out"

@@ -1,4 +1,5 @@
 using Orchestrator.Daemon.Commands;
+using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Daemon.Server;
 using Orchestrator.NodeHost.Commands;
@@ -8,7 +9,7 @@ using Orchestrator.NodeHost.Hosting;
 SocketThreads.OnePerCore();
 WorkerThreads.EnoughToWait();
 // Before the command line is built: the edge process has no options, and would load the control plane for them.
-return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? () => EdgeHost.RunAsync(AssemblyPreload.Run) : () =>
+return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? () => EdgeHost.RunAsync(EdgeIngress.StartAsync, AssemblyPreload.Run) : () =>
 {
     var root = CommandTree.Create();
     var arguments = Configuration.Complete(root, args, Environment.GetEnvironmentVariables());

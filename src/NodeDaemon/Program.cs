@@ -9,7 +9,9 @@ return await StartFailures.Guarded(() =>
 {
     NativeProgram.KeepProcessName();
     if (args is [EdgeProcesses.Subcommand, _, _])
-        return EdgeHost.RunAsync();
+        return EdgeHost.RunAsync(
+            (_, _, _) => throw new StartException("an edge process with an ingress needs orchd, not orchd-node")
+        );
     RootCommand root = [AgentCommand.Create(), IngressCommand.Create()];
     return Invocation.RunAsync(root.Parse(NativeProgram.ReceiveArguments()));
 });

@@ -25,7 +25,7 @@ public sealed class ArrowTests
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
         ["Ingress"] = ["Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose"],
-        ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent", "Ingress"],
+        ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent"],
         ["NodeDaemon"] = ["NodeHost"],
         ["Daemon"] = ["NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
         ["Runtime"] = [],

@@ -141,8 +141,8 @@ public sealed class EdgeTests
     static async Task<IReadOnlyList<string>> ListenersAsync(LanHost host) =>
         (await host.Namespace.RunAsync("ss", "-Hltun")).Lines;
 
-    /// <summary>Clients that never retry: HTTP on new connections and on a kept one, DNS over UDP and over TCP.</summary>
-    sealed class Traffic : IAsyncDisposable
+    /// <summary>Clients that never retry: HTTP to the first host on new and kept connections, DNS to the last over UDP and TCP.</summary>
+    internal sealed class Traffic : IAsyncDisposable
     {
         static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20),
             Timeout = TimeSpan.FromSeconds(20);
@@ -267,7 +267,7 @@ public sealed class EdgeTests
 
         async Task ResolveAsync(IPEndPoint server, SocketType type, CancellationToken cancel)
         {
-            using var socket = await _cluster.Hosts[0].Namespace.ConnectAsync(server, type, cancel);
+            using var socket = await _cluster.Hosts[^1].Namespace.ConnectAsync(server, type, cancel);
             byte[] prefix = type == SocketType.Stream ? [0, (byte)Query.Length] : [];
             await socket.SendAsync((byte[])[.. prefix, .. Query], cancel);
             var buffer = new byte[512];

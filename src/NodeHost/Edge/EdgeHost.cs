@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Quic;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Orchestrator.NodeAgent.Networking.Names;
@@ -14,8 +12,12 @@ static class EdgeHost
     static readonly TimeSpan SocketCheckInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Reads its settings from standard input and serves until it is signalled.</summary>
+    /// <param name="startIngress">Called if the settings have an ingress.</param>
     /// <param name="beforeReady">Runs when everything has started.</param>
-    public static async Task<int> RunAsync(Action? beforeReady = null)
+    public static async Task<int> RunAsync(
+        Func<EdgeSettings, ListenerSet, Serilog.ILogger, Task<IEdgeIngress>> startIngress,
+        Action? beforeReady = null
+    )
     {
         if (!Console.IsInputRedirected)
             throw new StartException(
@@ -46,7 +48,7 @@ static class EdgeHost
                 stopping.Token
             )
             : null;
-        await using var ingress = settings.Ingress is null ? null : await StartIngressAsync(settings, listeners, log);
+        await using var ingress = settings.Ingress is null ? null : await startIngress(settings, listeners, log);
         listeners.CloseInheritedExcept([]);
         beforeReady?.Invoke();
 
@@ -88,28 +90,6 @@ static class EdgeHost
                 ),
                 _ => throw new InvalidOperationException($"unknown request '{request}'"),
             };
-    }
-
-    static async Task<EdgeIngress> StartIngressAsync(EdgeSettings settings, ListenerSet listeners, Serilog.ILogger log)
-    {
-        IPEndPoint[] endpoints =
-        [
-            .. new[] { settings.Ingress!.Endpoint, settings.Ingress.TlsEndpoint }
-                .OfType<string>()
-                .Select(IPEndPoint.Parse),
-        ]; // the caller has checked
-        // The predecessor goes first if it has a port that can't be shared, as is msquic's. Connections to the shared ones wait in their queues.
-        var exclusive = endpoints.Any(listeners.Overlaps) || QuicListener.IsSupported;
-        listeners.CloseInheritedExcept(endpoints);
-        if (exclusive)
-            await EdgeProcesses.StopAsync(settings.DataDirectory, EdgeProcesses.ReplacedSignal);
-        var sockets = endpoints
-            .Select(
-                (endpoint, index) =>
-                    Listening.OpenIngress(endpoint, isTls: index > 0, () => listeners.Open(endpoint, SocketType.Stream))
-            )
-            .ToList();
-        return await EdgeIngress.StartAsync(settings, sockets, log);
     }
 
     static PosixSignalRegistration Catch(PosixSignal signal, TaskCompletionSource received) =>

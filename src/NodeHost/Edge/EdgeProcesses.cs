@@ -32,9 +32,9 @@ static class EdgeProcesses
     {
         // The run directory is there for tools that look for a node's processes: the shims name it too.
         string[] arguments = [Subcommand, IdOf(settings.DataDirectory), settings.RunDirectory];
-        var program = NativeProgram.IsInstalled
-            ? NativeProgram.Location
-            : Path.Combine(AppContext.BaseDirectory, "orchd");
+        // Without the JIT's profile, an HTTP/1.1 request takes over a fifth more CPU time.
+        var isNative = settings.Ingress is null && NativeProgram.IsInstalled;
+        var program = isNative ? NativeProgram.Location : Path.Combine(AppContext.BaseDirectory, "orchd");
         ProcessStartInfo start = new(program, arguments)
         {
             RedirectStandardInput = true,
@@ -50,9 +50,12 @@ static class EdgeProcesses
                 .ToList()
         )
             start.Environment.Remove(name);
-        start.Environment.TryAdd("DOTNET_gcServer", "0");
-        start.Environment.TryAdd("DOTNET_GCgen0size", "800000"); // 8 MiB; the default follows the CPU cache, from 256 KiB to hundreds of MiB
-        start.Environment.TryAdd("DOTNET_hostBuilder__reloadConfigOnChange", "false"); // no inotify instance for files that are never read
+        if (!isNative)
+        {
+            start.Environment.TryAdd("DOTNET_gcServer", "0");
+            start.Environment.TryAdd("DOTNET_GCgen0size", "800000"); // 8 MiB; the default follows the CPU cache, from 256 KiB to hundreds of MiB
+            start.Environment.TryAdd("DOTNET_hostBuilder__reloadConfigOnChange", "false"); // no inotify instance for files that are never read
+        }
 
         using var process = Process.Start(start)!; // null only with the shell
         using var output = process.StandardOutput;

@@ -162,7 +162,7 @@ static class OrchdHost
                 settings.Advertise, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
         }
 
-        if (!NativeProgram.IsInstalled) log.Information("{Program} is not installed, so the agent and the edge process use more memory", NativeProgram.Location);
+        if (!NativeProgram.IsInstalled) log.Information("{Program} is not installed, so agents use more memory", NativeProgram.Location);
         log.Information("health and metrics on {Health}, loopback only", settings.Health);
         foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
             log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);

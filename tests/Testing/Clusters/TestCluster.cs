@@ -52,6 +52,17 @@ public sealed class TestCluster : IAsyncDisposable
         await cluster._joined.FollowAsync(cluster.Hosts[0]);
     });
 
+    /// <summary>Two hosts with this orchd: the first has all roles, the second is only an agent.</summary>
+    public static Task<TestCluster> StartWithAgentAsync(string orchd, IReadOnlyList<string> options) => StartAsync(hosts: 2, options, async cluster =>
+    {
+        var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
+        server.Orchd = node.Orchd = orchd;
+        cluster.Start(server);
+        await cluster._joined.FollowAsync(server);
+        node.Start("agent", "--name", node.Name, "--advertise", node.Address, "--join", server.Address, "--token", await cluster.TokenAsync("agent"));
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 2, "2 ready nodes");
+    });
+
     /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
     public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, Patient);
 

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Orchestrator.Daemon.Hosting;
+namespace Orchestrator.Daemon.Edge;
 
 /// <summary>The runtime loads an assembly at its first use. After an upgrade that would be another release's file, or none.</summary>
 static class AssemblyPreload

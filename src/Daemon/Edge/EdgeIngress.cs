@@ -1,15 +1,16 @@
 using System.Net;
+using System.Net.Quic;
 using System.Net.Sockets;
 using System.Text;
 using Orchestrator.Ingress;
+using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;
 using Serilog;
 
-namespace Orchestrator.NodeHost.Edge;
+namespace Orchestrator.Daemon.Edge;
 
 /// <summary>The ingress inside the edge process: its host, its metrics and its graceful shutdown.</summary>
-sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, CancellationTokenSource draining)
-    : IAsyncDisposable
+sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, CancellationTokenSource draining) : IEdgeIngress
 {
     /// <summary>Kestrel's shutdown closes idle connections, and a request may be on its way. Busy clients are told to reconnect before.</summary>
     static readonly TimeSpan KeepAliveGrace = TimeSpan.FromSeconds(2);
@@ -21,7 +22,6 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
         new ApplicationBuilder(host.Services).UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build()
     );
 
-    /// <summary>Completes if a background service has thrown; the host has logged why.</summary>
     public Task Failed { get; } =
         Task.WhenAny(
             Task.Delay(
@@ -30,8 +30,30 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
             )
         );
 
+    public static async Task<IEdgeIngress> StartAsync(EdgeSettings settings, ListenerSet listeners, Serilog.ILogger log)
+    {
+        IPEndPoint[] endpoints =
+        [
+            .. new[] { settings.Ingress!.Endpoint, settings.Ingress.TlsEndpoint }
+                .OfType<string>()
+                .Select(IPEndPoint.Parse),
+        ]; // the caller has checked
+        // The predecessor goes first if it has a port that can't be shared, as is msquic's. Connections to the shared ones wait in their queues.
+        var exclusive = endpoints.Any(listeners.Overlaps) || QuicListener.IsSupported;
+        listeners.CloseInheritedExcept(endpoints);
+        if (exclusive)
+            await EdgeProcesses.StopAsync(settings.DataDirectory, EdgeProcesses.ReplacedSignal);
+        var sockets = endpoints
+            .Select(
+                (endpoint, index) =>
+                    Listening.OpenIngress(endpoint, isTls: index > 0, () => listeners.Open(endpoint, SocketType.Stream))
+            )
+            .ToList();
+        return await StartHostAsync(settings, sockets, log);
+    }
+
     /// <param name="listeners">For HTTP, then the one for TLS if there is one.</param>
-    public static async Task<EdgeIngress> StartAsync(
+    static async Task<EdgeIngress> StartHostAsync(
         EdgeSettings settings,
         IReadOnlyList<Socket> listeners,
         Serilog.ILogger log
@@ -88,7 +110,6 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
             : throw new InvalidOperationException($"the metrics exporter responded with {context.Response.StatusCode}");
     }
 
-    /// <param name="hasSuccessor">Whether a successor accepts connections, so that clients can be moved to it.</param>
     public async Task StopAsync(bool hasSuccessor)
     {
         await draining.CancelAsync();
