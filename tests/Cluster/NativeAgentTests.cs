@@ -27,7 +27,7 @@ public sealed class NativeAgentTests
             $"NOTIFY_SOCKET={directory}/notify",
             $"TMPDIR={temporary}",
             "ORCHD_PORT=7440",
-            $"ORCHD_POD_LOG_DIR={node.RunDirectory}/log",
+            "ORCHD_POD_LOG_DIR=none",
         ];
         string[] command =
         [
