@@ -59,8 +59,10 @@ sealed partial class RegistrationServer(string directory, DevicePlugins plugins,
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
-                kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http2)
-            );
+            {
+                kestrel.RequestHeaderEncodingSelector = AnyAuthority.For;
+                kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http2);
+            });
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton(this).AddGrpc();
         var server = builder.Build();
         server.MapGrpcService<RegistrationServer>();

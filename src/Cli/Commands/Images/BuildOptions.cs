@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using Orchestrator.Cli.Connection;
 
 namespace Orchestrator.Cli.Commands.Images;
 

@@ -51,13 +51,19 @@ sealed record CdiSpec(
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"{failure.Path}: {failure.Message.Split(" Path: ")[0]}", failure);
+            throw new FormatException($"{failure.Path}: {Describe(failure)}", failure);
         }
         catch (InvalidOperationException failure)
         {
             throw new FormatException("it is not valid YAML", failure); // YamlDotNet's scanner, for some open brackets
         }
     }
+
+    // The serializer's messages name our types.
+    static string Describe(JsonException failure) =>
+        failure.Message.Split("required properties including: ") is [_, var fields]
+            ? $"lacks {fields.TrimEnd('.')}"
+            : "unsupported field, or a value of the wrong type";
 
     static void Validate(ContainerEdits edits, string place)
     {
