@@ -24,7 +24,7 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
                 )
             );
         return containers.SelectMany(each =>
-            each.Pull(before, state).Concat(each.Run()).Concat(each.Wait()).Concat(each.Serve(before))
+            each.Pull(before, state).Concat(each.Run()).Concat(each.Handlers()).Concat(each.Wait()).Concat(each.Serve(before)).DistinctBy(found => (found.Reason, found.Message))
         );
 
         IEnumerable<ContainerEvents> Pair(
@@ -82,12 +82,15 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
                 yield return Warning("OOMKilled", $"Container {now.Name} was killed for lack of memory");
             if (end.Reason == "StartError")
                 yield return Warning("Failed", $"Error: {end.Message}");
-            if (end.Message is { } why && FatalProbes.Any(probe => why.StartsWith(probe, StringComparison.Ordinal)))
+            if (end.Message is { } why && FatalProbes.Any(each => why.StartsWith(each, StringComparison.Ordinal)))
             {
-                yield return Warning("Unhealthy", char.ToUpperInvariant(why[0]) + why[1..]);
+                var failure = char.ToUpperInvariant(why[0]) + why[1..];
+                if (before?.HandlerFailures.Any(each => each.Message == failure && each.Time >= end.StartedAt) != true)
+                    yield return Warning("Unhealthy", failure);
+                var probe = why[..why.IndexOf(' ', StringComparison.Ordinal)];
                 yield return Normal(
                     "Killing",
-                    $"Stopping container {now.Name}: it failed its {why[..why.IndexOf(' ', StringComparison.Ordinal)]} probe"
+                    pod.Spec.RestartPolicy == RestartPolicy.Never && list == "containers" ? $"Stopping container {now.Name}" : $"Container {now.Name} failed {probe} probe, will be restarted"
                 );
             }
         }
@@ -98,13 +101,26 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
             yield return Normal("Started", $"Started container {now.Name}");
     }
 
+    IEnumerable<Occurrence> Handlers()
+    {
+        foreach (var failure in now.HandlerFailures.ExceptBy(before?.HandlerFailures.Select(KeyOf) ?? [], KeyOf))
+        {
+            var isHook = failure.Handler is HandlerFailure.PostStart or HandlerFailure.PreStop;
+            yield return Warning(isHook ? $"Failed{failure.Handler}" : "Unhealthy", failure.Message);
+            if (failure.Handler == HandlerFailure.PostStart)
+                yield return Normal("Killing", "FailedPostStartHook");
+        }
+
+        static (string, DateTimeOffset?) KeyOf(HandlerFailure failure) => (failure.Handler, failure.Time);
+    }
+
     static TerminatedState? EndOf(ContainerStatus? status) => status?.State.Terminated ?? status?.LastState.Terminated;
 
     // In back-off, the last state is that of the present instance.
     static bool HasStarted(ContainerStatus? status) =>
         status?.State.Running is not null
         || status?.State.Terminated?.StartedAt is not null
-        || status is { State.Waiting.Reason: "CrashLoopBackOff", LastState.Terminated.StartedAt: not null };
+        || status is { State.Waiting.Reason: "CrashLoopBackOff" or "PostStartHookError", LastState.Terminated.StartedAt: not null };
 
     IEnumerable<Occurrence> Wait()
     {
@@ -131,6 +147,7 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
                 break;
             case "ErrImageNeverPull":
                 yield return Warning("ErrImageNeverPull", waiting.Message ?? waiting.Reason);
+                yield return Warning("Failed", "Error: ErrImageNeverPull");
                 break;
             case "InvalidImageName":
                 yield return Warning("InspectFailed", waiting.Message ?? waiting.Reason);
