@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Kubelet;
 using Orchestrator.ApiServer.Metrics;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Prometheus;
@@ -29,6 +30,8 @@ public static class ApiServerHosting
             .AddSingleton<IRestHandler, LogHandler>()
             .AddSingleton<IRestHandler, ExecHandler>()
             .AddSingleton<IRestHandler, PortForwardHandler>()
+            .AddSingleton<KubeletReviews>()
+            .AddSingleton<IRestHandler, NodeProxyHandler>()
             .AddSingleton<IRestHandler, ProxyHandler>()
             .AddSingleton<IRestHandler, MetricsHandler>()
             .AddSingleton<PrometheusEndpoint>()

@@ -43,6 +43,7 @@ public static class CleanUp
         await HostPorts.RemoveAsync(home, cancel);
 
         UnmountPods(options);
+        Logs.LogMount.RemoveAll(options);
         Volumes.External.NodeStorageParts.DetachAll(options);
         Volumes.VolumeDirectories.UnmountAll(options.ClaimDirectory);
         Tree.Remove(options.RunDirectory);

@@ -22,6 +22,10 @@ public sealed record NodeAgentOptions
     /// <summary>Where the volumes of claims are, a directory for each.</summary>
     public string ClaimDirectory => Path.Combine(DataDirectory, "claims");
 
+    internal string ImageDirectory => Path.Combine(DataDirectory, "images");
+
+    internal string LogDirectory => Path.Combine(DataDirectory, "logs");
+
     /// <summary>
     /// Kept over restarts of the agent only: sockets, namespaces, bundles. Short: a unix socket's path has at most
     /// 107 bytes (unix(7)), of which 60 are used below it.
@@ -98,6 +102,12 @@ public sealed record NodeAgentOptions
 
     /// <summary>Where CSI drivers register and mount; null for /var/lib/kubelet, once a pod mounts that.</summary>
     public string? KubeletDirectory { get; init; }
+
+    /// <summary>Of the kubelet's read-only endpoints; null if only <c>nodes/proxy</c> reaches them.</summary>
+    public int? KubeletPort { get; init; }
+
+    /// <summary>Gets the kubelet's pods/ and containers/ log directories; null for none.</summary>
+    public string? PodLogDirectory { get; init; }
 
     /// <summary>The network namespace that plays the node's own; null for the process's.</summary>
     public string? NetworkNamespace { get; init; }

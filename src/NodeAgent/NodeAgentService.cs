@@ -4,6 +4,7 @@ using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
+using Orchestrator.NodeAgent.Kubelet;
 using Orchestrator.NodeAgent.Logs;
 using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
@@ -97,30 +98,35 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
+        LogLinks logLinks = new(options, time, log);
+        logLinks.Mount();
         pods.Restore();
         _restored.TrySetResult(pods);
         var fencing = _supervisor.RunAsync("fence", fences.RunAsync, cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
         using BuildService builds = new(options, images, network, upstream, time, log);
+        ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
+        VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
+        var claimUsage = () => volumeUsage.Latest.Concat(storage.Upkeep.Usage);
+        DirectorySizes sizes = new(time, log);
+        using KubeletApi kubelet = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
             new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
         CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(runtime, places, actions, PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"))), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
-            volumeCalls, builds, log);
-        DriveInfo disk = new(data);
+            volumeCalls, builds, kubelet, log);
+        DriveInfo disk = new(options.ImageDirectory);
         ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
-        ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
-        VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log);
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
-            new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
+            new Meter(options, time, claimUsage), pressure, lease, fences,
             storage.Upkeep.Report, () => ledger.Latest, peerProbe, _supervisor, time, log);
         Dictionary<string, Func<CancellationToken, Task>> loops = new()
         {
@@ -139,10 +145,13 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["image garbage collection"] = garbage.RunAsync,
             ["eviction"] = pressure.RunAsync,
             ["disk usage"] = diskWatch.RunAsync,
+            ["directory size"] = sizes.RunAsync,
+            ["log link"] = token => logLinks.RunAsync(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), token),
             ["pod archive"] = archive.RunAsync,
             ["address announcement"] = announcer.RunAsync,
             ["network policy"] = token => policies.RunAsync(() => pods.All().Select(runner => runner.Pod), token),
         };
+        if (options.KubeletPort is { } port) loops["kubelet port"] = new KubeletPort(options, port, kubelet, () => session.Client, time, log).RunAsync;
         try
         {
             await Task.WhenAll(fencing, _supervisor.RunAsync(loops, cancel));
@@ -155,7 +164,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
 
     /// <summary>Opens the image store that an agent with these options has: for imports on the machine itself.</summary>
     public static ImageStore OpenImages(NodeAgentOptions options) =>
-        new(options, Path.Combine(options.DataDirectory, "images"));
+        new(options, options.ImageDirectory);
 
     internal static CniPods CniOf(NodeAgentOptions options, NetworkNamespace home, PodPlaces places) => new(home, options.CniConfigurations, options.CniPlugins, places.CniOf);
 

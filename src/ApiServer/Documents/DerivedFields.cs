@@ -43,8 +43,10 @@ static class DerivedFields
             case Namespace:
                 At(json, "spec").TryAdd("finalizers", new JsonArray("kubernetes"));
                 break;
-            case Node { Status.NodeInfo.AgentVersion: { } version }:
+            case Node { Status.NodeInfo.AgentVersion: { } version } node:
                 At(json, "status", "nodeInfo").TryAdd("kubeletVersion", KubernetesVersion.Of(version));
+                if (node.Status.NodeInfo.KubeletPort is { } port)
+                    At(json, "status", "daemonEndpoints", "kubeletEndpoint")["Port"] = port;
                 break;
             case IpAddressPool { Spec.AutoAssign: false }:
                 At(json, "spec").TryAdd("autoAssign", false); // a record leaves false out, and the real CRD defaults to true

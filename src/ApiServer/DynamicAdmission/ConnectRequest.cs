@@ -8,7 +8,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ApiServer.DynamicAdmission;
 
 /// <summary>An exec, attach, port-forward or proxy request.</summary>
-/// <param name="Resource">pods or services.</param>
+/// <param name="Resource">pods, services or nodes.</param>
 /// <param name="Options">The fields of its PodExecOptions or the like.</param>
 public sealed record ConnectRequest(
     string Resource,

@@ -12,19 +12,9 @@ public sealed class ServedResources(ClusterStore store)
     /// <summary>How long a request that can be served from this server's own state waits for the leader.</summary>
     static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Upstream's subresources that have no implementation here. Discovery does not list them.</summary>
-    static readonly string[] Unserved = ["nodes/proxy"];
-
     readonly Lock _changing = new();
 
-    volatile ResourceRegistry _builtIn = new([
-        .. BuiltInResources.Registry.All.Select(kind =>
-            kind with
-            {
-                Subresources = [.. kind.Subresources.Where(each => !Unserved.Contains($"{kind.Plural}/{each.Name}"))],
-            }
-        ),
-    ]);
+    volatile ResourceRegistry _builtIn = BuiltInResources.Registry;
 
     volatile Derived? _latest;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.Contracts;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Prometheus;
@@ -23,7 +24,7 @@ sealed class PrometheusEndpoint(ClusterStore store, IClusterMetrics metrics, Req
 
     static async Task WriteAsync(HttpContext http, IReadOnlyList<MetricFamily> families, MetricSource source)
     {
-        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        http.Response.ContentType = PrometheusText.ContentType;
         StringBuilder text = new();
         foreach (var family in families)
         {

@@ -3,6 +3,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.ApiServer.Prometheus;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.ApiServer.Prometheus;
 

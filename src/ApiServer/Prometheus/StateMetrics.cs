@@ -1,3 +1,4 @@
+using Orchestrator.Contracts;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

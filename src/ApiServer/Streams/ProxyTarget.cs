@@ -9,9 +9,22 @@ namespace Orchestrator.ApiServer.Streams;
 /// <summary>The pod and port that a proxy request goes to.</summary>
 sealed record ProxyTarget(string Scheme, Pod Pod, int Port)
 {
-    /// <summary>The request's name is <c>name</c>, <c>name:port</c> or <c>scheme:name:[port]</c>.</summary>
     /// <exception cref="ApiException">400, 404, or 503 for a service without a ready endpoint.</exception>
     public static ProxyTarget Of(RestRequest request, ClusterState state)
+    {
+        var (scheme, name, port) = SplitName(request);
+        return state.Find(request.Kind.KeyOf(request.Namespace, name)) switch
+        {
+            Pod pod => new ProxyTarget(scheme, pod, PortOf(pod, port, scheme)),
+            Service service => EndpointsOf(service, port, scheme, state) is [_, ..] ready
+                ? ready[Random.Shared.Next(ready.Count)]
+                : throw ApiException.Unavailable($"no endpoints available for service \"{request.Name}\""),
+            _ => throw ApiException.NotFound(request.Kind, name),
+        };
+    }
+
+    /// <summary>The request's name is <c>name</c>, <c>name:port</c> or <c>scheme:name:[port]</c>.</summary>
+    public static (string Scheme, string Name, string Port) SplitName(RestRequest request)
     {
         var (scheme, name, port) = request.Name.Split(':') switch
         {
@@ -23,14 +36,7 @@ sealed record ProxyTarget(string Scheme, Pod Pod, int Port)
         };
         if (name.Length == 0)
             throw ApiException.BadRequest($"invalid {request.Kind.Singular} request \"{request.Name}\"");
-        return state.Find(request.Kind.KeyOf(request.Namespace, name)) switch
-        {
-            Pod pod => new ProxyTarget(scheme, pod, PortOf(pod, port, scheme)),
-            Service service => EndpointsOf(service, port, scheme, state) is [_, ..] ready
-                ? ready[Random.Shared.Next(ready.Count)]
-                : throw ApiException.Unavailable($"no endpoints available for service \"{request.Name}\""),
-            _ => throw ApiException.NotFound(request.Kind, name),
-        };
+        return (scheme, name, port);
     }
 
     static int PortOf(Pod pod, string port, string scheme)

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Kubelet;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
@@ -13,7 +14,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The API for node agents.</summary>
-sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ServiceAccountTokens tokens, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
+sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ServiceAccountTokens tokens, KubeletReviews reviews, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
     : Contracts.Nodes.NodesBase
 {
     public override async Task Session(
@@ -34,6 +35,9 @@ sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls c
         await withdrawal.WaitAsync(request.PodUid, request.Gone, context.CancellationToken);
         return new WithdrawnReply();
     }
+
+    public override Task<KubeletReview> ReviewKubeletRequest(KubeletRequest request, ServerCallContext context) =>
+        reviews.ReviewAsync(context.Caller().Name, request, context.GetHttpContext());
 
     public override Task<DrainReply> Drain(DrainRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {

@@ -168,4 +168,7 @@ public sealed record NodeInfo : Extensible
 
     /// <summary>The version of orchd.</summary>
     public string? AgentVersion { get; init; }
+
+    /// <summary>Shown as <c>daemonEndpoints</c>. It is here because 0.2 servers store this record as the agent sends it.</summary>
+    public int? KubeletPort { get; init; }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Microsoft.Win32.SafeHandles;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Machine;
@@ -114,12 +113,7 @@ sealed partial class ClaimMeter(
         }
     }
 
-    static ulong DeviceOf(string directory)
-    {
-        var descriptor = Libc.Open(directory, Libc.OPath | Libc.ODirectory | Libc.OCloexec, 0);
-        using SafeFileHandle opened = new(SyscallException.Check(descriptor, "open", directory), ownsHandle: true);
-        return FileKinds.Identity(opened).Device;
-    }
+    static ulong DeviceOf(string directory) => FileKinds.Identity(directory).Device;
 
     [LoggerMessage(183, LogLevel.Warning, "the disk usage of volume {Path} can't be measured: {Problem}")]
     private static partial void LogUnmeasured(ILogger log, string path, string problem);

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Kubelet;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Streams;
@@ -18,7 +19,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
 sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
-    VolumeCalls volumes, BuildService builds, ILogger log)
+    VolumeCalls volumes, BuildService builds, KubeletApi kubelet, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -91,6 +92,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
             call.Volume,
             new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
             cancel),
+        Call.RequestOneofCase.Kubelet => KubeletAsync(asker, call.Kubelet, cancel),
         Call.RequestOneofCase.None => throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
     };
 
@@ -100,6 +102,12 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
     {
         foreach (var pod in removed.StatusesOf(request.Uids))
             await asker.SendAsync(new Frame { Data = pod.ToMessage().ToByteString() }, cancel);
+    }
+
+    async Task KubeletAsync(Asker asker, KubeletRequest request, CancellationToken cancel)
+    {
+        foreach (var part in (await kubelet.GetAsync(request, cancel)).Chunk(FrameBytes))
+            await asker.SendAsync(new Frame { Data = UnsafeByteOperations.UnsafeWrap(part) }, cancel);
     }
 
     async Task HeldPortsAsync(Asker asker, HeldPortsRequest request, CancellationToken cancel)

@@ -42,6 +42,9 @@ sealed partial class ControlPlaneSession(
     /// <summary>Carries out what was told. Disks and the kernel may take their time for it, and the lease must be renewed meanwhile, also by the sessions after this one.</summary>
     Task _carryingOut = Task.CompletedTask;
 
+    /// <summary>Null between sessions.</summary>
+    public Nodes.NodesClient? Client { get; private set; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         for (var turn = 0; !cancel.IsCancellationRequested; turn++)
@@ -95,7 +98,7 @@ sealed partial class ControlPlaneSession(
         foreach (var runner in pods.All())
             pods.TellAgain(runner);
 
-        withdrawals.Use(connection.Client);
+        withdrawals.Use(Client = connection.Client);
         var following = supervisor.RunAsync("service watch", token => services.FollowAsync(connection.Client, token), ending.Token);
         var sending = SendAsync(call.RequestStream, ending.Token);
         try
@@ -105,7 +108,7 @@ sealed partial class ControlPlaneSession(
         finally
         {
             await ending.CancelAsync();
-            withdrawals.Use(null);
+            withdrawals.Use(Client = null);
             await Task.WhenAll(sending, following).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

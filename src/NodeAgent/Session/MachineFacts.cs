@@ -42,6 +42,7 @@ static class MachineFacts
                     KernelVersion = File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
                     ContainerRuntimeVersion = Path.GetFileName(options.RuntimeProgram),
                     AgentVersion = Contracts.BuildInfo.Version,
+                    KubeletPort = options.KubeletPort,
                 },
             }.Promising(promise, (int)NodeLease.Fence.TotalSeconds),
         };

@@ -62,6 +62,13 @@ static class FileKinds
         return (BinaryPrimitives.ReadUInt64LittleEndian(stat[DeviceOffset..]), BinaryPrimitives.ReadUInt64LittleEndian(stat[InodeOffset..]));
     }
 
+    public static (ulong Device, ulong Inode) Identity(string directory)
+    {
+        var descriptor = Libc.Open(directory, Libc.OPath | Libc.ODirectory | Libc.OCloexec, 0);
+        using SafeFileHandle opened = new(SyscallException.Check(descriptor, "open", directory), ownsHandle: true);
+        return Identity(opened);
+    }
+
     /// <summary>True when something is mounted at the path itself (STATX_ATTR_MOUNT_ROOT, Linux 5.8); false when there is nothing there.</summary>
     public static bool IsMountRoot(string path)
     {

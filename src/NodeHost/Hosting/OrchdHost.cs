@@ -117,6 +117,8 @@ static class OrchdHost
         VolumeTrash = settings.VolumeTrash,
         EvictionHard = settings.EvictionHard,
         KubeletDirectory = settings.KubeletDirectory,
+        KubeletPort = settings.KubeletPort,
+        PodLogDirectory = settings.PodLogDirectory,
         CniConfigurations = settings.CniConfigurations,
         CniPlugins = settings.CniPlugins,
         CgroupRoot = settings.CgroupRoot,
