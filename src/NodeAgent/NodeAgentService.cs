@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Kubelet;
@@ -24,6 +25,7 @@ using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.NodeAgent.Volumes.Backups;
+using Orchestrator.NodeAgent.Volumes.Csi;
 using Orchestrator.NodeAgent.Volumes.External;
 using Orchestrator.NodeAgent.Volumes.Moves;
 
@@ -71,7 +73,10 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         NodeLease lease = new(time);
         PodFences fences = new(places, lease, time, log);
         Upstream upstream = new(options.ResolvConf, time);
-        var storage = NodeStorageParts.Create(options, contents, lease, time, log);
+        KubeletDirectory kubelet = new(options);
+        DeviceInventory devices = new(Path.Combine(data, "devices.json"), uid => _restored.Task.Result.ActivePodOf(uid), time); // asked only once a plugin is connected
+        DevicePlugins devicePlugins = new(devices, _supervisor, time, log);
+        var storage = NodeStorageParts.Create(options, kubelet, devicePlugins, contents, lease, time, log);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard)
         {
             External = storage.Volumes.Records,
@@ -108,13 +113,13 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         var claimUsage = () => volumeUsage.Latest.Concat(storage.Upkeep.Usage);
         DirectorySizes sizes = new(time, log);
-        using KubeletApi kubelet = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
+        using KubeletApi kubeletApi = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
             new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
         CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
-            volumeCalls, builds, kubelet, log);
+            volumeCalls, builds, kubeletApi, log);
         DriveInfo disk = new(options.ImageDirectory);
         ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
@@ -125,7 +130,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, claimUsage), pressure, lease, fences,
-            storage.Upkeep.Report, () => ledger.Latest, peerProbe, _supervisor, time, log);
+            storage.Upkeep.Report, () => ledger.Latest, peerProbe, devices, _supervisor, time, log);
         Dictionary<string, Func<CancellationToken, Task>> loops = new()
         {
             ["session"] = session.RunAsync,
@@ -135,6 +140,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["health check port"] = healthChecks.RunAsync,
             ["volume ledger"] = ledger.RunAsync,
             ["plugin registration"] = token => storage.Plugins.RunAsync(pods.ContentChanged, token),
+            ["device plugin"] = token => devicePlugins.RunAsync(pods.ContentChanged, token),
+            ["device plugin registration"] = token => new RegistrationServer(kubelet.DevicePlugins, devicePlugins, time, log).RunAsync(kubelet.InUse, token),
             ["external volume"] = token => storage.Upkeep.RunAsync(pods.PodOf, runtime.HasSandbox, token),
             ["network resync"] = token => network.KeepAsync([services.MendAsync, ports.MendAsync], time, problem => LogMending(log, problem), token),
             ["endpoint withdrawal"] = withdrawals.RunAsync,
@@ -149,7 +156,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["address announcement"] = announcer.RunAsync,
             ["network policy"] = token => policies.RunAsync(() => pods.All().Select(runner => runner.Pod), token),
         };
-        if (options.KubeletPort is { } port) loops["kubelet port"] = new KubeletPort(options, port, kubelet, () => session.Client, time, log).RunAsync;
+        if (options.KubeletPort is { } port) loops["kubelet port"] = new KubeletPort(options, port, kubeletApi, () => session.Client, time, log).RunAsync;
         try
         {
             await Task.WhenAll(fencing, _supervisor.RunAsync(loops, cancel));
