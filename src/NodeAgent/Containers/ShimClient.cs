@@ -175,7 +175,10 @@ sealed class ShimClient(string podDirectory)
             await SendAsync(stream, request, limit.Token);
             var line = await lines.ReadLineAsync(limit.Token) ?? throw new ShimException($"the shim disconnected during {request.Op}");
             var answer = Read(line);
-            return answer.Ok ? answer : throw new ShimException(answer.Error ?? $"the shim rejected {request.Op} without a reason");
+            return answer.Ok ? answer : throw new ShimException(answer.Error ?? $"the shim rejected {request.Op} without a reason")
+            {
+                IsCreateFailure = request.Op == "create" && answer.Error?.StartsWith("the pod is fenced", StringComparison.Ordinal) == false,
+            };
         }
         catch (IOException e)
         {

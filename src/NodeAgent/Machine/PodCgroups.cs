@@ -61,6 +61,12 @@ static class PodCgroups
         }
     }
 
+    /// <summary>The kubelet's NoSwap. Only cgroup v2 can limit swap without a memory limit.</summary>
+    public static void ForbidSwap(string path)
+    {
+        if ($"{Mount}{path}/memory.swap.max" is var file && File.Exists(file)) KernelSetting.Write(file, "0");
+    }
+
     /// <summary>Removes a cgroup and those below it in every hierarchy. One that still has processes is an error.</summary>
     public static void Remove(string path)
     {

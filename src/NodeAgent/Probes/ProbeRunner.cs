@@ -83,7 +83,7 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
     async Task<ProbeResult> HttpAsync(HttpGetAction action, Container container, IPAddress podAddress, CancellationToken cancel)
     {
         if (ProbeTarget.PortOf(action.Port, container) is not { } port)
-            return ProbeResult.Failure($"the container has no port {action.Port}");
+            return ProbeResult.Error($"the container has no port {action.Port}");
         var scheme = action.Scheme == UriScheme.HTTPS ? "https" : "http";
         var path = action.Path.StartsWith('/') ? action.Path : "/" + action.Path;
         using var http = Client();
@@ -95,7 +95,7 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
             var status = (int)response.StatusCode;
             // A redirect to another host is a success: the pod has answered, and the node goes nowhere else for it.
             if (status is not (301 or 302 or 303 or 307 or 308) || response.Headers.Location is not { } location || !Uri.TryCreate(target, location, out var next) || next.Host != target.Host || next.Scheme is not ("http" or "https"))
-                return status is >= LowestSuccess and < LowestFailure ? ProbeResult.Success : ProbeResult.Failure($"HTTP status {status}");
+                return status is >= LowestSuccess and < LowestFailure ? ProbeResult.Success : ProbeResult.Failure($"HTTP status {status}") with { HasResponse = true };
             target = next;
         }
 
@@ -127,7 +127,7 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
     async Task<ProbeResult> TcpAsync(TcpSocketAction action, Container container, IPAddress podAddress, CancellationToken cancel)
     {
         if (ProbeTarget.PortOf(action.Port, container) is not { } port)
-            return ProbeResult.Failure($"the container has no port {action.Port}");
+            return ProbeResult.Error($"the container has no port {action.Port}");
         using var socket = OpenSocket();
         await socket.ConnectAsync(ProbeTarget.HostOf(action.Host, podAddress), port, cancel);
         return ProbeResult.Success;
@@ -148,8 +148,17 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
 
     async Task<ProbeResult> ExecAsync(IReadOnlyList<string> command, string containerId, TimeSpan timeout, CancellationToken cancel)
     {
-        var result = await runtime.ExecAsync(containerId, command, timeout, cancel);
-        return result.ExitCode == 0 ? ProbeResult.Success : ProbeResult.Failure(Short($"exit status {result.ExitCode}: {result.Output}"));
+        try
+        {
+            var result = await runtime.ExecAsync(containerId, command, timeout, cancel);
+            // How orun and runc report a command that they could not start.
+            var errored = result.ExitCode == 255 && result.Output.Contains("exec failed: ", StringComparison.Ordinal);
+            return result.ExitCode == 0 ? ProbeResult.Success : ProbeResult.Failure(Short($"exit status {result.ExitCode}: {result.Output}")) with { Errored = errored };
+        }
+        catch (IOException failure)
+        {
+            return ProbeResult.Error(Short(failure.Message));
+        }
     }
 
     // A connection of its own each time: a kept one would not see that the port is gone.

@@ -10,6 +10,14 @@ sealed record ProbeResult(bool Succeeded, string Message)
     public static ProbeResult Success { get; } = new(true, "");
 
     public static ProbeResult Failure(string why) => new(false, why);
+
+    public static ProbeResult Error(string why) => new(false, why) { Errored = true };
+
+    /// <summary>It could not be run: its command or named port does not exist.</summary>
+    public bool Errored { get; init; }
+
+    /// <summary>It failed only by the status of an HTTP response.</summary>
+    public bool HasResponse { get; init; }
 }
 
 /// <summary>

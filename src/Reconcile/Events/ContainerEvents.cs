@@ -24,7 +24,12 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
                 )
             );
         return containers.SelectMany(each =>
-            each.Pull(before, state).Concat(each.Run()).Concat(each.Handlers()).Concat(each.Wait()).Concat(each.Serve(before)).DistinctBy(found => (found.Reason, found.Message))
+            each.Pull(before, state)
+                .Concat(each.Run())
+                .Concat(each.Handlers())
+                .Concat(each.Wait())
+                .Concat(each.Serve(before))
+                .DistinctBy(found => (found.Reason, found.Message))
         );
 
         IEnumerable<ContainerEvents> Pair(
@@ -90,7 +95,9 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
                 var probe = why[..why.IndexOf(' ', StringComparison.Ordinal)];
                 yield return Normal(
                     "Killing",
-                    pod.Spec.RestartPolicy == RestartPolicy.Never && list == "containers" ? $"Stopping container {now.Name}" : $"Container {now.Name} failed {probe} probe, will be restarted"
+                    pod.Spec.RestartPolicy == RestartPolicy.Never && list == "containers"
+                        ? $"Stopping container {now.Name}"
+                        : $"Container {now.Name} failed {probe} probe, will be restarted"
                 );
             }
         }
@@ -120,7 +127,11 @@ sealed class ContainerEvents(Pod pod, string list, ContainerStatus? before, Cont
     static bool HasStarted(ContainerStatus? status) =>
         status?.State.Running is not null
         || status?.State.Terminated?.StartedAt is not null
-        || status is { State.Waiting.Reason: "CrashLoopBackOff" or "PostStartHookError", LastState.Terminated.StartedAt: not null };
+        || status
+            is {
+                State.Waiting.Reason: "CrashLoopBackOff" or "PostStartHookError",
+                LastState.Terminated.StartedAt: not null
+            };
 
     IEnumerable<Occurrence> Wait()
     {

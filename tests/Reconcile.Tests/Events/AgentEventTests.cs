@@ -93,12 +93,98 @@ public sealed class AgentEventTests
         Assert.Equal("Liveness probe failed: no", events[0].Message);
     }
 
+    // This and the next three tests have the states and reasons of kubelet 1.34.
+    [Fact]
+    public void A_failed_postStart_hook()
+    {
+        var script = OfKubernetes(main => main with { Lifecycle = new() { PostStart = new() { Exec = Once.Exec } } })
+            .Run("main", 0);
+        Assert.Equal((PodPhase.Pending, "ContainerCreating"), (script.Status.Phase, script.Main.State.Waiting?.Reason));
+        foreach (var instance in (int[])[0, 1])
+        {
+            Report(script.After(1).Run("main", instance));
+            Assert.Equal(
+                ["FailedPostStartHook", "Killing"],
+                Report(script.Do(new PodEvent.PostStarted("main", instance, "no")))
+            );
+            script.Do(new PodEvent.Signalled("main", instance, "postStart hook failed: no")).Gone("main", instance, 0);
+            Assert.Equal(["Started"], Report(script));
+            Assert.Equal(
+                (PodPhase.Running, "PostStartHookError", instance),
+                (script.Status.Phase, script.Main.State.Waiting?.Reason, script.Main.RestartCount)
+            );
+        }
+
+        Assert.Equal(script.Now + BackOff.ShowStartError, script.Decision.NextCheck);
+        Assert.Equal(["BackOff"], Report(script.After(BackOff.ShowStartError.TotalSeconds)));
+    }
+
+    [Fact]
+    public void A_failed_start()
+    {
+        var script = OfKubernetes(main => main);
+        Report(script);
+        Assert.Equal(["Failed", "Created"], Report(script.Do(new PodEvent.NoProgram("main", 0, "no such file"))));
+        Assert.Equal((PodPhase.Running, "RunContainerError"), (script.Status.Phase, script.Main.State.Waiting?.Reason));
+        Assert.Equal(
+            ("StartError", 128),
+            (script.Main.LastState.Terminated?.Reason, script.Main.LastState.Terminated?.ExitCode)
+        );
+    }
+
+    [Fact]
+    public void A_failed_preStop_hook()
+    {
+        var script = PodScript.Running();
+        Report(script);
+        Assert.Equal(
+            ["FailedPreStopHook"],
+            Report(script.Do(new PodEvent.PreStopped("main", 0, "deleted", script.Now, "no")))
+        );
+    }
+
+    [Theory]
+    [InlineData(ProbeKind.Liveness, 1, true, "Liveness probe errored and resulted in unknown state: no")]
+    [InlineData(ProbeKind.Liveness, 100, false, "Liveness probe failed: no")]
+    [InlineData(ProbeKind.Readiness, 100, false, "Readiness probe failed: no")]
+    public void A_probe_that_decides_nothing_is_reported_once_a_minute(
+        ProbeKind kind,
+        int threshold,
+        bool errored,
+        string message
+    )
+    {
+        var probe = Once with { FailureThreshold = threshold };
+        var script = PodScript.Running(change: main => main with { LivenessProbe = probe, ReadinessProbe = probe });
+        Report(script.Probe(ProbeKind.Readiness, succeeded: true));
+
+        var events = Enumerable
+            .Range(0, 12)
+            .SelectMany(_ =>
+                Events(script.After(10).Do(new PodEvent.Probed("main", 0, kind, false, "no", script.Now, errored)))
+            );
+
+        Assert.Equal(
+            [("Unhealthy", message), ("Unhealthy", message)],
+            [.. events.Select(each => (each.Reason, each.Message))]
+        );
+        Assert.True(script.Main.Ready);
+        Assert.Empty(script.Decision.Steps.OfType<PodStep.Signal>());
+    }
+
     [Fact]
     public void An_eviction()
     {
         var script = PodScript.Running();
         Report(script);
         Assert.Equal(["Evicted", "Killing"], Report(script.Do(new PodEvent.Evicted("The node was low on memory"))));
+    }
+
+    static PodScript OfKubernetes(Func<Container, Container> change)
+    {
+        var pod = PodScript.PodOf(change: change);
+        PodScript script = new(pod with { Metadata = pod.Metadata with { Behavior = WorkloadBehavior.Kubernetes } });
+        return script.Do(new PodEvent.SetUpDone("10.0.0.2"), new PodEvent.Pulled("main", "web@sha256:1"));
     }
 
     List<string> Report(PodScript script) => [.. Events(script).Select(each => each.Reason)];
