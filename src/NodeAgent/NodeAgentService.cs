@@ -77,7 +77,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         DeviceInventory devices = new(Path.Combine(data, "devices.json"), uid => _restored.Task.Result.ActivePodOf(uid), time); // asked only once a plugin is connected
         DevicePlugins devicePlugins = new(devices, _supervisor, time, log);
         var storage = NodeStorageParts.Create(options, kubelet, devicePlugins, contents, lease, time, log);
-        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard)
+        VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard, log)
         {
             External = storage.Volumes.Records,
         };

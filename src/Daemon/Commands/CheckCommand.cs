@@ -10,6 +10,12 @@ namespace Orchestrator.Daemon.Commands;
 /// <summary><c>orchd check</c>: tests a machine before it starts or joins a cluster.</summary>
 static class CheckCommand
 {
+    const string SeLinuxMode = "/sys/fs/selinux/enforce";
+
+    const string SeLinuxWarning =
+        "SELinux is enforcing, but confines only pods with seLinuxOptions, and orchd labels no files; "
+        + "for such pods, give the data directory's agent/ and the run directory the type container_file_t";
+
     static readonly string[] Roles = ["server", "agent", "ingress"];
 
     public static Command Create()
@@ -67,6 +73,8 @@ static class CheckCommand
                 $"{problem}; install nftables and util-linux, and run `modprobe -a bridge veth vxlan nf_tables nft_masq`"
             );
             results.AddRange(CheckResult.From("network", network, "bridge, veth, VXLAN and nftables NAT work"));
+            if (File.Exists(SeLinuxMode) && (await File.ReadAllTextAsync(SeLinuxMode, token)).StartsWith('1'))
+                results.Add(CheckResult.Warn("selinux", SeLinuxWarning));
         }
 
         results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.Advertise}"));

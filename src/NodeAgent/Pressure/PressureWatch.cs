@@ -47,7 +47,11 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             try
             {
                 if (look % LooksPerMeasurement == 0)
+                {
                     await KeepToLimitsAsync(cancel);
+                    await RelieveSeparateDisksAsync(cancel);
+                }
+
                 await LookAsync(cancel);
                 await looks.WaitForNextTickAsync(cancel);
             }
@@ -98,6 +102,30 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
 
         if (NodePressure.Victim(worst.Signal, await MeasureAsync(worst.Signal, cancel)) is { } victim && pods.All().FirstOrDefault(runner => runner.Uid == victim.Pod.Metadata.Uid) is { } leaving)
             Evict(leaving, NodePressure.Message(worst, supplies[worst.Signal], victim), now);
+    }
+
+    async Task RelieveSeparateDisksAsync(CancellationToken cancel)
+    {
+        if (SeparateDisk.FindFull(options.DataDirectory, _thresholds).Count == 0)
+            return;
+        await garbage.LookAsync(cancel);
+        foreach (var full in SeparateDisk.FindFull(options.DataDirectory, _thresholds))
+        {
+            var (signal, now) = (full.Threshold.Signal, time.GetUtcNow());
+            if (!_told.Contains(Model.Nodes.NodeConditions.DiskPressure)) LogSeparateDiskFull(log, full.Directory);
+            _lastShort[signal] = now;
+            if (IsLeaving(now)) continue;
+            Dictionary<PodConsumption, PodRunner> users = [];
+            foreach (var runner in Running())
+            {
+                // An evicted pod keeps its logs, so that would free nothing on their disk, as on that of images.
+                var (bytes, inodes) = await UseOfAsync(runner, [.. PlacesOf(runner).Except([places.LogsOf(runner.Uid)]).Where(full.Holds)], cancel);
+                users[new(runner.Pod, 0, bytes, inodes, 0)] = runner;
+            }
+
+            if (full.VictimAmong(users.Keys) is { } victim)
+                Evict(users[victim], NodePressure.Message(full.Threshold, full.Supply, victim), now);
+        }
     }
 
     // The next one is not sent away before it is seen what the last one has left free.
@@ -183,6 +211,9 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
 
     [LoggerMessage(180, LogLevel.Warning, "pod {Namespace}/{Pod} is evicted: {Message}")]
     private static partial void LogEvicted(ILogger log, string @namespace, string pod, string message);
+
+    [LoggerMessage(7754, LogLevel.Warning, "the filesystem of {Directory} is nearly full; the node takes no new pods")]
+    private static partial void LogSeparateDiskFull(ILogger log, string directory);
 
     [LoggerMessage(182, LogLevel.Warning, "failed to measure the disk usage of pod {Namespace}/{Pod}: {Problem}")]
     private static partial void LogUnmeasured(ILogger log, string @namespace, string pod, string problem);

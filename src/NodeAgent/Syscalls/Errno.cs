@@ -10,6 +10,7 @@ static class Errno
     public const int Enoent = 2;
     public const int Esrch = 3;
     public const int Eintr = 4;
+    public const int Eacces = 13;
     public const int Ebusy = 16;
     public const int Eexist = 17;
     public const int Enodev = 19;

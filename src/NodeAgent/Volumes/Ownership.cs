@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.NodeAgent.Syscalls;
 
@@ -9,7 +10,7 @@ namespace Orchestrator.NodeAgent.Volumes;
 /// Gives a pod's volumes to its group (Kubernetes, fsGroup). Containers may write there meanwhile: so each thing is changed by its descriptor, no link is followed, and
 /// what is mounted in a volume is left alone.
 /// </summary>
-static class Ownership
+static partial class Ownership
 {
     const UnixFileMode Shared = UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
@@ -24,39 +25,41 @@ static class Ownership
 
     /// <summary>Gives a directory with all that is in it, unless it is the group's already.</summary>
     /// <param name="always">Also when the directory itself is the group's already.</param>
-    public static void Give(string directory, uint group, bool always = false)
+    public static void Give(string directory, uint group, bool always = false, ILogger? log = null)
     {
         var fd = Libc.Open(directory, Libc.OPath | Libc.ODirectory | Libc.OCloexec, 0);
         using SafeFileHandle opened = new(SyscallException.Check(fd, "open", directory), ownsHandle: true);
         var (_, present, mode) = FileKinds.Permissions(opened);
         if (!always && present == group && (mode & SharedDirectory) == SharedDirectory)
             return;
-        GiveContent(opened, group, Deepest);
-        // Last: an agent that is interrupted begins anew.
-        Change(opened, group, SharedDirectory);
+        if (GiveTree(opened, group, Deepest) is { } denial && log is not null)
+            LogDenied(log, group, directory, denial);
     }
 
-    static void GiveContent(SafeFileHandle directory, uint group, int deepest)
+    /// <returns>The first denial. As under the kubelet, root_squash or chattr(1) keep no pod from its volume.</returns>
+    static string? GiveTree(SafeFileHandle entry, uint group, int deepest)
     {
-        foreach (var path in Directory.EnumerateFileSystemEntries(PathOf(directory)))
+        var isDirectory = FileKinds.IsDirectory(entry);
+        string? denial = null;
+        try
         {
-            var fd = Libc.OpenAt(directory, Path.GetFileName(path), Libc.OPath | Libc.ONofollow | Libc.OCloexec, 0);
-            if (fd < 0 && Marshal.GetLastPInvokeError() == Errno.Enoent)
-                continue; // it has gone meanwhile
-            using SafeFileHandle entry = new(SyscallException.Check(fd, "openat", path), ownsHandle: true);
-            if (FileKinds.IsMountRoot(entry))
-                continue;
-            var isDirectory = FileKinds.IsDirectory(entry);
-            if (isDirectory && deepest > 0)
-                GiveContent(entry, group, deepest - 1);
-            try
+            foreach (var path in isDirectory && deepest >= 0 ? Directory.EnumerateFileSystemEntries(PathOf(entry)) : [])
             {
-                Change(entry, group, isDirectory ? SharedDirectory : Shared);
+                var fd = Libc.OpenAt(entry, Path.GetFileName(path), Libc.OPath | Libc.ONofollow | Libc.OCloexec, 0);
+                if (fd < 0 && Marshal.GetLastPInvokeError() == Errno.Enoent)
+                    continue; // it has gone meanwhile
+                using SafeFileHandle child = new(SyscallException.Check(fd, "openat", path), ownsHandle: true);
+                if (!FileKinds.IsMountRoot(child) && GiveTree(child, group, deepest - 1) is { } below)
+                    denial ??= below;
             }
-            catch (Exception refused) when (refused is UnauthorizedAccessException or SyscallException { Errno: Syscalls.Errno.Eperm })
-            {
-                // A file that may not be changed (chattr(1)) keeps no pod from its volume.
-            }
+
+            // Last: an agent that is interrupted begins anew.
+            Change(entry, group, isDirectory ? SharedDirectory : Shared);
+            return denial;
+        }
+        catch (Exception denied) when (denied is UnauthorizedAccessException or SyscallException { Errno: Errno.Eperm or Errno.Eacces or Errno.Erofs or Errno.Enotsup or Errno.Einval })
+        {
+            return denial ?? denied.Message;
         }
     }
 
@@ -70,4 +73,7 @@ static class Ownership
     }
 
     static string PathOf(SafeFileHandle opened) => string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{opened.DangerousGetHandle()}");
+
+    [LoggerMessage(7753, LogLevel.Warning, "fsGroup {Group} was not applied to all of {Directory}: {Problem}")]
+    private static partial void LogDenied(ILogger log, uint group, string directory, string problem);
 }

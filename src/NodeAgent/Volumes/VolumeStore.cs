@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -12,7 +13,7 @@ namespace Orchestrator.NodeAgent.Volumes;
 /// <summary>
 /// The directories a pod's containers mount: made before the first container, gone with the pod.
 /// </summary>
-sealed class VolumeStore(string directory, string claims, string evictionHard = "")
+sealed class VolumeStore(string directory, string claims, string evictionHard = "", ILogger? log = null)
 {
     const string Memory = "Memory";
     const string Parts = ".subpaths"; // no volume's name begins with a dot
@@ -38,7 +39,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         {
             var path = PathOf(podUid, volume.Name);
             if (volume.EmptyDir is { } empty)
-                MakeEmpty(path, empty, GroupOf(pod));
+                MakeEmpty(path, empty, GroupOf(pod), noSwap: pod.FollowsKubernetes());
             else if (volume.HostPath is { } host)
                 HostPaths.Check(host, volume.Name);
             else if (pod.ClaimOf(volume) is { } claim)
@@ -186,7 +187,8 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
             Ownership.Give(
                 path,
                 group,
-                always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes())
+                always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes()),
+                log
             );
     }
 
@@ -195,11 +197,11 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         var files = content.FilesOf(volume);
         MakeDirectory(path);
         if (PodContent.IsSecret(volume) && !MountTable.IsMountPoint(path))
-            MountMemory(path, "mode=0755");
+            MountMemory(path, "mode=0755", noSwap: true);
         ContentDirectory.Write(path, files, GroupOf(content.Pod));
     }
 
-    static void MakeEmpty(string path, EmptyDirVolume volume, uint? group)
+    static void MakeEmpty(string path, EmptyDirVolume volume, uint? group, bool noSwap)
     {
         if (volume.Medium is not (null or "" or Memory))
             throw new NotSupportedException($"emptyDir medium {volume.Medium} is not supported; use Memory or none");
@@ -207,7 +209,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
             return;
         MakeDirectory(path);
         if (volume.Medium == Memory)
-            MountMemory(path, volume.SizeLimit is { } size ? $"mode=1777,size={size.Units}" : "mode=1777");
+            MountMemory(path, volume.SizeLimit is { } size ? $"mode=1777,size={size.Units}" : "mode=1777", noSwap);
         if (group is { } gid)
             Ownership.Give(path, gid);
     }
@@ -222,8 +224,11 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         }
     }
 
-    internal static void MountMemory(string path, string options)
+    internal static void MountMemory(string path, string options, bool noSwap = false)
     {
+        // Kernels before 6.4 reject the option.
+        if (noSwap && Libc.Mount("tmpfs", path, "tmpfs", Libc.MsNosuid | Libc.MsNodev, $"{options},noswap") == 0)
+            return;
         if (Libc.Mount("tmpfs", path, "tmpfs", Libc.MsNosuid | Libc.MsNodev, options) != 0)
             throw new SyscallException("mount", Marshal.GetLastPInvokeError(), $"tmpfs at {path}");
     }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
@@ -10,7 +11,8 @@ using Unit = Orchestrator.NodeAgent.Volumes.Csi.Protocol.VolumeUsage.Types.Unit;
 namespace Orchestrator.NodeAgent.Volumes.Csi;
 
 /// <summary>Has a CSI driver stage and publish volumes, and undo that. Every call can be repeated.</summary>
-sealed class CsiMounter(PluginRegistry plugins, KubeletDirectory kubelet, ContentStore contents) : IVolumeMounter
+sealed class CsiMounter(PluginRegistry plugins, KubeletDirectory kubelet, ContentStore contents, ILogger log)
+    : IVolumeMounter
 {
     public MountRecord Plan(PodVolume volume, MountRecord record)
     {
@@ -55,7 +57,7 @@ sealed class CsiMounter(PluginRegistry plugins, KubeletDirectory kubelet, Conten
                     + $"{kubelet.Root} with mountPropagation: Bidirectional"
             );
         if (requests.NeedsOwnership)
-            volume.GiveToFsGroup(record.Target);
+            volume.GiveToFsGroup(record.Target, log);
         return record;
     }
 

@@ -1,10 +1,11 @@
+using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 
 /// <summary>A node's own block device or an iSCSI LUN: handed over raw, or formatted once and mounted.</summary>
-sealed class DeviceMounter(NodeAgentOptions options, IscsiSessions iscsi) : IVolumeMounter
+sealed class DeviceMounter(NodeAgentOptions options, IscsiSessions iscsi, ILogger log) : IVolumeMounter
 {
     /// <summary>The exit code of blkid(8) for a device without any signature, and for one that it can't read.</summary>
     const int NothingFound = 2;
@@ -58,7 +59,7 @@ sealed class DeviceMounter(NodeAgentOptions options, IscsiSessions iscsi) : IVol
             );
         }
 
-        volume.GiveToFsGroup(record.Target);
+        volume.GiveToFsGroup(record.Target, log);
         return record;
     }
 

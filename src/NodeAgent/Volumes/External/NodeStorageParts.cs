@@ -23,8 +23,8 @@ sealed record NodeStorageParts(ExternalVolumes Volumes, PluginRegistry Plugins, 
         if (options.KubeletDirectory is not null)
             kubelet.Prepare();
         PluginRegistry plugins = new(kubelet, devicePlugins, time, log);
-        CsiMounter csi = new(plugins, kubelet, contents);
-        DeviceMounter devices = new(options, new IscsiSessions(options, contents, time));
+        CsiMounter csi = new(plugins, kubelet, contents, log);
+        DeviceMounter devices = new(options, new IscsiSessions(options, contents, time), log);
         ExternalVolumes volumes = new(new(options.DataDirectory), contents, lease, kubelet, csi, new(options), devices);
         return new(volumes, plugins, new VolumeUpkeep(options.NodeName, volumes, plugins, csi, contents, time, log));
     }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Schema;
@@ -63,13 +64,14 @@ sealed record PodVolume(
         && !IsBoundToOneHost()
         && (Source is NfsSource || (Source is CsiSource && (IsShared || AttachmentKey(contents) is not null)));
 
-    public void GiveToFsGroup(string path)
+    public void GiveToFsGroup(string path, ILogger log)
     {
         if (Pod.Spec.SecurityContext is { FsGroup: { } group } context && !IsReadOnly && !IsBlock)
             Ownership.Give(
                 path,
                 checked((uint)group),
-                context.FsGroupChangePolicy != FsGroupChangePolicy.OnRootMismatch
+                context.FsGroupChangePolicy != FsGroupChangePolicy.OnRootMismatch,
+                log
             );
     }
 

@@ -4,7 +4,7 @@ using Orchestrator.NodeAgent.Syscalls;
 namespace Orchestrator.NodeAgent.Volumes.Sized;
 
 /// <summary>
-/// A btrfs filesystem in a file, mounted through a loop device. The file is allocated in full, so a node's full disk
+/// A btrfs or XFS filesystem in a file, mounted through a loop device. The file is allocated in full, so a node's full disk
 /// can't fail the volume's writes.
 /// </summary>
 sealed class SizedImage(string directory)
@@ -14,6 +14,12 @@ sealed class SizedImage(string directory)
 
     /// <summary>Databases overwrite in place, and discards would give the file's space back to the node.</summary>
     const string MountOptions = "loop,nodatacow,nodiscard,noatime,nosuid,nodev";
+
+    /// <summary>A copy of the image has the same UUID.</summary>
+    const string XfsMountOptions = "loop,nouuid,nodiscard,noatime,nosuid,nodev";
+
+    /// <summary>mkfs.xfs(8) rejects less.</summary>
+    const long MinXfsBytes = 300L << 20;
 
     static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(5);
 
@@ -28,11 +34,21 @@ sealed class SizedImage(string directory)
 
     string Image => Path.Combine(directory, "image");
 
-    public async Task CreateAsync(long bytes)
+    /// <summary>With XFS only on a node without btrfs-progs, such as RHEL.</summary>
+    public Task CreateAsync(long bytes) =>
+        CreateAsync(bytes, asXfs: !IsInstalled("mkfs.btrfs") && IsInstalled("mkfs.xfs"));
+
+    internal async Task CreateAsync(long bytes, bool asXfs)
     {
+        if (asXfs && bytes < MinXfsBytes)
+            throw new IOException("this node has no btrfs-progs, and XFS needs 300Mi; raise the claim's request");
         await AllocateAsync(bytes);
         string[] mixed = bytes < MixedBelowBytes ? ["--mixed"] : [];
-        await RunAsync(["mkfs.btrfs", "-q", "--nodiscard", "-m", "single", "-d", "single", .. mixed, Image]);
+        await RunAsync(
+            asXfs
+                ? ["mkfs.xfs", "-q", "-K", Image]
+                : ["mkfs.btrfs", "-q", "--nodiscard", "-m", "single", "-d", "single", .. mixed, Image]
+        );
         PrivateDirectory.Make(MountPoint);
         await MountAsync();
     }
@@ -46,7 +62,11 @@ sealed class SizedImage(string directory)
         {
             // mount(8) reuses the file's loop device if it has one, and the kernel frees it after the last unmount.
             if (!MountTable.IsMountPoint(MountPoint))
-                await RunAsync(["mount", "-t", "btrfs", "-o", MountOptions, Image, MountPoint]);
+                await RunAsync(
+                    IsXfs()
+                        ? ["mount", "-t", "xfs", "-o", XfsMountOptions, Image, MountPoint]
+                        : ["mount", "-t", "btrfs", "-o", MountOptions, Image, MountPoint]
+                );
         }
         finally
         {
@@ -61,10 +81,22 @@ sealed class SizedImage(string directory)
         await AllocateAsync(Math.Max(bytes, Bytes));
         var device = await RunAsync(["findmnt", "--noheadings", "--output", "SOURCE", "--mountpoint", MountPoint]);
         await RunAsync(["losetup", "--set-capacity", device]);
-        await RunAsync(["btrfs", "filesystem", "resize", "max", MountPoint]);
+        await RunAsync(IsXfs() ? ["xfs_growfs", MountPoint] : ["btrfs", "filesystem", "resize", "max", MountPoint]);
     }
 
     public void Unmount() => Mounts.Detach(MountPoint);
+
+    bool IsXfs()
+    {
+        using var file = File.OpenHandle(Image, share: FileShare.ReadWrite);
+        Span<byte> magic = stackalloc byte[4];
+        return RandomAccess.Read(file, magic, 0) == magic.Length && magic.SequenceEqual("XFSB"u8);
+    }
+
+    static bool IsInstalled(string program) =>
+        $"{Environment.GetEnvironmentVariable("PATH")}"
+            .Split(':')
+            .Any(each => File.Exists(Path.Combine(each, program)));
 
     Task<string> AllocateAsync(long bytes) =>
         RunAsync(["fallocate", "--length", bytes.ToString(CultureInfo.InvariantCulture), Image]);
@@ -82,7 +114,7 @@ sealed class SizedImage(string directory)
         catch (IOException missing) when (missing.InnerException is System.ComponentModel.Win32Exception)
         {
             throw new IOException(
-                $"{command[0]} was not found: sized volumes need btrfs-progs and util-linux",
+                $"{command[0]} was not found: sized volumes need util-linux, and btrfs-progs or xfsprogs",
                 missing
             );
         }
