@@ -67,7 +67,7 @@ start_host() {
   shift
   # Not through a function: the id must be orchd's own, so that kill -9 meets it.
   nsenter --net="/run/netns/$lan-h$i" "$bin/orchd" server --name "s$i" --advertise "10.88.0.$i" "$@" --agent --ingress --data-dir "$data/h$i" --run-dir "$run/h$i" \
-    --cgroup-root "/$lan/h$i" >"$data/log.$i" 2>&1 &
+    --cgroup-root "/$lan/h$i" --pod-log-dir "$data/var-log" >"$data/log.$i" 2>&1 &
   pid[$i]=$!
 }
 

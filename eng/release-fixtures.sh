@@ -20,6 +20,7 @@ name=orch-fixtures # of the network namespace, the parent cgroup and the directo
 work=/var/lib/$name
 out=$work/out         # becomes the release's folder
 archive=$work/archive # becomes files.tar.gz in it
+export ORCHD_POD_LOG_DIR=none
 places=(--data-dir "$work/data" --run-dir "/run/$name" --cgroup-root "/$name/s1")
 declare -A pid=()
 

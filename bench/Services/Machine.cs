@@ -39,7 +39,7 @@ sealed class Machine : IAsyncDisposable
 
             """);
         List<Running> running = [Running.Start("nsenter", $"--net=/var/run/netns/{backend}", "nginx", "-p", directory, "-c", $"{directory}/nginx.conf", "-g", "daemon off;")];
-        running.Add(Running.Start($"{bin}/orchd", "dev", "--data-dir", $"{directory}/orchd", "--run-dir", $"{directory}/run", "--cgroup-root", Cgroups));
+        running.Add(Running.Start($"{bin}/orchd", "dev", "--pod-log-dir", "none", "--data-dir", $"{directory}/orchd", "--run-dir", $"{directory}/run", "--cgroup-root", Cgroups));
         var admin = $"{directory}/orchd/admin.json";
         for (var tries = 0; !File.Exists(admin); tries++) await Task.Delay(tries < 600 ? 50 : throw new IOException("orchd has made no cluster in 30 s"));
         var context = Contexts.Parse(await File.ReadAllTextAsync(admin)).ByName.Values.First();

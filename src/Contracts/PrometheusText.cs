@@ -20,14 +20,22 @@ public static class PrometheusText
 
     public static string TypeOf(string name) => name.EndsWith("_total", StringComparison.Ordinal) ? "counter" : "gauge";
 
-    public static void AppendMetric(this StringBuilder text, string name, string help, IEnumerable<MetricSample> samples, string? type = null)
+    public static void AppendMetric(
+        this StringBuilder text,
+        string name,
+        string help,
+        IEnumerable<MetricSample> samples,
+        string? type = null
+    )
     {
         text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} {type ?? TypeOf(name)}\n");
         foreach (var (value, labels, time, suffix) in samples)
         {
             text.Append(name).Append(suffix);
             if (labels.Count > 0)
-                text.Append('{').AppendJoin(',', labels.Select(each => $"{each.Name}=\"{Escape(each.Value)}\"")).Append('}');
+                text.Append('{')
+                    .AppendJoin(',', labels.Select(each => $"{each.Name}=\"{Escape(each.Value)}\""))
+                    .Append('}');
             text.Append(CultureInfo.InvariantCulture, $" {value}");
             if (time > 0)
                 text.Append(CultureInfo.InvariantCulture, $" {time}");

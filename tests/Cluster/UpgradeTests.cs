@@ -47,6 +47,7 @@ public sealed class UpgradeTests
         await new EarlierClient(cluster, EarlierOrch).ManageAWorkloadAsync();
         Assert.True(containers.SequenceEqual(cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order()), $"a container was replaced\n{string.Concat(cluster.Hosts.Select(host => host.LogText()))}");
 
+        await cluster.HoldsAsync(() => Task.FromResult(Directory.GetFiles($"{leader.PodLogDirectory}/containers", "everywhere-*.log").Length == 3), "links to the logs of pods from before the upgrade");
         foreach (var host in cluster.Hosts) Assert.Equal(written, await CountAsync(host));
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "encryption")).ExitCode == 0, "all servers to encrypt");
         await new EarlierClient(cluster, EarlierOrch).BackUpAndRestoreAsync();

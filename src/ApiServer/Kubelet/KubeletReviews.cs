@@ -23,9 +23,12 @@ public sealed class KubeletReviews(RequestAuthentication authentication, Cluster
         {
             var (user, _) = await authentication.VerifyAsync(request.BearerToken, [], http.RequestAborted);
             audit?.User = user;
-            var endpoint = KubeletEndpoint.Find(request.Path) ?? throw new ApiException(404, "NotFound", KubeletEndpoint.NotFoundMessage);
+            var endpoint = KubeletEndpoint.Find(request.Path)
+                ?? throw new ApiException(404, "NotFound", KubeletEndpoint.NotFoundMessage);
             var state = store.Current;
-            var sufficient = endpoint.Subresources.Select(each => new RequestAttributes("get", "", "nodes", "", node, each)).ToList();
+            var sufficient = endpoint
+                .Subresources.Select(each => new RequestAttributes("get", "", "nodes", "", node, each))
+                .ToList();
             var access = sufficient.Find(each => Authorization.Allows(state, user, each)) ?? sufficient[0];
             Authorization.Require(state, user with { Audit = audit }, access);
             if (endpoint.Path == KubeletEndpoint.Pods)

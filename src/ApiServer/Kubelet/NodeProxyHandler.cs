@@ -18,7 +18,8 @@ sealed class NodeProxyHandler(RequestPipeline pipeline, ClusterStore store, INod
 {
     public bool IsLongRunning => true;
 
-    public bool Handles(RestRequest request) => request is { Subresource: "proxy", Kind: { Group: "", Plural: "nodes" } };
+    public bool Handles(RestRequest request) =>
+        request is { Subresource: "proxy", Kind: { Group: "", Plural: "nodes" } };
 
     public async Task HandleAsync(RestRequest request)
     {
@@ -27,7 +28,8 @@ sealed class NodeProxyHandler(RequestPipeline pipeline, ClusterStore store, INod
         http.Response.Warn(await pipeline.AdmitConnectAsync(request.Caller, connect, token));
         var state = await store.ReadAsync(token);
         var node = NodeOf(request, state);
-        var endpoint = KubeletEndpoint.Find(request.Tail) ?? throw new ApiException(404, "NotFound", KubeletEndpoint.NotFoundMessage);
+        var endpoint = KubeletEndpoint.Find(request.Tail)
+            ?? throw new ApiException(404, "NotFound", KubeletEndpoint.NotFoundMessage);
         if (!HttpMethods.IsGet(http.Request.Method))
             throw RequestPaths.NotAllowed();
 
@@ -63,6 +65,8 @@ sealed class NodeProxyHandler(RequestPipeline pipeline, ClusterStore store, INod
         // Clients copy the port from the Node's status, which shows 0 without a kubelet port.
         return port is "" or "0" || port == $"{node.Status.NodeInfo.KubeletPort ?? KubeletEndpoint.UsualPort}"
             ? name
-            : throw ApiException.BadRequest($"nodes/proxy reaches only the kubelet's endpoints; use pods/proxy for port {port}");
+            : throw ApiException.BadRequest(
+                $"nodes/proxy reaches only the kubelet's endpoints; use pods/proxy for port {port}"
+            );
     }
 }

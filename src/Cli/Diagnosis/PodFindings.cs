@@ -142,9 +142,20 @@ static class PodFindings
             return new(pod.Key, $"waits for the readiness gates {closed}") { InProgress = diagnoser.IsRecent(since) };
         }
 
-        var hooked = pod.Spec.AllContainers().Where(each => each.Lifecycle?.PostStart is not null).Select(each => each.Name);
-        if (statuses.Find(each => each is { ContainerId: not null, State.Waiting: { Message: null } } && hooked.Contains(each.Name)) is { } held)
-            return new(pod.Key, $"container {held.Name} waits for its postStart hook") { InProgress = diagnoser.IsRecent(since) };
+        var hooked = pod
+            .Spec.AllContainers()
+            .Where(each => each.Lifecycle?.PostStart is not null)
+            .Select(each => each.Name);
+        if (
+            statuses.Find(each =>
+                each is { ContainerId: not null, State.Waiting: { Message: null } } && hooked.Contains(each.Name)
+            ) is
+            { } held
+        )
+            return new(pod.Key, $"container {held.Name} waits for its postStart hook")
+            {
+                InProgress = diagnoser.IsRecent(since),
+            };
 
         var message = statuses
             .Select(each => each.State.Waiting?.Message)

@@ -62,6 +62,7 @@ static partial class FirewallCheck
         [
             .. settings.Server ? [$"{settings.Ports.Api}-{settings.Ports.Silo}/tcp"] : Array.Empty<string>(),
             .. settings.Agent ? ["4789/udp"] : Array.Empty<string>(),
+            .. settings is { Agent: true, KubeletPort: { } kubelet } ? [$"{kubelet}/tcp"] : Array.Empty<string>(),
             .. new[] { settings.Ingress, settings.IngressTls }
                 .Where(endpoint => endpoint is not null)
                 .Select(endpoint => $"{endpoint?.Port}/tcp"),

@@ -30,15 +30,21 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
 
     void WriteCpu()
     {
-        Add("cpu_usage_seconds_total", "CPU time used.", each => Sample(each, each.Cgroup.CpuSeconds, ("cpu", "total")));
+        Add("cpu_usage_seconds_total", "CPU time used.", each =>
+            Sample(each, each.Cgroup.CpuSeconds, ("cpu", "total"))
+        );
         OfCgroups("cpu_user_seconds_total", "CPU time in user mode.", each => each.UserSeconds);
         OfCgroups("cpu_system_seconds_total", "CPU time in the kernel.", each => each.SystemSeconds);
         OfLimited("cpu_cfs_periods_total", "Elapsed periods of the CPU limit.", each => each.Used.Counters?.CpuPeriods);
-        OfLimited("cpu_cfs_throttled_periods_total", "Throttled periods.", each => each.Used.Counters?.ThrottledPeriods);
+        OfLimited("cpu_cfs_throttled_periods_total", "Throttled periods.", each =>
+            each.Used.Counters?.ThrottledPeriods
+        );
         OfLimited("cpu_cfs_throttled_seconds_total", "Time spent throttled.", each => each.ThrottledSeconds);
         OfContainers("spec_cpu_period", "In microseconds.", _ => ResourceLimits.PeriodMicroseconds);
         OfContainers("spec_cpu_quota", "Microseconds of each period.", each => ResourceLimits.Quota(each.Resources));
-        OfContainers("spec_cpu_shares", "CPU weight.", each => ResourceLimits.Shares(each.Resources.RequestOf(ResourceNames.Cpu).Millis));
+        OfContainers("spec_cpu_shares", "CPU weight.", each =>
+            ResourceLimits.Shares(each.Resources.RequestOf(ResourceNames.Cpu).Millis)
+        );
 
         void OfLimited(string name, string help, Func<CgroupStats, double?> value) =>
             OfContainers(name, help, each => ResourceLimits.Quota(each.Resources) is null ? null : value(each.Cgroup));
@@ -57,9 +63,14 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
         OfContainers("spec_memory_limit_bytes", "The memory limit, or 0.", each => each.MemoryLimit);
         Add("memory_failures_total", "Page faults.", each =>
             from scope in (string[])["container", "hierarchy"]
-            from kind in new[] { (Type: "pgfault", Count: each.Cgroup.PageFaults), (Type: "pgmajfault", Count: each.Cgroup.MajorPageFaults) }
+            from kind in new[]
+            {
+                (Type: "pgfault", Count: each.Cgroup.PageFaults),
+                (Type: "pgmajfault", Count: each.Cgroup.MajorPageFaults),
+            }
             from sample in Sample(each, kind.Count, ("failure_type", kind.Type), ("scope", scope))
-            select sample);
+            select sample
+        );
     }
 
     void WriteDisks()
@@ -70,14 +81,18 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
         OfDisks("fs_writes_total", "Completed writes.", each => each.Writes);
 
         void OfDisks(string name, string help, Func<DiskCounters, long> value) =>
-            Add(name, help, each => each.Cgroup.Disks.SelectMany(disk => Sample(each, value(disk), ("device", disk.Device))));
+            Add(name, help, each =>
+                each.Cgroup.Disks.SelectMany(disk => Sample(each, value(disk), ("device", disk.Device)))
+            );
     }
 
     void WriteTraffic(string direction, Func<InterfaceCounters, Traffic> traffic)
     {
         // Dashboards select the pause container's series by its image and name, so both must be set.
-        var networks = node.Pods
-            .Select(pod => (pod.Interfaces, Labels: Labels(pod.Cgroup, pod.Pod, "", "pause", ContainerId.HexOf(pod.Uid, "", 0))))
+        var networks = node
+            .Pods.Select(pod =>
+                (pod.Interfaces, Labels: Labels(pod.Cgroup, pod.Pod, "", "pause", ContainerId.HexOf(pod.Uid, "", 0)))
+            )
             .Append((node.Interfaces, Labels: Labels(node.Root)))
             .ToList();
         OfNetworks("bytes", "Bytes.", each => each.Bytes);
@@ -86,10 +101,13 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
         OfNetworks("packets_dropped", "Dropped packets.", each => each.Dropped);
 
         void OfNetworks(string name, string help, Func<Traffic, long> value) =>
-            text.AppendMetric($"container_network_{direction}_{name}_total", help,
+            text.AppendMetric(
+                $"container_network_{direction}_{name}_total",
+                help,
                 from network in networks
                 from link in network.Interfaces
-                select new MetricSample(value(traffic(link)), [.. network.Labels, ("interface", link.Name)], _time));
+                select new MetricSample(value(traffic(link)), [.. network.Labels, ("interface", link.Name)], _time)
+            );
     }
 
     void WriteMachine()
@@ -103,7 +121,11 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
             ("system_uuid", FirstLine("/sys/class/dmi/id/product_uuid") ?? id),
         ];
         text.AppendMetric("machine_cpu_cores", "Logical CPU cores.", [new(Environment.ProcessorCount, labels)]);
-        text.AppendMetric("machine_memory_bytes", "Memory.", [new(MachineConsumption.Bytes(memory, "MemTotal:"), labels)]);
+        text.AppendMetric(
+            "machine_memory_bytes",
+            "Memory.",
+            [new(MachineConsumption.Bytes(memory, "MemTotal:"), labels)]
+        );
         text.AppendMetric("machine_swap_bytes", "Swap.", [new(MachineConsumption.Bytes(memory, "SwapTotal:"), labels)]);
 
         static string? FirstLine(string file) => KernelTable.Read(file).Lines.FirstOrDefault();
@@ -133,13 +155,30 @@ sealed class CadvisorMetrics(NodeSnapshot node, StringBuilder text)
             {
                 var (spec, facts, cgroup) = container;
                 var id = ContainerId.HexOf(pod.Uid, spec.Name, facts.Instances - 1);
-                yield return new(cgroup, Labels(cgroup, pod.Pod, spec.Name, facts.Config?.Image ?? spec.Image, id), container);
+                yield return new(
+                    cgroup,
+                    Labels(cgroup, pod.Pod, spec.Name, facts.Config?.Image ?? spec.Image, id),
+                    container
+                );
             }
         }
     }
 
-    static (string, string?)[] Labels(CgroupStats cgroup, Pod? pod = null, string container = "", string image = "", string name = "") =>
-        [("container", container), ("id", cgroup.Path), ("image", image), ("name", name), ("namespace", pod?.Namespace), ("pod", pod?.Name)];
+    static (string, string?)[] Labels(
+        CgroupStats cgroup,
+        Pod? pod = null,
+        string container = "",
+        string image = "",
+        string name = ""
+    ) =>
+        [
+            ("container", container),
+            ("id", cgroup.Path),
+            ("image", image),
+            ("name", name),
+            ("namespace", pod?.Namespace),
+            ("pod", pod?.Name),
+        ];
 
     sealed record Subject(CgroupStats Cgroup, (string, string?)[] Labels, ContainerSnapshot? Container = null);
 }

@@ -10,7 +10,8 @@ sealed record CgroupStats(string Path, Consumption Used)
 {
     public const double NanosecondsPerSecond = 1e9;
 
-    const double MicrosecondsPerSecond = 1e6, TicksPerSecond = 100;
+    const double MicrosecondsPerSecond = 1e6,
+        TicksPerSecond = 100;
 
     public double CpuSeconds => Used.CpuNanoseconds / NanosecondsPerSecond;
     public double? UserSeconds { get; init; }
@@ -78,7 +79,13 @@ sealed record CgroupStats(string Path, Consumption Used)
             [
                 .. from line in KernelTable.Read($"{group}/io.stat").Lines
                 let io = new KernelTable(line.Split(' '), '=')
-                select new DiskCounters(DeviceName(io.Lines[0]), io["rbytes"] ?? 0, io["wbytes"] ?? 0, io["rios"] ?? 0, io["wios"] ?? 0),
+                select new DiskCounters(
+                    DeviceName(io.Lines[0]),
+                    io["rbytes"] ?? 0,
+                    io["wbytes"] ?? 0,
+                    io["rios"] ?? 0,
+                    io["wios"] ?? 0
+                ),
             ],
         };
     }
@@ -105,14 +112,24 @@ sealed record CgroupStats(string Path, Consumption Used)
             Disks =
             [
                 .. from device in bytes.Lines.Select(line => line.Split(' ')[0]).Except(["Total"])
-                select new DiskCounters(DeviceName(device), bytes[$"{device} Read"] ?? 0, bytes[$"{device} Write"] ?? 0, requests[$"{device} Read"] ?? 0, requests[$"{device} Write"] ?? 0),
+                select new DiskCounters(
+                    DeviceName(device),
+                    bytes[$"{device} Read"] ?? 0,
+                    bytes[$"{device} Write"] ?? 0,
+                    requests[$"{device} Read"] ?? 0,
+                    requests[$"{device} Write"] ?? 0
+                ),
             ],
         };
     }
 
     static string DeviceName(string majorAndMinor) =>
-        new FileInfo($"/sys/dev/block/{majorAndMinor}").LinkTarget is { } target ? $"/dev/{target.Split('/')[^1]}" : majorAndMinor;
+        new FileInfo($"/sys/dev/block/{majorAndMinor}").LinkTarget is { } target
+            ? $"/dev/{target.Split('/')[^1]}"
+            : majorAndMinor;
 
     static long? Number(string file) =>
-        KernelTable.Read(file).Lines is [var text] && long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+        KernelTable.Read(file).Lines is [var text] && long.TryParse(text, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
 }

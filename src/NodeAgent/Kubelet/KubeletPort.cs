@@ -19,7 +19,14 @@ namespace Orchestrator.NodeAgent.Kubelet;
 
 /// <summary>Serves the kubelet's endpoints over HTTPS. A server reviews every request; without one, none is served.</summary>
 /// <param name="server">The client of the current session; null between sessions.</param>
-sealed partial class KubeletPort(NodeAgentOptions options, int port, KubeletApi api, Func<Nodes.NodesClient?> server, TimeProvider time, ILogger log)
+sealed partial class KubeletPort(
+    NodeAgentOptions options,
+    int port,
+    KubeletApi api,
+    Func<Nodes.NodesClient?> server,
+    TimeProvider time,
+    ILogger log
+)
 {
     const int MaxConnections = 256;
 
@@ -40,15 +47,23 @@ sealed partial class KubeletPort(NodeAgentOptions options, int port, KubeletApi 
         };
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddSingleton<IHostLifetime>(new NoSignals());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-            kestrel.Listen(options.Address, port, listen => { listen.Protocols = HttpProtocols.Http1; listen.UseHttps(tls); });
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.AddServerHeader = false;
+                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+                kestrel.Listen(options.Address, port, listen =>
+                {
+                    listen.Protocols = HttpProtocols.Http1;
+                    listen.UseHttps(tls);
+                });
+            });
         NetworkNamespace home = new(options.NetworkNamespace);
         builder.WebHost.UseSockets(sockets =>
-            sockets.CreateBoundListenSocket = endpoint => home.Run(() => SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint)));
+            sockets.CreateBoundListenSocket = endpoint =>
+                home.Run(() => SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint))
+        );
         await using var app = builder.Build();
         app.Run(ServeAsync);
         await app.StartAsync(cancel);
@@ -60,15 +75,19 @@ sealed partial class KubeletPort(NodeAgentOptions options, int port, KubeletApi 
         Response response;
         try
         {
-            response = Interlocked.Increment(ref _requests) > MaxRequests
-                ? Error(429, $"the node serves {MaxRequests} requests at a time")
-                : await RespondAsync(http.Request, http.RequestAborted);
+            response =
+                Interlocked.Increment(ref _requests) > MaxRequests
+                    ? Error(429, $"the node serves {MaxRequests} requests at a time")
+                    : await RespondAsync(http.Request, http.RequestAborted);
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {
-            response = Error(503, failure is RpcException { StatusCode: StatusCode.Unimplemented }
-                ? "the server's version can't authorize the request; upgrade it"
-                : "no server responded to authorize the request");
+            response = Error(
+                503,
+                failure is RpcException { StatusCode: StatusCode.Unimplemented }
+                    ? "the server's version can't authorize the request; upgrade it"
+                    : "no server responded to authorize the request"
+            );
         }
         catch (Exception failure) when (!http.RequestAborted.IsCancellationRequested)
         {
@@ -86,8 +105,10 @@ sealed partial class KubeletPort(NodeAgentOptions options, int port, KubeletApi 
 
     async Task<Response> RespondAsync(HttpRequest http, CancellationToken cancel)
     {
-        if ($"{http.Headers.Authorization}".Split(' ', 2, StringSplitOptions.TrimEntries) is not [var scheme, var token]
-            || !scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        if (
+            $"{http.Headers.Authorization}".Split(' ', 2, StringSplitOptions.TrimEntries) is not [var scheme, var token]
+            || !scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+        )
             return Error(401, "Unauthorized: send a bearer token");
         if (KubeletEndpoint.Find(http.Path.Value) is not { } endpoint)
             return Error(404, KubeletEndpoint.NotFoundMessage);
@@ -121,7 +142,8 @@ sealed partial class KubeletPort(NodeAgentOptions options, int port, KubeletApi 
         return request.CreateSelfSigned(time.GetUtcNow().AddHours(-1), time.GetUtcNow().AddYears(10));
     }
 
-    static Response Error(int status, string message) => new(status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes($"{message}\n"));
+    static Response Error(int status, string message) =>
+        new(status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes($"{message}\n"));
 
     readonly record struct Response(int Status, string ContentType, ReadOnlyMemory<byte> Body);
 

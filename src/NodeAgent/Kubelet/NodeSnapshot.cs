@@ -17,19 +17,36 @@ sealed record ContainerSnapshot(Container Spec, ContainerFacts Facts, CgroupStat
 }
 
 /// <param name="Containers">The running ones.</param>
-sealed record PodSnapshot(string Uid, Pod Pod, CgroupStats Cgroup, IReadOnlyList<ContainerSnapshot> Containers, IReadOnlyList<InterfaceCounters> Interfaces);
+sealed record PodSnapshot(
+    string Uid,
+    Pod Pod,
+    CgroupStats Cgroup,
+    IReadOnlyList<ContainerSnapshot> Containers,
+    IReadOnlyList<InterfaceCounters> Interfaces
+);
 
 /// <summary>The counters of the node and its pods at one moment.</summary>
 /// <param name="AllPods">Null before the node's first container.</param>
-sealed record NodeSnapshot(DateTimeOffset Time, CgroupStats Root, CgroupStats? AllPods, IReadOnlyList<PodSnapshot> Pods, IReadOnlyList<InterfaceCounters> Interfaces)
+sealed record NodeSnapshot(
+    DateTimeOffset Time,
+    CgroupStats Root,
+    CgroupStats? AllPods,
+    IReadOnlyList<PodSnapshot> Pods,
+    IReadOnlyList<InterfaceCounters> Interfaces
+)
 {
     public IEnumerable<CgroupStats> Cgroups =>
-        Pods.SelectMany(pod => pod.Containers.Select(each => each.Cgroup).Append(pod.Cgroup)).Append(Root).Append(AllPods).OfType<CgroupStats>();
+        Pods.SelectMany(pod => pod.Containers.Select(each => each.Cgroup).Append(pod.Cgroup))
+            .Append(Root)
+            .Append(AllPods)
+            .OfType<CgroupStats>();
 
     public static NodeSnapshot Take(NodeAgentOptions options, IReadOnlyList<PodRunner> runners, DateTimeOffset now)
     {
         var ofPods = runners.Select(each => NodeNetwork.InterfaceName(each.Uid)).ToHashSet();
-        var interfaces = new NetworkNamespace(options.NetworkNamespace).Run(() => InterfacesIn(InterfaceCounters.OwnFile));
+        var interfaces = new NetworkNamespace(options.NetworkNamespace).Run(() =>
+            InterfacesIn(InterfaceCounters.OwnFile)
+        );
         return new(
             now,
             CgroupStats.OfMachine(),

@@ -10,7 +10,12 @@ namespace Orchestrator.NodeAgent.Kubelet;
 
 /// <summary>Finds what a pod keeps on disks.</summary>
 /// <param name="usage">Of the node's PersistentVolumes.</param>
-sealed class PodStorage(PodPlaces places, VolumeStore volumes, ContentStore contents, Func<IEnumerable<VolumeMetrics>> usage)
+sealed class PodStorage(
+    PodPlaces places,
+    VolumeStore volumes,
+    ContentStore contents,
+    Func<IEnumerable<VolumeMetrics>> usage
+)
 {
     public string LayerOf(PodSnapshot pod, ContainerSnapshot container) =>
         DockerRestart.Of(pod.Pod) is { KeepsFiles: true }
@@ -23,7 +28,9 @@ sealed class PodStorage(PodPlaces places, VolumeStore volumes, ContentStore cont
     {
         try
         {
-            var files = Array.FindAll(new DirectoryInfo(LogDirectoryOf(uid, container)).GetFiles(), file => file.Exists);
+            var files = Array.FindAll(new DirectoryInfo(LogDirectoryOf(uid, container)).GetFiles(), file =>
+                file.Exists
+            );
             return new(files.Sum(file => file.Length), files.Length);
         }
         catch (DirectoryNotFoundException)

@@ -8,9 +8,17 @@ namespace Orchestrator.NodeAgent.Kubelet;
 
 /// <summary><c>/stats/summary</c>, in the shape of stats/v1alpha1. What is not known is left out.</summary>
 /// <param name="earlier">CPU rates are over the time since this one.</param>
-sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnapshot earlier, PodStorage storage, DirectorySizes sizes)
+sealed class StatsSummary(
+    NodeAgentOptions options,
+    NodeSnapshot node,
+    NodeSnapshot earlier,
+    PodStorage storage,
+    DirectorySizes sizes
+)
 {
-    readonly Dictionary<string, long> _earlierCpu = earlier.Cgroups.DistinctBy(each => each.Path).ToDictionary(each => each.Path, each => each.Used.CpuNanoseconds);
+    readonly Dictionary<string, long> _earlierCpu = earlier
+        .Cgroups.DistinctBy(each => each.Path)
+        .ToDictionary(each => each.Path, each => each.Used.CpuNanoseconds);
 
     public bool OnlyCpuAndMemory { get; init; }
 
@@ -27,11 +35,13 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
         if (OnlyCpuAndMemory)
             return json;
         var images = Filesystem(options.ImageDirectory, sizes.Of(options.ImageDirectory));
-        return With(json,
+        return With(
+            json,
             ("network", Network(node.Interfaces)),
             ("fs", Filesystem(options.DataDirectory, null, isWhole: true)),
             ("runtime", Object(("imageFs", images))),
-            ("rlimit", Timed(("maxpid", pids.Capacity), ("curproc", pids.Capacity - pids.Available))));
+            ("rlimit", Timed(("maxpid", pids.Capacity), ("curproc", pids.Capacity - pids.Available)))
+        );
     }
 
     JsonObject OfPod(PodSnapshot pod)
@@ -43,13 +53,20 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
         json["containers"] = List(pod.Containers.Select(OfContainer));
         if (OnlyCpuAndMemory)
             return json;
-        var volumes = List(storage.VolumesOf(pod).Select(path => With(Counted(path, sizes.Of(path)), ("name", Path.GetFileName(path)))).Concat(ClaimsOf(pod)));
+        var volumes = List(
+            storage
+                .VolumesOf(pod)
+                .Select(path => With(Counted(path, sizes.Of(path)), ("name", Path.GetFileName(path))))
+                .Concat(ClaimsOf(pod))
+        );
         DirectorySize total = new(ephemeral.Sum(each => each?.Bytes ?? 0), ephemeral.Sum(each => each?.Inodes ?? 0));
-        return With(json,
+        return With(
+            json,
             ("network", Network(pod.Interfaces)),
             ("volume", volumes.Count > 0 ? volumes : null),
             ("ephemeral-storage", Filesystem(options.DataDirectory, ephemeral.Contains(null) ? null : total)),
-            ("process_stats", Object(("process_count", pod.Containers.Sum(each => each.Cgroup.Processes.Count)))));
+            ("process_stats", Object(("process_count", pod.Containers.Sum(each => each.Cgroup.Processes.Count))))
+        );
 
         JsonObject OfContainer(ContainerSnapshot container)
         {
@@ -58,9 +75,11 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
             if (OnlyCpuAndMemory)
                 return usage;
             var layer = storage.LayerOf(pod, container);
-            return With(usage,
+            return With(
+                usage,
                 ("rootfs", Directory.Exists(layer) ? Counted(layer, sizes.Of(layer)) : null),
-                ("logs", Counted(storage.LogDirectoryOf(pod.Uid, name), storage.LogsOf(pod.Uid, name))));
+                ("logs", Counted(storage.LogDirectoryOf(pod.Uid, name), storage.LogsOf(pod.Uid, name)))
+            );
         }
 
         JsonObject Counted(string directory, DirectorySize? size)
@@ -71,12 +90,17 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
     }
 
     IEnumerable<JsonObject> ClaimsOf(PodSnapshot pod) =>
-        storage.ClaimsOf(pod.Pod).Select(each => Timed(
-            ("availableBytes", each.Usage.AvailableBytes),
-            ("capacityBytes", each.Usage.AvailableBytes + each.Usage.UsedBytes),
-            ("usedBytes", each.Usage.UsedBytes),
-            ("name", each.Volume),
-            ("pvcRef", Object(("name", each.Claim.Name), ("namespace", each.Claim.Namespace)))));
+        storage
+            .ClaimsOf(pod.Pod)
+            .Select(each =>
+                Timed(
+                    ("availableBytes", each.Usage.AvailableBytes),
+                    ("capacityBytes", each.Usage.AvailableBytes + each.Usage.UsedBytes),
+                    ("usedBytes", each.Usage.UsedBytes),
+                    ("name", each.Volume),
+                    ("pvcRef", Object(("name", each.Claim.Name), ("namespace", each.Claim.Namespace)))
+                )
+            );
 
     /// <param name="memoryLimit">0 for none.</param>
     JsonObject Usage((string, JsonNode?) identity, CgroupStats cgroup, DateTimeOffset? started, long memoryLimit)
@@ -88,29 +112,46 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
             ("workingSetBytes", used.MemoryBytes),
             ("rssBytes", used.Counters?.AnonymousBytes),
             ("pageFaults", cgroup.PageFaults),
-            ("majorPageFaults", cgroup.MajorPageFaults));
-        return Object(identity,
+            ("majorPageFaults", cgroup.MajorPageFaults)
+        );
+        return Object(
+            identity,
             ("startTime", Text(started ?? node.Time)),
-            ("cpu", Timed(("usageNanoCores", NanoCores(cgroup, started)), ("usageCoreNanoSeconds", used.CpuNanoseconds))),
+            (
+                "cpu",
+                Timed(("usageNanoCores", NanoCores(cgroup, started)), ("usageCoreNanoSeconds", used.CpuNanoseconds))
+            ),
             ("memory", memory),
-            ("swap", Timed(("swapUsageBytes", cgroup.SwapBytes ?? 0))));
+            ("swap", Timed(("swapUsageBytes", cgroup.SwapBytes ?? 0)))
+        );
     }
 
     // A restarted container has its predecessor's path, and counts from zero.
     long? NanoCores(CgroupStats cgroup, DateTimeOffset? started)
     {
-        var (since, before) = started > earlier.Time ? (started.Value, 0) : (earlier.Time, _earlierCpu.GetValueOrDefault(cgroup.Path));
-        return node.Time > since ? (long)(Math.Max(0, cgroup.Used.CpuNanoseconds - before) / (node.Time - since).TotalSeconds) : null;
+        var (since, before) =
+            started > earlier.Time ? (started.Value, 0) : (earlier.Time, _earlierCpu.GetValueOrDefault(cgroup.Path));
+        return node.Time > since
+            ? (long)(Math.Max(0, cgroup.Used.CpuNanoseconds - before) / (node.Time - since).TotalSeconds)
+            : null;
     }
 
     JsonObject? Network(IReadOnlyList<InterfaceCounters> interfaces)
     {
-        return interfaces.MaxBy(each => (each.Name == "eth0", each.Name != options.BridgeName, each.Received.Bytes > 0)) is { } main
+        return
+            interfaces.MaxBy(each => (each.Name == "eth0", each.Name != options.BridgeName, each.Received.Bytes > 0))
+                is { } main
             ? Timed([.. Fields(main), ("interfaces", List(interfaces.Select(each => Object(Fields(each)))))])
             : null;
 
         static (string, JsonNode?)[] Fields(InterfaceCounters link) =>
-            [("name", link.Name), ("rxBytes", link.Received.Bytes), ("rxErrors", link.Received.Errors), ("txBytes", link.Sent.Bytes), ("txErrors", link.Sent.Errors)];
+            [
+                ("name", link.Name),
+                ("rxBytes", link.Received.Bytes),
+                ("rxErrors", link.Received.Errors),
+                ("txBytes", link.Sent.Bytes),
+                ("txErrors", link.Sent.Errors),
+            ];
     }
 
     /// <param name="isWhole">The usage is that of the whole filesystem.</param>
@@ -119,14 +160,18 @@ sealed class StatsSummary(NodeAgentOptions options, NodeSnapshot node, NodeSnaps
         if (Libc.StatVfs(directory, out var disk) != 0)
             return Timed(); // its pod has just been removed
         if (isWhole)
-            used = new((long)((disk.Blocks - disk.BlocksFree) * disk.FragmentBytes), (long)(disk.Files - disk.FilesAvailable));
+            used = new(
+                (long)((disk.Blocks - disk.BlocksFree) * disk.FragmentBytes),
+                (long)(disk.Files - disk.FilesAvailable)
+            );
         return Timed(
             ("availableBytes", disk.BlocksAvailable * disk.FragmentBytes),
             ("capacityBytes", disk.Blocks * disk.FragmentBytes),
             ("usedBytes", used?.Bytes),
             ("inodesFree", disk.FilesAvailable),
             ("inodes", disk.Files),
-            ("inodesUsed", used?.Inodes));
+            ("inodesUsed", used?.Inodes)
+        );
     }
 
     JsonObject Timed(params (string, JsonNode?)[] fields) => Object([("time", Text(node.Time)), .. fields]);

@@ -59,7 +59,12 @@ sealed partial class LogLinks(NodeAgentOptions options, TimeProvider time, ILogg
                 continue;
             var id = ContainerId.HexOf(uid, container, instance);
             Link(mount.Pods, FileName($"{space}_", pod, $"_{uid}"), $"{mount.Name}/{uid}", uid);
-            Link(mount.Containers, FileName("", pod, $"_{space}_{container}-{id}.log"), $"../pods/{mount.Name}/{file}", $"{uid}/{container}");
+            Link(
+                mount.Containers,
+                FileName("", pod, $"_{space}_{container}-{id}.log"),
+                $"../pods/{mount.Name}/{file}",
+                $"{uid}/{container}"
+            );
         }
 
         foreach (var stale in present.Except(wanted))

@@ -29,10 +29,21 @@ sealed class LogMount(NodeAgentOptions options, string root)
     public static void RemoveAll(NodeAgentOptions options, LogMount? except = null)
     {
         var suffix = $"/pods/{NameOf(options)}";
-        var roots = MountTable.Below("/").Where(point => point.EndsWith(suffix, StringComparison.Ordinal)).Select(point => $"{point[..^suffix.Length]}/");
-        foreach (var mount in roots.Append(options.PodLogDirectory).OfType<string>().Select(each => new LogMount(options, each)))
+        var roots = MountTable
+            .Below("/")
+            .Where(point => point.EndsWith(suffix, StringComparison.Ordinal))
+            .Select(point => $"{point[..^suffix.Length]}/");
+        foreach (
+            var mount in roots
+                .Append(options.PodLogDirectory)
+                .OfType<string>()
+                .Select(each => new LogMount(options, each))
+        )
         {
-            if (!Directory.Exists(mount.Point) || (except is not null && FileKinds.Identity(mount.Pods) == FileKinds.Identity(except.Pods)))
+            if (
+                !Directory.Exists(mount.Point)
+                || (except is not null && FileKinds.Identity(mount.Pods) == FileKinds.Identity(except.Pods))
+            )
                 continue;
             mount.Links().ForEach(File.Delete);
             Mounts.Detach(mount.Point);

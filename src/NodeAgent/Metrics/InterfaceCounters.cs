@@ -22,13 +22,17 @@ sealed record InterfaceCounters(string Name, Traffic Received, Traffic Sent)
             .DistinctBy(each => each.Name); // one may be listed twice while others come and go
 
     internal static Dictionary<string, NetworkCounters> Parse(IEnumerable<string> lines) =>
-        In(lines).ToDictionary(each => each.Name, each => new NetworkCounters
-        {
-            SentBytes = each.Received.Bytes,
-            SentPackets = each.Received.Packets,
-            ReceivedBytes = each.Sent.Bytes,
-            ReceivedPackets = each.Sent.Packets,
-        });
+        In(lines)
+            .ToDictionary(
+                each => each.Name,
+                each => new NetworkCounters
+                {
+                    SentBytes = each.Received.Bytes,
+                    SentPackets = each.Received.Packets,
+                    ReceivedBytes = each.Sent.Bytes,
+                    ReceivedPackets = each.Sent.Packets,
+                }
+            );
 
     static Traffic TrafficAt(string[] words, int first)
     {

@@ -52,6 +52,9 @@ sealed class FakeNode : INodeGateway, IClusterMetrics
                 {
                     _ when Failure is not null => throw new IOException(Failure),
                     { Logs: { } logs } => LogAsync(logs, session),
+                    { Kubelet: { } asked } => session.SendAsync(
+                        ByteString.CopyFromUtf8($"{asked.Path} {asked.OnlyCpuAndMemory}")
+                    ),
                     { Forward: { } forward } => ForwardAsync((int)forward.Port, session),
                     { Exec.Tty: true } => TerminalAsync(call.Exec, session),
                     { Exec.Attach: true } => RunAsync(["sh", "-c", "tr a-z A-Z; exit 3"], call.Exec.Stdin, session),

@@ -171,15 +171,4 @@ public sealed class ProxyTests : RunningPod
         );
         Assert.Equal(80u, Assert.Single(Node.Calls).Forward.Port);
     }
-
-    [Fact]
-    public async Task Nodes_have_no_proxy()
-    {
-        Assert.DoesNotContain(
-            "nodes/proxy",
-            (await Server.Api.SendAsync("GET", "/api/v1")).Text,
-            StringComparison.Ordinal
-        );
-        Assert.Equal(404, (await Server.Api.SendAsync("GET", "/api/v1/nodes/n1/proxy/")).Code);
-    }
 }

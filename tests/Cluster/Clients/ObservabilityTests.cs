@@ -96,6 +96,12 @@ public sealed class ObservabilityTests(SharedCluster shared)
         await ns.KubectlAsync(
             "create clusterrolebinding scraped --clusterrole=scraped --serviceaccount=scraped:prometheus"
         );
+        await ns.KubectlAsync(
+            "create clusterrole scraped-nodes --verb=get,list,watch --resource=nodes,nodes/metrics,nodes/proxy,services,endpointslices,pods"
+        );
+        await ns.KubectlAsync(
+            "create clusterrolebinding scraped-nodes --clusterrole=scraped-nodes --serviceaccount=scraped:prometheus"
+        );
         await ns.RolledOutAsync("shop");
         var token = await ns.WriteAsync("token", await ns.KubectlAsync("create token prometheus"));
         var ca = await ns.WriteAsync("ca.crt", await ns.GetAsync("configmap/kube-root-ca.crt", @"{.data.ca\.crt}"));
@@ -111,14 +117,23 @@ public sealed class ObservabilityTests(SharedCluster shared)
                 tls_config: {ca_file: {{ca}} }
                 static_configs: [{targets: ["{{Cluster.Hosts[1].Address}}:6440"]}]
               - job_name: apiserver
-                scrape_interval: 5s
-                scheme: https
-                authorization: {credentials_file: {{token}} }
-                tls_config: {ca_file: {{ca}} }
-                static_configs: [{targets: [{{string.Join(
-                ", ",
-                Cluster.Hosts.Select(host => $"'{host.Address}:6440'")
-            )}}]}]
+                {{Discovered("endpointslice", verify: true)}}
+                relabel_configs:
+                  - source_labels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name, __meta_kubernetes_endpointslice_port_name]
+                    regex: default;kubernetes;https
+                    action: keep
+              - job_name: nodes
+                {{Discovered("node", verify: false)}}
+              - job_name: cadvisor
+                metrics_path: /metrics/cadvisor
+                {{Discovered("node", verify: false)}}
+              - job_name: proxied
+                {{Discovered("node", verify: true)}}
+                relabel_configs:
+                  - {target_label: __address__, replacement: "{{Cluster.Hosts[1].Address}}:6440"}
+                  - source_labels: [__meta_kubernetes_node_name]
+                    target_label: __metrics_path__
+                    replacement: /api/v1/nodes/$1/proxy/metrics/resource
             """
         );
         await using var prometheus = RunningProgram.Start(
@@ -133,10 +148,10 @@ public sealed class ObservabilityTests(SharedCluster shared)
         // The joins that published dashboards use.
         await YieldsAsync(
             """
-            container_cpu_usage_seconds_total{namespace="scraped",image!=""} > 0
-              and on(pod) container_memory_working_set_bytes{container="web"} > 0
-              and on(pod) container_memory_rss > 0
-              and on(pod) container_network_transmit_bytes_total
+            container_cpu_usage_seconds_total{job="orch",namespace="scraped",image!=""} > 0
+              and on(pod) container_memory_working_set_bytes{job="orch",container="web"} > 0
+              and on(pod) container_memory_rss{job="orch"} > 0
+              and on(pod) container_network_transmit_bytes_total{job="orch"}
               and on(pod) kube_pod_status_phase{phase="Running"} == 1
               and on(pod) kube_pod_container_resource_requests{resource="cpu",unit="core"} == 0.01
               and on(node) kube_node_status_condition{condition="Ready",status="true"} == 1
@@ -152,8 +167,29 @@ public sealed class ObservabilityTests(SharedCluster shared)
               and sum(up{job="apiserver"}) == 3
             """
         );
+        await YieldsAsync(
+            """
+            sum(up{job=~"nodes|cadvisor|proxied"}) == 9
+              and count(kubelet_node_name) == 3
+              and count(container_memory_working_set_bytes{namespace="scraped",container="web"} > 0) == 3
+            """
+        );
         Assert.Contains("Forbidden", (await ns.TryKubectlAsync("get --raw /metrics/cluster --as=someone")).Error);
-        await ns.KubectlAsync("delete clusterrole,clusterrolebinding scraped");
+        await ns.KubectlAsync("delete clusterrole,clusterrolebinding scraped scraped-nodes");
+
+        // As the Prometheus chart finds and scrapes its targets, but from outside of a pod.
+        string Discovered(string role, bool verify) =>
+            $$"""
+                scheme: https
+                    scrape_interval: 10s
+                    bearer_token_file: {{token}}
+                    tls_config: {ca_file: {{ca}}, insecure_skip_verify: {{!verify}} }
+                    kubernetes_sd_configs:
+                      - role: {{role}}
+                        api_server: https://{{Cluster.Hosts[0].Address}}:6440
+                        bearer_token_file: {{token}}
+                        tls_config: {ca_file: {{ca}} }
+                """;
 
         Task YieldsAsync(string query) =>
             Eventually.SparinglyAsync(

@@ -95,6 +95,10 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         return KnowsWithdrawals ? Task.FromResult(new WithdrawnReply()) : throw new RpcException(new Status(StatusCode.Unavailable, "there is no leader"));
     }
 
+    /// <summary>The token is the status to respond with. With any other, this is a server that lacks the method.</summary>
+    public override Task<KubeletReview> ReviewKubeletRequest(KubeletRequest request, ServerCallContext context) =>
+        int.TryParse(request.BearerToken, out var status) ? Task.FromResult(new KubeletReview { Status = status }) : base.ReviewKubeletRequest(request, context);
+
     /// <summary>The cluster gets a second node.</summary>
     public void AddNode()
     {

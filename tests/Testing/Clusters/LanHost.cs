@@ -41,6 +41,9 @@ public sealed class LanHost
 
     public string CgroupRoot => $"{_lan.CgroupRoot}/h{Number}";
 
+    /// <summary>In place of /var/log, and shared by all hosts. Given as a variable, which earlier releases ignore.</summary>
+    public string PodLogDirectory => $"{_lan.Directory}/var-log";
+
     string Log => $"{_lan.Directory}/log.{Number}";
 
     /// <summary>The options that keep orchd to this host's own places.</summary>
@@ -58,7 +61,7 @@ public sealed class LanHost
     {
         if (Runs) throw new InvalidOperationException($"{Name} runs already");
         _everStarted = true;
-        _orchd = RunningProgram.StartLogged(Log, Namespace.Enter([Orchd ?? Programs.Orchd, .. arguments, .. Places]));
+        _orchd = RunningProgram.StartLogged(Log, Namespace.Enter(["env", $"ORCHD_POD_LOG_DIR={PodLogDirectory}", Orchd ?? Programs.Orchd, .. arguments, .. Places]));
     }
 
     /// <summary>Kills orchd without a chance to say goodbye. Its containers go on.</summary>
