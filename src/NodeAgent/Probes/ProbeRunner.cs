@@ -155,6 +155,10 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
             var errored = result.ExitCode == 255 && result.Output.Contains("exec failed: ", StringComparison.Ordinal);
             return result.ExitCode == 0 ? ProbeResult.Success : ProbeResult.Failure(Short($"exit status {result.ExitCode}: {result.Output}")) with { Errored = errored };
         }
+        catch (TimeoutException)
+        {
+            return ProbeResult.Failure($"the command timed out after {timeout.TotalSeconds:0} s");
+        }
         catch (IOException failure)
         {
             return ProbeResult.Error(Short(failure.Message));

@@ -97,7 +97,7 @@ public sealed class ObservabilityTests(SharedCluster shared)
             "create clusterrolebinding scraped --clusterrole=scraped --serviceaccount=scraped:prometheus"
         );
         await ns.KubectlAsync(
-            "create clusterrole scraped-nodes --verb=get,list,watch --resource=nodes,nodes/metrics,nodes/proxy,services,endpointslices,pods"
+            "create clusterrole scraped-nodes --verb=get,list,watch --resource=nodes,nodes/metrics,nodes/proxy,services,endpoints,pods"
         );
         await ns.KubectlAsync(
             "create clusterrolebinding scraped-nodes --clusterrole=scraped-nodes --serviceaccount=scraped:prometheus"
@@ -117,9 +117,9 @@ public sealed class ObservabilityTests(SharedCluster shared)
                 tls_config: {ca_file: {{ca}} }
                 static_configs: [{targets: ["{{Cluster.Hosts[1].Address}}:6440"]}]
               - job_name: apiserver
-                {{Discovered("endpointslice", verify: true)}}
+                {{Discovered("endpoints", verify: true)}}
                 relabel_configs:
-                  - source_labels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name, __meta_kubernetes_endpointslice_port_name]
+                  - source_labels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name, __meta_kubernetes_endpoint_port_name]
                     regex: default;kubernetes;https
                     action: keep
               - job_name: nodes

@@ -19,7 +19,7 @@ public sealed class EndpointTests
     public async Task The_endpoints_report_what_a_pod_uses()
     {
         await using var agent = await RunningAgent.StartAsync();
-        Claims.Tell(agent, usage: null);
+        Claims.Tell(agent, Model.Storage.VolumeUsage.Unused);
         var pod = SpecPods.Of(
             "for f in /f /v/f /m/f /data/f; do head -c 2097152 /dev/zero >$f; done; echo up; exec busybox httpd -f",
             """

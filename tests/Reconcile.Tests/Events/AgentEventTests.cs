@@ -93,7 +93,7 @@ public sealed class AgentEventTests
         Assert.Equal("Liveness probe failed: no", events[0].Message);
     }
 
-    // This and the next three tests have the states and reasons of kubelet 1.34.
+    // From here to the eviction, states and reasons are those of kubelet 1.34.
     [Fact]
     public void A_failed_postStart_hook()
     {
@@ -117,6 +117,27 @@ public sealed class AgentEventTests
 
         Assert.Equal(script.Now + BackOff.ShowStartError, script.Decision.NextCheck);
         Assert.Equal(["BackOff"], Report(script.After(BackOff.ShowStartError.TotalSeconds)));
+    }
+
+    [Fact]
+    public void A_clean_exit_after_a_failed_postStart_hook_is_a_success()
+    {
+        var script = OfKubernetes(main => main with { Lifecycle = new() { PostStart = new() { Exec = Once.Exec } } });
+        script.Pod = script.Pod with { Spec = script.Pod.Spec with { RestartPolicy = RestartPolicy.OnFailure } };
+        script.Run("main", 0).Do(new PodEvent.PostStarted("main", 0, "no"), new PodEvent.Signalled("main", 0, "hook"));
+        Assert.Equal(PodPhase.Succeeded, script.Exit("main", 0, 0).Status.Phase);
+    }
+
+    [Fact]
+    public void An_exit_that_overtakes_its_signal_keeps_its_reason()
+    {
+        var script = PodScript.Running(change: main => main with { LivenessProbe = Once });
+        Report(script);
+        Assert.Equal(["Unhealthy"], Report(script.Probe(ProbeKind.Liveness, succeeded: false)));
+        Assert.Equal(
+            "Container main failed liveness probe, will be restarted",
+            Assert.Single(Events(script.Exit("main", 0, 0))).Message
+        );
     }
 
     [Fact]
