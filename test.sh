@@ -60,7 +60,7 @@ need_dotnet || exit 1
 need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs attr || exit 1
 need_test_programs || exit 1
 if [ $level != quick ]; then
-  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io chromium || exit 1
+  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io containerd runc chromium || exit 1
   need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
   need_conda conda-s3 seaweedfs=4 || exit 1
   need_conda conda-python python=3.12 python-kubernetes=35 kr8s=0.20.14 ruff || exit 1

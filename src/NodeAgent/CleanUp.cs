@@ -25,6 +25,7 @@ public static class CleanUp
     public static async Task RunAsync(NodeAgentOptions options, bool keepData, CancellationToken cancel)
     {
         PodPlaces places = new(options.DataDirectory, options.RunDirectory);
+        await Cri.RuntimeChoice.CleanUpAsync(options, places, cancel);
         foreach (var uid in places.Found())
             await EndShimAsync(new ShimClient(places.RunOf(uid)), cancel);
         KillShims(options.RunDirectory);

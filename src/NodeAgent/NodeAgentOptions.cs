@@ -40,6 +40,12 @@ public sealed record NodeAgentOptions
     /// <summary>The OCI runtime that also is the shim.</summary>
     public string RuntimeProgram { get; init; } = Path.Combine(AppContext.BaseDirectory, "orun");
 
+    /// <summary>The socket of the containerd that runs the pods; null for orun.</summary>
+    public string? CriSocket { get; init; }
+
+    /// <summary>What that containerd reported when the agent started.</summary>
+    internal string? CriVersion { get; init; }
+
     /// <summary>Has a program, or a link to one, for each handler of a RuntimeClass that this node supports.</summary>
     public string RuntimeHandlerDirectory => Path.Combine(DataDirectory, "runtimes");
 
@@ -85,7 +91,10 @@ public sealed record NodeAgentOptions
     public string CgroupRoot { get; init; } = "/orch";
 
     /// <summary>The cgroup of a pod's container.</summary>
-    internal string CgroupOf(string uid, string container) => $"{CgroupRoot}/{uid}/{container}";
+    internal string CgroupOf(string uid, string container) => $"{CgroupRoot}/{uid}/{CgroupName?.Invoke(uid, container) ?? container}";
+
+    /// <summary>For a runtime that names the cgroups of containers itself.</summary>
+    internal Func<string, string, string?>? CgroupName { get; init; }
 
     /// <summary>The pod network's bridge: at most 15 characters.</summary>
     public string BridgeName { get; init; } = "orch0";

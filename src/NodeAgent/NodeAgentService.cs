@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
+using Orchestrator.NodeAgent.Cri;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Logs;
@@ -16,6 +17,7 @@ using Orchestrator.NodeAgent.Orun;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
 using Orchestrator.NodeAgent.Probes;
+using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Supervision;
@@ -59,7 +61,10 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using var images = OpenImages(options with { Registries = registries });
         images.Sweep();
         PodPlaces places = new(data, options.RunDirectory);
-        OrunRuntime runtime = new(options, places, time, log);
+        RuntimeChoice.Claim(options);
+        using var cri = options.CriSocket is { } socket ? new CriRuntime(socket, options, places, images.Blobs, time, log) : null;
+        if (cri is not null) options = options with { CriVersion = await cri.VersionAsync(cancel), CgroupName = cri.CgroupNameOf };
+        var runtime = (IPodRuntime?)cri ?? new OrunRuntime(options, places, time, log);
         using PolicyFilter policies = new(home, time, log) { PodRange = () => network.Pods };
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
@@ -68,7 +73,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         Withdrawals withdrawals = new(network.Node, time, log);
         ContentStore contents = new(journal, problem => LogCache(log, problem));
         NodeLease lease = new(time);
-        PodFences fences = new(places, lease, time, log);
+        PodFences fences = new(places, lease, time, log) { HasShims = cri is null };
         Upstream upstream = new(options.ResolvConf, time);
         var storage = NodeStorageParts.Create(options, contents, lease, time, log);
         VolumeStore volumes = new(Path.Combine(data, "volumes"), options.ClaimDirectory, options.EvictionHard)
@@ -113,14 +118,14 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
-        PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log);
+        PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log) { Cri = cri };
         Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, () => volumeUsage.Latest.Concat(storage.Upkeep.Usage)), pressure, lease, fences,
             storage.Upkeep.Report, () => ledger.Latest, peerProbe, _supervisor, time, log);
-        Dictionary<string, Func<CancellationToken, Task>> loops = new()
+        Dictionary<string, Func<CancellationToken, Task>> loops = new(cri?.Loops ?? [])
         {
             ["session"] = session.RunAsync,
             ["peer probe"] = peerProbe.RunAsync,

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Values;
@@ -19,6 +20,7 @@ sealed partial class Fleet
     readonly Dictionary<string, Constraint> _constraints = new(StringComparer.Ordinal);
     readonly Dictionary<string, Policy> _policies = new(StringComparer.Ordinal);
     readonly Signature _signature = new();
+    readonly bool _hasCri;
 
     public IReadOnlyList<Term> Terms => _terms;
 
@@ -37,6 +39,7 @@ sealed partial class Fleet
         var priority = its?.Value ?? spec.Priority ?? 0;
         var mayPreempt = (spec.PreemptionPolicy ?? its?.PreemptionPolicy) != PreemptionPolicy.Never && !_settings.IsSubstitute(pod);
         var volumes = _settings.Volumes?.ReachOf(pod);
+        var criObstacle = _hasCri ? CriSupport.Obstacle(pod, _settings.Volumes?.CanMove(pod) == true) : null;
 
         _signature.Clear().Add(identity.Number).Add(owner).Add(profile).Add(priority).Add(mayPreempt ? 1 : 0);
         foreach (var column in ask.Columns) _signature.Add(column).Add(ask.Values[column]);
@@ -44,7 +47,7 @@ sealed partial class Fleet
         var ports = HostPort.Of(spec);
         _signature.Add(ports.Length);
         foreach (var port in ports) _signature.Add((long)port.Protocol).Add(port.Number).Add(port.Address);
-        AddConstraint(spec, volumes);
+        AddConstraint(spec, volumes, criObstacle);
         AddCompany(spec);
         var shapes = _shapes.GetAlternateLookup<ReadOnlySpan<char>>();
         if (shapes.TryGetValue(_signature.Text, out var known)) return known;
@@ -55,7 +58,7 @@ sealed partial class Fleet
             Number = _shapes.Count,
             Ask = ask,
             Ports = ports,
-            Constraint = ConstraintOf(spec, volumes),
+            Constraint = ConstraintOf(spec, volumes, criObstacle),
             Identity = identity,
             Policy = PolicyOf(profile),
             Owner = owner,
@@ -123,16 +126,16 @@ sealed partial class Fleet
         return _identities[_signature.Text.ToString()] = new Identity(_identities.Count, pod.Namespace, pod.Metadata.Labels);
     }
 
-    Constraint ConstraintOf(PodSpec spec, VolumeReach? volumes)
+    Constraint ConstraintOf(PodSpec spec, VolumeReach? volumes, string? criObstacle)
     {
         _signature.Clear();
-        AddConstraint(spec, volumes);
+        AddConstraint(spec, volumes, criObstacle);
         var constraints = _constraints.GetAlternateLookup<ReadOnlySpan<char>>();
         if (constraints.TryGetValue(_signature.Text, out var known)) return known;
-        return _constraints[_signature.Text.ToString()] = new Constraint(spec, volumes, this);
+        return _constraints[_signature.Text.ToString()] = new Constraint(spec, volumes, criObstacle, this);
     }
 
-    void AddConstraint(PodSpec spec, VolumeReach? volumes)
+    void AddConstraint(PodSpec spec, VolumeReach? volumes, string? criObstacle)
     {
         AddTolerations(_signature.Add(spec.NodeSelector), spec);
         var required = spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution;
@@ -144,6 +147,7 @@ sealed partial class Fleet
         _signature.Add(volumes?.Nodes.Count ?? -1);
         foreach (var node in volumes?.Nodes ?? []) _signature.Add(node);
         if (volumes?.Obstacle is { } obstacle) _signature.Add(obstacle);
+        if (_hasCri) _signature.Add(criObstacle);
         if (!HasImages) return;
         foreach (var container in spec.Containers) _signature.Add(container.Image);
     }

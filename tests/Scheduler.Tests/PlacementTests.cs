@@ -47,6 +47,32 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    public void A_pod_that_needs_a_fence_stays_off_containerd()
+    {
+        var plain = APod("db-0", 100, "db");
+        var fenced = plain with { Metadata = plain.Metadata with { OwnerReferences = [plain.Metadata.OwnerReferences[0] with { Kind = "StatefulSet" }] } };
+        var state = Given([OnContainerd()], []);
+        var decisions = Placement.Decide(state, [APod("web", 100, "db"), fenced]);
+        Assert.Equal("web", decisions.OfType<Placed>().Single().Pod.Name);
+        Assert.Contains("containerd does not support the fence", Explaining.Why.Explain(state.With(fenced), fenced).Summary, StringComparison.Ordinal);
+        Assert.Equal("n2", Place(Given([OnContainerd(), ANode("n2", 4000)], []), fenced));
+        Assert.Equal("n1", Place(state, fenced with { Spec = fenced.Spec with { Tolerations = [new Toleration { Operator = TolerationOperator.Exists }] } }));
+    }
+
+    [Theory]
+    [InlineData(CriSupport.WatchLoop, null)]
+    [InlineData(CriSupport.SetupLoop, null)]
+    [InlineData("log rotation", "n1")]
+    public void A_node_gets_nothing_while_its_containerd_fails(string loop, string? node) => Assert.Equal(node, Place(
+        Given([OnContainerd(new Condition { Type = HostConditions.AgentLoopFailed, Status = ConditionStatus.True, Message = $"{loop}: failed" })], []), APod("web", 100)));
+
+    static Node OnContainerd(params Condition[] more)
+    {
+        var node = ANode("n1", 4000);
+        return node with { Status = node.Status with { NodeInfo = new() { ContainerRuntimeVersion = "containerd://1.6.20" }, Conditions = [.. node.Status.Conditions, .. more] } };
+    }
+
+    [Fact]
     public void Without_nodes_the_reason_says_so() =>
         Assert.Contains("no node has joined", Assert.IsType<Unplaced>(Placement.Decide(ClusterState.Empty, [APod("web", 1)]).Single()).Summary(), StringComparison.Ordinal);
 

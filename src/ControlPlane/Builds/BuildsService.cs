@@ -109,9 +109,10 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
         }
 
         var why =
-            failures.Count > 0
-                ? string.Join("; ", failures)
-                : "none is ready, schedulable and free of taints; name one with --node";
+            failures.Count > 0 ? string.Join("; ", failures)
+            : state.All<Node>(Node.KindName).Any(node => node.UsesCri())
+                ? "nodes with containerd do not build, and no other is ready, schedulable and free of taints"
+            : "none is ready, schedulable and free of taints; name one with --node";
         throw new RpcException(new Status(StatusCode.FailedPrecondition, $"no node can build: {why}"));
     }
 

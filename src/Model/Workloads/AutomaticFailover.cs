@@ -27,6 +27,19 @@ public static class AutomaticFailover
             },
         };
 
+    /// <summary>A claim ties a pod to its node, unless other nodes reach its volumes. So does an iSCSI LUN.</summary>
+    public static bool IsPinned(Pod pod, bool hasMovableVolumes) =>
+        pod.Spec.Volumes.Any(volume =>
+            (volume.PersistentVolumeClaim is not null && !hasMovableVolumes)
+            || Storage.ExternalSource.Of(volume, "") is Storage.IscsiSource
+        );
+
+    /// <summary>Whether the pod would go to another node when its own is lost.</summary>
+    public static bool CanMove(Pod pod, bool hasMovableVolumes) =>
+        !IsPinned(pod, hasMovableVolumes)
+        && pod.Spec.Tolerations.FirstOrDefault(each => each.Tolerates(Nodes.NodeConditions.Unreachable))
+            is not { TolerationSeconds: null };
+
     public static bool IsOn(StatefulSet set, PodTemplate template) =>
         template.Metadata.Annotations.TryGetValue(Annotation, out var value) ? value == "true" : !IsOptIn(set);
 }

@@ -55,6 +55,8 @@ sealed partial class BuildService(
 
     public async Task ServeAsync(Asker server, CancellationToken cancel)
     {
+        if (options.CriSocket is not null)
+            throw new NotSupportedException("nodes with containerd do not build; use one with orun");
         await using BuildChannel channel = new(server, cancel);
         await channel.SendAsync(new BuildReply { Node = options.NodeName });
         var start = await channel.ReceiveStartAsync();

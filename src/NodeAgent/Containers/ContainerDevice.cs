@@ -5,7 +5,7 @@ using Orchestrator.NodeAgent.Syscalls;
 namespace Orchestrator.NodeAgent.Containers;
 
 /// <summary>A volume's block device, which a container has at a path of its own choice.</summary>
-sealed record ContainerDevice(string Path, DeviceNode Node, bool ReadOnly)
+sealed record ContainerDevice(string Path, DeviceNode Node, bool ReadOnly, string HostPath)
 {
     const int OwnerAndGroup = 0b110_110_000;
 

@@ -102,10 +102,9 @@ static class OciConfig
                     user.Uid,
                     place.Pod.FollowsKubernetes()
                 ),
-                ["oomScoreAdj"] = int.Max(
-                    place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory))),
+                ["oomScoreAdj"] = OomScore(place),
                 ["rlimits"] = ResourceLimits.OfProcess(privileged, limits.Ulimits),
-                ["noNewPrivileges"] = !(privileged || (place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod))),
+                ["noNewPrivileges"] = NoNewPrivileges(place),
             },
             ["root"] = new JsonObject { ["path"] = place.Rootfs, ["readonly"] = place.Container.SecurityContext?.ReadOnlyRootFilesystem == true },
             ["mounts"] = MountList.Json(
@@ -132,6 +131,12 @@ static class OciConfig
     public static JsonArray Texts(IEnumerable<string> values) => [.. values.Select(value => JsonValue.Create(value))];
 
     static JsonArray Numbers(IEnumerable<uint> values) => [.. values.Select(value => JsonValue.Create(value))];
+
+    public static int OomScore(ContainerPlace place) => int.Max(
+        place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory)));
+
+    public static bool NoNewPrivileges(ContainerPlace place) => place.Container.SecurityContext?.Privileged != true
+        && !(place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod));
 
     public static JsonArray Namespaces(ContainerPlace place)
     {

@@ -80,6 +80,8 @@ public sealed partial class ImageStore : IDisposable
         return await TryReadAsync(name, manifest, cancel) ?? throw Gone(name, manifest);
     }
 
+    internal BlobStore Blobs => _blobs;
+
     internal byte[] ReadConfig(ImageContent image) => _blobs.Read(image.Config, _limits.ConfigBytes);
 
     /// <summary>The signal that an image wants its program to be stopped by; null for none, and when that can't be read any more. Waits for nobody: the container's time is running.</summary>

@@ -61,6 +61,12 @@ static class PodCgroups
         }
     }
 
+    public static void LimitPids(string path, long pids)
+    {
+        foreach (var file in Standing(path).Select(group => Path.Combine(group, "pids.max")).Where(File.Exists))
+            KernelSetting.Write(file, $"{pids}");
+    }
+
     /// <summary>Removes a cgroup and those below it in every hierarchy. One that still has processes is an error.</summary>
     public static void Remove(string path)
     {

@@ -154,13 +154,14 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
     }
 
     public async Task<RunningCommand> AttachAsync(
+        IWatchedPod pod,
         string id,
         Container container,
-        ExecStart start,
+        bool stdin,
         CancellationToken cancel
     )
     {
-        var once = container is { StdinOnce: true, Tty: false } && start.Stdin;
+        var once = container is { StdinOnce: true, Tty: false } && stdin;
         return new AttachedContainer(await ShimOf(id).AttachAsync(id, once, cancel), once);
     }
 

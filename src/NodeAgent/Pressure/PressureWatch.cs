@@ -39,6 +39,9 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     /// <inheritdoc cref="DiskWatch.Summary"/>
     public string DiskSummary => disk.Summary;
 
+    /// <summary>Has the writable layers of containers, which are then in no directory of the agent.</summary>
+    public Cri.CriRuntime? Cri { get; init; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         using PeriodicTimer looks = new(Look, time);
@@ -112,7 +115,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
                 .Pod.Spec.AllContainers()
                 .Select(container => options.CgroupOf(runner.Uid, container.Name))
                 .ToList();
-            var (bytes, inodes) = signal is Signal.Disk or Signal.Inodes ? await UseOfAsync(runner, PlacesOf(runner), cancel) : (0, 0);
+            var (bytes, inodes) = signal is Signal.Disk or Signal.Inodes ? await UseOfAsync(runner, PlacesOf(runner), cancel, withLayers: true) : (0, 0);
             measured.Add(new PodConsumption(
                 runner.Pod, cgroups.Sum(path => CgroupConsumption.Of(CgroupConsumption.Mount, path)?.MemoryBytes ?? 0), bytes, inodes, cgroups.Sum(path => CgroupConsumption.PidsOf(CgroupConsumption.Mount, path))));
         }
@@ -134,7 +137,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             if (runner.Pod.Spec.Containers.All(container => container.Resources.Limits.ContainsKey(ResourceNames.EphemeralStorage)))
             {
                 var most = runner.Pod.Spec.Containers.Sum(container => container.Resources.Limits[ResourceNames.EphemeralStorage].Units);
-                if ((await UseOfAsync(runner, PlacesOf(runner), cancel)).Bytes is var used && used > most)
+                if ((await UseOfAsync(runner, PlacesOf(runner), cancel, withLayers: true)).Bytes is var used && used > most)
                     Evict(runner, $"Pod ephemeral local storage usage exceeds the total limit of containers {most}: it takes {used} bytes.", time.GetUtcNow());
             }
 
@@ -142,18 +145,20 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             {
                 // A single one was looked at with its pod.
                 if (runner.Pod.Spec.Containers.Count > 1 && container.Resources.Limits.TryGetValue(ResourceNames.EphemeralStorage, out var limit)
-                    && (await UseOfAsync(runner, OwnPlacesOf(runner, container.Name), cancel)).Bytes > limit.Units)
+                    && (await UseOfAsync(runner, OwnPlacesOf(runner, container.Name), cancel, withLayers: true, container.Name)).Bytes > limit.Units)
                     Evict(runner, $"Container {container.Name} exceeded its local ephemeral storage limit \"{limit}\".", time.GetUtcNow());
             }
         }
     }
 
     // One pod that can't be measured, as there is no end to its files, must not keep the others from it.
-    async Task<(long Bytes, long Inodes)> UseOfAsync(PodRunner runner, IReadOnlyList<string> directories, CancellationToken cancel)
+    async Task<(long Bytes, long Inodes)> UseOfAsync(PodRunner runner, IReadOnlyList<string> directories, CancellationToken cancel, bool withLayers = false, string? container = null)
     {
         try
         {
-            return await DiskUse.OfAsync(directories, cancel);
+            var own = await DiskUse.OfAsync(directories, cancel);
+            var (bytes, inodes) = withLayers && Cri is not null ? await Cri.WritableLayersAsync(runner.Uid, container, cancel) : default;
+            return (own.Bytes + bytes, own.Inodes + inodes);
         }
         catch (IOException e)
         {

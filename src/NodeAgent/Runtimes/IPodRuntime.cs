@@ -48,7 +48,13 @@ interface IPodRuntime : IContainerCommands
 
     Task<RunningCommand> BeginExecAsync(string id, ExecStart start, CancellationToken cancel);
 
-    Task<RunningCommand> AttachAsync(string id, Container container, ExecStart start, CancellationToken cancel);
+    Task<RunningCommand> AttachAsync(
+        IWatchedPod pod,
+        string id,
+        Container container,
+        bool stdin,
+        CancellationToken cancel
+    );
 
     /// <summary>The files as a running container sees them; null if it does not run.</summary>
     Task<RootedTree?> OpenRootAsync(string id, CancellationToken cancel);
@@ -64,4 +70,7 @@ sealed record NewContainer(string Id, ContainerPlace Place, ProcessUser User, st
 
     /// <summary>The id of the container whose PID namespace it joins, if it names one.</summary>
     public string? PidTarget { get; init; }
+
+    /// <summary>Whether other nodes reach all claims of its pod, which may then need a fence.</summary>
+    public bool HasMovableVolumes { get; init; }
 }

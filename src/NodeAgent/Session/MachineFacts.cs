@@ -40,7 +40,7 @@ static class MachineFacts
                     OperatingSystem = "linux",
                     OsImage = OsImage(),
                     KernelVersion = File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
-                    ContainerRuntimeVersion = Path.GetFileName(options.RuntimeProgram),
+                    ContainerRuntimeVersion = options.CriVersion ?? Path.GetFileName(options.RuntimeProgram),
                     AgentVersion = Contracts.BuildInfo.Version,
                 },
             }.Promising(promise, (int)NodeLease.Fence.TotalSeconds),

@@ -82,7 +82,7 @@ sealed class ContainerExec(PodActions actions, ContainerAccess access)
         var id = PodPlaces.IdOf(runner.Uid, container, facts.Instances - 1);
         if (start.Attach)
         {
-            var attached = await actions.Runtime.AttachAsync(id, runner.Pod.ContainerNamed(container), start, cancel);
+            var attached = await actions.Runtime.AttachAsync(runner, id, runner.Pod.ContainerNamed(container), start.Stdin, cancel);
             if (start.Size is { Columns: > 0, Rows: > 0 } size)
                 attached.Resize(size);
             if (starts)

@@ -29,17 +29,10 @@ public static class Fencing
     public static bool RunsAtMostOnce(Pod pod) => pod.Metadata.Controller()?.Kind == StatefulSet.KindName;
 
     /// <summary>A claim ties it to its node, unless the agent there has said otherwise. So does an iSCSI LUN.</summary>
-    public static bool IsPinned(Pod pod) =>
-        pod.Spec.Volumes.Any(volume =>
-            (volume.PersistentVolumeClaim is not null && !pod.Status.MovableVolumes)
-            || Model.Storage.ExternalSource.Of(volume, "") is Model.Storage.IscsiSource
-        );
+    public static bool IsPinned(Pod pod) => AutomaticFailover.IsPinned(pod, pod.Status.MovableVolumes);
 
     /// <summary>Whether the pod would go to another node when its own is lost.</summary>
-    public static bool CanMove(Pod pod) =>
-        !IsPinned(pod)
-        && pod.Spec.Tolerations.FirstOrDefault(each => each.Tolerates(NodeConditions.Unreachable))
-            is not { TolerationSeconds: null };
+    public static bool CanMove(Pod pod) => AutomaticFailover.CanMove(pod, pod.Status.MovableVolumes);
 
     /// <summary>
     /// Without automatic failover a pod tolerates an unreachable node for ever, which exempts it from the fence on 0.2

@@ -32,7 +32,10 @@ static class PodMobility
         return state
             .All<Node>(Node.KindName)
             .Any(node =>
-                node.Name != pod.Spec.NodeName && Admits(node, pod.Spec) && volumes.TrueForAll(each => each.IsOn(node))
+                node.Name != pod.Spec.NodeName
+                && Admits(node, pod.Spec)
+                && (!node.UsesCri() || CriSupport.Obstacle(pod, pod.Status.MovableVolumes) is null)
+                && volumes.TrueForAll(each => each.IsOn(node))
             )
             ? null
             : "no other node matches it";

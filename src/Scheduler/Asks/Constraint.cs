@@ -20,9 +20,9 @@ sealed class Constraint
     /// <summary>How much each of these nodes is preferred, at the same place; null when all alike.</summary>
     public int[]? Bonus { get; }
 
-    public Constraint(PodSpec spec, VolumeReach? volumes, Fleet fleet)
+    public Constraint(PodSpec spec, VolumeReach? volumes, string? criObstacle, Fleet fleet)
     {
-        (_spec, Volumes) = (spec, volumes);
+        (_spec, Volumes, CriObstacle) = (spec, volumes, criObstacle);
         var eligible = new List<int>();
         foreach (var node in Candidates(fleet))
             if (Refuses(fleet.Nodes[node]) == Rule.None) eligible.Add(node);
@@ -42,6 +42,7 @@ sealed class Constraint
             if (!node.Metadata.Labels.TryGetValue(name, out var actual) || actual != value) return Rule.NodeSelector;
         if (_spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required && !Matches(required, node)) return Rule.NodeAffinity;
         if (Untolerated(node) is not null) return Rule.TaintToleration;
+        if (node.UsesCri() && (CriObstacle is not null || CriSupport.IsDown(node))) return Rule.ContainerRuntime;
         return Volumes is null || Volumes.Nodes.Contains(node.Name) ? Rule.None : Rule.VolumeBinding;
     }
 
@@ -85,6 +86,9 @@ sealed class Constraint
     public NodeSelector? Required => _spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution;
 
     public VolumeReach? Volumes { get; }
+
+    /// <summary>Why the pod can't run on containerd; null if it can.</summary>
+    public string? CriObstacle { get; }
 
     static readonly Taint Cordon = ConditionTaints.Cordon;
 

@@ -9,6 +9,7 @@ enum Rule
     NodeSelector,
     NodeAffinity,
     TaintToleration,
+    ContainerRuntime,
     VolumeBinding,
     NodePorts,
     NodeResourcesFit,

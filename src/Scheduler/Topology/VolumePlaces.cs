@@ -27,6 +27,12 @@ sealed class VolumePlaces(ClusterState state)
         && pod.Spec.Volumes.Any(each => each.PersistentVolumeClaim is not null || each.OtherFields is not null)
             ? Reach(pod) : null;
 
+    /// <summary>Whether all its claims have or will get external volumes, which other nodes may reach.</summary>
+    public bool CanMove(Pod pod) => ClaimsOf(pod).All(key => state.Find(key) is PersistentVolumeClaim claim
+        && ((NamedBy(claim) ?? Free(claim).FirstOrDefault()) is { } volume
+            ? volume.IsExternal() && volume.NodeName() is null
+            : ExternalStorage.ExternalClassOf(state, claim) is not null));
+
     public void Take(Pod pod, string node)
     {
         foreach (var key in ClaimsOf(pod))

@@ -14,10 +14,20 @@ static class ProductCluster
         (target.Network, target.CallbackAddress) = (lan.Outer, IPAddress.Parse(Lan.OuterAddress));
 
         var (joined, server, agent) = (new Joined(lan), lan.Hosts[0], lan.Hosts[1]);
-        server.Start("server", "--agent", "--name", server.Name, "--advertise", server.Address, "--node-lease", "60");
+        server.Start([
+            "server",
+            "--agent",
+            "--name",
+            server.Name,
+            "--advertise",
+            server.Address,
+            "--node-lease",
+            "60",
+            .. await RuntimeOfAsync(server),
+        ]);
         await joined.FollowAsync(server);
         var token = await OrchAsync("token", "create", "--role", "agent", "-q");
-        agent.Start(
+        agent.Start([
             "agent",
             "--name",
             agent.Name,
@@ -26,8 +36,9 @@ static class ProductCluster
             "--join",
             server.Address,
             "--token",
-            token.Trim()
-        );
+            token.Trim(),
+            .. await RuntimeOfAsync(agent),
+        ]);
         await RetryAsync(async () => Assert.Equal(2, (await OrchAsync("get", "nodes")).Split(" Ready ").Length - 1));
         foreach (var archive in images)
             await OrchAsync("image", "import", archive);
@@ -44,4 +55,9 @@ static class ProductCluster
                 return result.Output;
             });
     }
+
+    static async Task<string[]> RuntimeOfAsync(LanHost host) =>
+        Environment.GetEnvironmentVariable("ORCH_CONFORMANCE_CONTAINERD") == "1"
+            ? await host.StartContainerdAsync()
+            : [];
 }

@@ -37,8 +37,13 @@ sealed class RunningAgent : IAsyncDisposable
 
     public string Log => _log.Text;
 
-    public static async Task<RunningAgent> StartAsync(Func<NodeAgentOptions, NodeAgentOptions>? change = null)
+    public Containerd? Containerd { get; private set; }
+
+    public IReadOnlyList<string> FailedLoops => _service!.FailedLoops;
+
+    public static async Task<RunningAgent> StartAsync(Func<NodeAgentOptions, NodeAgentOptions>? change = null, bool onContainerd = false)
     {
+        onContainerd |= Environment.GetEnvironmentVariable("TMP_CRI") == "1";
         TemporaryDirectory directory = new();
         Host host = new(directory, "node");
         Peers peers = new() { ClusterCidr = "10.244.0.0/16" };
@@ -60,6 +65,12 @@ sealed class RunningAgent : IAsyncDisposable
         {
             ImageBuilder.Busybox().WriteLayout(directory["busybox"]);
             await images.ImportAsync(directory["busybox"], Busybox, CancellationToken.None);
+        }
+
+        if (onContainerd)
+        {
+            await (agent.Containerd = new(host.Path)).StartAsync();
+            agent.Change(given => given with { CriSocket = agent.Containerd.Socket });
         }
 
         agent.Start();
@@ -155,7 +166,7 @@ sealed class RunningAgent : IAsyncDisposable
         {
             // Also after an agent that failed: what it left must not stay on the machine.
             await Control.DisposeAsync();
-            await CleanUp.RunAsync(Options, keepData: false, CancellationToken.None);
+            await using (Containerd) await CleanUp.RunAsync(Options, keepData: false, CancellationToken.None);
             _host.Dispose();
             _directory.Dispose();
         }

@@ -10,6 +10,7 @@ public sealed class LanHost
 
     readonly Lan _lan;
     RunningProgram? _orchd;
+    Containerd? _containerd;
     bool _everStarted;
     bool _hasOwnDisk;
 
@@ -59,6 +60,13 @@ public sealed class LanHost
         if (Runs) throw new InvalidOperationException($"{Name} runs already");
         _everStarted = true;
         _orchd = RunningProgram.StartLogged(Log, Namespace.Enter([Orchd ?? Programs.Orchd, .. arguments, .. Places]));
+    }
+
+    /// <summary>Gives the host a containerd until its teardown, and returns the options that select it.</summary>
+    public async Task<string[]> StartContainerdAsync()
+    {
+        await (_containerd = new(Namespace.Path)).StartAsync();
+        return ["--cri-endpoint", $"unix://{_containerd.Socket}"];
     }
 
     /// <summary>Kills orchd without a chance to say goodbye. Its containers go on.</summary>
@@ -139,6 +147,7 @@ public sealed class LanHost
             await KillAsync();
         }
 
+        await using var containerd = _containerd;
         if (!_everStarted) return left;
         var reset = await ResetAsync();
         if (reset.ExitCode != 0) left.Add($"{Name}: {reset.Command} ended with {reset.ExitCode}: {reset.Error}");

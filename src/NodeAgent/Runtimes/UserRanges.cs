@@ -1,7 +1,8 @@
 using System.Globalization;
+using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 
-namespace Orchestrator.NodeAgent.Containers;
+namespace Orchestrator.NodeAgent.Runtimes;
 
 /// <summary>Which pod has which of the node's users for its own. A pod's choice stands in its run directory and ends with it, as everything that runs by it does.</summary>
 sealed class UserRanges(PodPlaces places)

@@ -1,0 +1,19 @@
+namespace Orchestrator.NodeAgent.Cri;
+
+/// <summary>Waits for what containerd's CRI plugin learns by an event: a new image, a CNI configuration, an exit.</summary>
+static class Settling
+{
+    const int MaxPolls = 600;
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <param name="problem">Null once it has.</param>
+    public static async Task WaitAsync(Func<Task<string?>> problem, CancellationToken cancel)
+    {
+        for (var polls = 0; await problem() is { } why; polls++)
+        {
+            if (polls == MaxPolls)
+                throw new IOException($"timed out waiting for containerd: {why}");
+            await Task.Delay(PollInterval, cancel);
+        }
+    }
+}
