@@ -131,6 +131,15 @@ sealed class CriRuntime : IPodRuntime, IDisposable
     {
         var (place, uid) = (container.Place, container.Uid);
         RequireSupport(place.Pod, container.HasMovableVolumes); // annotations and ephemeral containers may come later
+        // Also over a volume's own files: containerd would put the node's there.
+        var etc = PodEtc.Mounts(_places.EtcOf(uid), place.Container);
+        container = container with
+        {
+            Place = place with
+            {
+                Mounts = [.. place.Mounts.UnionBy(etc, mount => Path.GetFullPath(mount.Destination, "/"))],
+            },
+        };
         var sandbox = _sandboxes.ConfigOf(place.Pod, uid);
         CreateContainerRequest request = new()
         {
@@ -145,6 +154,7 @@ sealed class CriRuntime : IPodRuntime, IDisposable
                 container.PidTarget is { } target ? await _client.ResolveAsync(target, cancel) : null
             ),
         };
+        CriDevices.Apply(request.Config, place.DeviceSettings);
         // CRI has no such limit for a container.
         PodCgroups.LimitPids(
             _sandboxes.CgroupOf(uid),

@@ -89,7 +89,9 @@ sealed class CriSandboxes(NodeAgentOptions options, PodPlaces places, CriClient 
         }
         catch (PluginException e) when (e.Code == StatusCode.Unknown)
         {
-            return e.Message; // as when the sandbox exits during the call, or a cancelled call is still at work
+            // It exited during the call, a cancelled call is still at work, or its runtime can't stop it.
+            await LeftoverProcesses.KillAsync(CgroupOf(uid), cancel);
+            return e.Message;
         }
     }
 

@@ -29,6 +29,7 @@ static class OrchdHost
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         using var server = createServer?.Invoke(log, logs);
+        if (settings.Agent) NodeAgent.Cri.RuntimeChoice.Claim(AgentOptions(settings)); // here, so that a refusal is one line and exit status 1
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, server, TimeProvider.System, log, token);
         await using var edge = new EdgeSupervisor(settings, log);
@@ -122,6 +123,7 @@ static class OrchdHost
         CniConfigurations = settings.CniConfigurations,
         CniPlugins = settings.CniPlugins,
         CgroupRoot = settings.CgroupRoot,
+        CriSocket = settings.CriSocket,
         Registries = new RegistryOptions
         {
             Insecure = settings.InsecureRegistries.ToHashSet(StringComparer.Ordinal),
