@@ -125,6 +125,9 @@ sealed class CriRuntime : IPodRuntime, IDisposable
     // CRI starts a sandbox as it creates it.
     public Task StartSandboxAsync(string uid, CancellationToken cancel) => Task.CompletedTask;
 
+    // Its process ignores SIGTERM, and the shutdown would wait for it.
+    public Task SuspendSandboxAsync(string uid, CancellationToken cancel) => _sandboxes.RemoveAsync(uid, cancel);
+
     public Task RemoveSandboxAsync(string uid, CancellationToken cancel) => _sandboxes.RemoveAsync(uid, cancel);
 
     public async Task CreateAsync(NewContainer container, CancellationToken cancel)

@@ -50,6 +50,9 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
     public Task StartSandboxAsync(string uid, CancellationToken cancel) =>
         _oci.EnsureShimAsync(places.RunOf(uid), cancel);
 
+    // The shim keeps the fence.
+    public Task SuspendSandboxAsync(string uid, CancellationToken cancel) => Task.CompletedTask;
+
     public async Task RemoveSandboxAsync(string uid, CancellationToken cancel)
     {
         ShimClient shim = new(places.RunOf(uid));

@@ -29,6 +29,9 @@ interface IPodRuntime : IContainerCommands
     /// <summary>The last step before the first container: the volumes are ready.</summary>
     Task StartSandboxAsync(string uid, CancellationToken cancel);
 
+    /// <summary>For a pod whose containers have stopped for a shutdown. It may be set up again.</summary>
+    Task SuspendSandboxAsync(string uid, CancellationToken cancel);
+
     /// <summary>Also kills and deletes the containers that are left.</summary>
     Task RemoveSandboxAsync(string uid, CancellationToken cancel);
 

@@ -8,6 +8,6 @@ interface IPodWatch : IDisposable
     /// <summary>Reports the exits again: the pod ignores one that comes before its container's creation.</summary>
     void Resync();
 
-    /// <summary>Runs the pod's teardown, during which the watch repairs nothing.</summary>
+    /// <summary>Runs the pod's teardown or suspension, during which the watch repairs nothing.</summary>
     Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancel);
 }

@@ -43,7 +43,6 @@ sealed class RunningAgent : IAsyncDisposable
 
     public static async Task<RunningAgent> StartAsync(Func<NodeAgentOptions, NodeAgentOptions>? change = null, bool onContainerd = false)
     {
-        onContainerd |= Environment.GetEnvironmentVariable("TMP_CRI") == "1";
         TemporaryDirectory directory = new();
         Host host = new(directory, "node");
         Peers peers = new() { ClusterCidr = "10.244.0.0/16" };

@@ -10,7 +10,6 @@ public sealed class LanHost
 
     readonly Lan _lan;
     RunningProgram? _orchd;
-    Containerd? _containerd;
     bool _everStarted;
     bool _hasOwnDisk;
 
@@ -30,6 +29,8 @@ public sealed class LanHost
 
     /// <summary>Of its orchd; null before the first start.</summary>
     public int? ProcessId => _orchd?.Id;
+
+    public Containerd? Containerd { get; private set; }
 
     public bool Runs => _orchd is { HasEnded: false };
 
@@ -65,8 +66,9 @@ public sealed class LanHost
     /// <summary>Gives the host a containerd until its teardown, and returns the options that select it.</summary>
     public async Task<string[]> StartContainerdAsync()
     {
-        await (_containerd = new(Namespace.Path)).StartAsync();
-        return ["--cri-endpoint", $"unix://{_containerd.Socket}"];
+        Containerd = new(Namespace.Path);
+        await Containerd.StartAsync();
+        return ["--cri-endpoint", $"unix://{Containerd.Socket}"];
     }
 
     /// <summary>Kills orchd without a chance to say goodbye. Its containers go on.</summary>
@@ -147,7 +149,7 @@ public sealed class LanHost
             await KillAsync();
         }
 
-        await using var containerd = _containerd;
+        await using var containerd = Containerd;
         if (!_everStarted) return left;
         var reset = await ResetAsync();
         if (reset.ExitCode != 0) left.Add($"{Name}: {reset.Command} ended with {reset.ExitCode}: {reset.Error}");
