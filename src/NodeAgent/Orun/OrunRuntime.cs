@@ -50,6 +50,9 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
     public Task StartSandboxAsync(string uid, CancellationToken cancel) =>
         _oci.EnsureShimAsync(places.RunOf(uid), cancel);
 
+    // The shim keeps the fence.
+    public Task SuspendSandboxAsync(string uid, CancellationToken cancel) => Task.CompletedTask;
+
     public async Task RemoveSandboxAsync(string uid, CancellationToken cancel)
     {
         ShimClient shim = new(places.RunOf(uid));
@@ -154,13 +157,14 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
     }
 
     public async Task<RunningCommand> AttachAsync(
+        IWatchedPod pod,
         string id,
         Container container,
-        ExecStart start,
+        bool stdin,
         CancellationToken cancel
     )
     {
-        var once = container is { StdinOnce: true, Tty: false } && start.Stdin;
+        var once = container is { StdinOnce: true, Tty: false } && stdin;
         return new AttachedContainer(await ShimOf(id).AttachAsync(id, once, cancel), once);
     }
 
