@@ -9,7 +9,7 @@ namespace Orchestrator.Cluster;
 /// <summary><c>orchd agent</c> execs the native program, and nobody who started it can tell.</summary>
 public sealed class NativeAgentTests
 {
-    [Fact]
+    [CondaFact("kubectl")]
     public async Task The_native_agent_keeps_its_pid_name_configuration_notifications_logs_and_metrics()
     {
         await using var cluster = await TestCluster.StartApartAsync();
@@ -17,7 +17,7 @@ public sealed class NativeAgentTests
         Assert.Equal(0, await node.StopAsync(RunningProgram.Interrupt));
         await File.WriteAllTextAsync(
             $"{directory}/config.yaml",
-            $"name: {node.Name}\nlog-format: json\ntoken: secret\nnode-lease: 5\n"
+            $"name: {node.Name}\nlog-format: json\ntoken: secret\nnode-lease: 5\nkubelet-port: 10250\n"
         );
         var temporary = Directory.CreateDirectory($"{directory}/tmp").FullName;
         using Socket systemd = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -72,6 +72,8 @@ public sealed class NativeAgentTests
             Assert.Equal(node.Name, (string?)JsonNode.Parse(line)!["Host"])
         );
 
+        await SurviveTrimmingAsync(cluster, agent);
+
         agent.Signal(RunningProgram.Terminate);
         Assert.Equal(0, await agent.EndedAsync(TimeSpan.FromMinutes(1)));
     }
@@ -90,6 +92,45 @@ public sealed class NativeAgentTests
         var alone = await Shell.TryAsync($"{Programs.Orchd}-node", "agent");
         Assert.Equal(1, alone.ExitCode);
         Assert.Contains("run `orchd agent`", alone.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Features that the other tests use only on a server's agent, which runs on the JIT.</summary>
+    static async Task SurviveTrimmingAsync(TestCluster cluster, RunningProgram agent)
+    {
+        var node = cluster.Hosts[1];
+        var context = Directory.CreateDirectory($"{cluster.Lan.Directory}/context").FullName;
+        await File.WriteAllTextAsync(
+            $"{context}/Dockerfile",
+            "FROM hello:1\nCOPY Dockerfile /\nRUN echo step-$((6 * 7))\n"
+        );
+
+        await PrintsAsync("Unauthorized", () => node.CurlAsync("-k", $"https://{node.Address}:10250/pods"));
+        await PrintsAsync("step-42", () =>
+            cluster.TryOrchAsync("image", "build", "--no-cache", "-t", "native", context)
+        );
+        foreach (
+            var (path, text) in new[]
+            {
+                ("stats/summary", "workingSetBytes"),
+                ("pods", "PodList"),
+                ("metrics/cadvisor", "machine_cpu_cores"),
+            }
+        )
+            await PrintsAsync(text, () =>
+                cluster.KubectlAsync("get", "--raw", $"/api/v1/nodes/{node.Name}/proxy/{path}")
+            );
+
+        Task PrintsAsync(string text, Func<Task<ShellResult>> run)
+        {
+            ShellResult? last = null;
+            return Eventually.HoldsAsync(
+                async () =>
+                    (last = await run()).ExitCode == 0
+                    && (last.Output + last.Error).Contains(text, StringComparison.Ordinal),
+                text,
+                () => $"{last}\n{agent.Output}"
+            );
+        }
     }
 
     internal static List<int> EdgeProcesses(LanHost host) =>
