@@ -67,6 +67,12 @@ static class PodCgroups
         if ($"{Mount}{path}/memory.swap.max" is var file && File.Exists(file)) KernelSetting.Write(file, "0");
     }
 
+    public static void LimitPids(string path, long pids)
+    {
+        foreach (var file in Standing(path).Select(group => Path.Combine(group, "pids.max")).Where(File.Exists))
+            KernelSetting.Write(file, $"{pids}");
+    }
+
     /// <summary>Removes a cgroup and those below it in every hierarchy. One that still has processes is an error.</summary>
     public static void Remove(string path)
     {

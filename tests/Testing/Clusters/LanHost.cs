@@ -30,6 +30,8 @@ public sealed class LanHost
     /// <summary>Of its orchd; null before the first start.</summary>
     public int? ProcessId => _orchd?.Id;
 
+    public Containerd? Containerd { get; private set; }
+
     public bool Runs => _orchd is { HasEnded: false };
 
     /// <summary>The outer end of its cable.</summary>
@@ -62,6 +64,14 @@ public sealed class LanHost
         if (Runs) throw new InvalidOperationException($"{Name} runs already");
         _everStarted = true;
         _orchd = RunningProgram.StartLogged(Log, Namespace.Enter(["env", $"ORCHD_POD_LOG_DIR={PodLogDirectory}", Orchd ?? Programs.Orchd, .. arguments, .. Places]));
+    }
+
+    /// <summary>Gives the host a containerd until its teardown, and returns the options that select it.</summary>
+    public async Task<string[]> StartContainerdAsync()
+    {
+        Containerd = new(Namespace.Path);
+        await Containerd.StartAsync();
+        return ["--cri-endpoint", $"unix://{Containerd.Socket}"];
     }
 
     /// <summary>Kills orchd without a chance to say goodbye. Its containers go on.</summary>
@@ -142,6 +152,7 @@ public sealed class LanHost
             await KillAsync();
         }
 
+        await using var containerd = Containerd;
         if (!_everStarted) return left;
         var reset = await ResetAsync();
         if (reset.ExitCode != 0) left.Add($"{Name}: {reset.Command} ended with {reset.ExitCode}: {reset.Error}");
