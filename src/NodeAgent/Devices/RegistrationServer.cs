@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Devices.Protocol;
 using Orchestrator.NodeAgent.Plugins;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Devices;
@@ -88,12 +89,4 @@ sealed partial class RegistrationServer(string directory, DevicePlugins plugins,
 
     [LoggerMessage(7613, LogLevel.Warning, "a device plugin was rejected: {Problem}")]
     private static partial void LogRejected(ILogger log, string problem);
-
-    /// <summary>The default lifetime would handle SIGTERM, which is the daemon's job.</summary>
-    sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

@@ -14,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeAgent.Kubelet;
 
@@ -146,14 +147,6 @@ sealed partial class KubeletPort(
         new(status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes($"{message}\n"));
 
     readonly record struct Response(int Status, string ContentType, ReadOnlyMemory<byte> Body);
-
-    /// <summary>The default lifetime would take the daemon's SIGTERM.</summary>
-    sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 
     [LoggerMessage(7751, LogLevel.Error, "GET {Path} on the kubelet port failed")]
     private static partial void LogFailed(ILogger log, Exception failure, PathString path);

@@ -74,10 +74,10 @@ sealed class StatsSummary(
             var usage = Usage(("name", name), container.Cgroup, container.Facts.StartedAt, container.MemoryLimit);
             if (OnlyCpuAndMemory)
                 return usage;
-            var layer = storage.LayerOf(pod, container);
+            var layer = storage.LayerOf(pod, container); // containerd has its own
             return With(
                 usage,
-                ("rootfs", Directory.Exists(layer) ? Counted(layer, sizes.Of(layer)) : null),
+                ("rootfs", Counted(layer, options.CriSocket is null ? sizes.Of(layer) : null)),
                 ("logs", Counted(storage.LogDirectoryOf(pod.Uid, name), storage.LogsOf(pod.Uid, name)))
             );
         }
