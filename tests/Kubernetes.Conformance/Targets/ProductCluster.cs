@@ -40,6 +40,8 @@ static class ProductCluster
             .. await RuntimeOfAsync(agent),
         ]);
         await RetryAsync(async () => Assert.Equal(2, (await OrchAsync("get", "nodes")).Split(" Ready ").Length - 1));
+        if (agent.Containerd is not null)
+            Assert.Equal(2, (await OrchAsync("get", "nodes", "-o", "json")).Split("containerd://").Length - 1);
         foreach (var archive in images)
             await OrchAsync("image", "import", archive);
 

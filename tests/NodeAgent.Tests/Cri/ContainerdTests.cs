@@ -107,8 +107,9 @@ public sealed class ContainerdTests
         var (_, error) = await (await agent.Control.CallAsync(new Call { Build = new() })).ReadAllAsync();
         Assert.Contains("do not build", error, StringComparison.Ordinal);
 
+        // It repeats the line, because containerd connects the input before the output.
         var pod = SpecPods.Of(
-            "busybox head -c 11000000 /dev/zero; echo; cat; exit 4",
+            "busybox head -c 11000000 /dev/zero; echo; line=$(cat); for i in 1 2 3 4; do echo $line; sleep 1; done; exit 4",
             """ "stdin":true,"stdinOnce":true """
         );
         await agent.ReadyAsync(pod);

@@ -25,6 +25,11 @@ public sealed class Containerd(string networkNamespace) : IAsyncDisposable
             state = "{{Root}}/state"
             disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.snapshotter.v1.aufs"]
             grpc = { address = "{{Socket}}" }
+            [timeouts] # for a loaded machine
+            "io.containerd.timeout.shim.load" = "60s"
+            "io.containerd.timeout.shim.cleanup" = "60s"
+            "io.containerd.timeout.shim.shutdown" = "60s"
+            "io.containerd.timeout.task.state" = "60s"
             [plugins."io.containerd.grpc.v1.cri"]
             restrict_oom_score_adj = true # lowering it takes a capability that root lacks on some machines
             netns_mounts_under_state_dir = true
