@@ -61,6 +61,12 @@ static class PodCgroups
         }
     }
 
+    /// <summary>The kubelet's NoSwap. Only cgroup v2 can limit swap without a memory limit.</summary>
+    public static void ForbidSwap(string path)
+    {
+        if ($"{Mount}{path}/memory.swap.max" is var file && File.Exists(file)) KernelSetting.Write(file, "0");
+    }
+
     public static void LimitPids(string path, long pids)
     {
         foreach (var file in Standing(path).Select(group => Path.Combine(group, "pids.max")).Where(File.Exists))
