@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Orchestrator.Ingress.Listeners;
+using Orchestrator.Ingress.Routing;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Ingress.Tests;

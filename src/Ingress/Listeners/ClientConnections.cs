@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Listeners;
 

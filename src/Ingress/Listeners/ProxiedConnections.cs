@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Listeners;
 

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
-using Orchestrator.Ingress.Listeners;
+using Orchestrator.Ingress.Routing;
 using IPNetwork = System.Net.IPNetwork;
 
 namespace Orchestrator.Ingress.Middleware;

@@ -1,6 +1,5 @@
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
-using Orchestrator.Ingress.Listeners;
 using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Middleware;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Google.Protobuf.Collections;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Listeners;
 
 namespace Orchestrator.Ingress.Routing;
 

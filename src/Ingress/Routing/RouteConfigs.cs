@@ -5,8 +5,6 @@ using System.Text;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
-using Orchestrator.Ingress.Forwarding;
-using Orchestrator.Ingress.Listeners;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Health;
@@ -24,10 +22,10 @@ static class RouteConfigs
     /// <summary>Metadata of a backend for its HTTP client: its TLS settings, and its connect timeout in seconds.</summary>
     public const string TlsKey = "tls", ConnectTimeoutKey = "connect";
 
-    /// <summary>Metadata of a backend whose destination a user wrote: the granted ranges, for <see cref="DialPolicy"/>.</summary>
+    /// <summary>Metadata of a backend whose destination a user wrote: the granted ranges, for <c>DialPolicy</c>.</summary>
     public const string AllowedKey = "allowed";
 
-    /// <summary>How long a request, an answer or a websocket may move no byte before it is given up: as long as the longest timeout that an Ingress may ask for. A machine that is gone is found out much sooner (<see cref="TcpKeepAlive"/>).</summary>
+    /// <summary>How long a request, an answer or a websocket may move no byte before it is given up: as long as the longest timeout that an Ingress may ask for. A machine that is gone is found out much sooner (<c>TcpKeepAlive</c>).</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromDays(1);
 
     /// <summary>What asks for more than a timer can count has no timeout.</summary>

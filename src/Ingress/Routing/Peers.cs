@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Orchestrator.Ingress.Listeners;
+namespace Orchestrator.Ingress.Routing;
 
 /// <summary>Who is at the other end of a connection, as limits and lists of networks see it.</summary>
 static class Peers
