@@ -4,6 +4,7 @@ using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Devices;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.NodeAgent.Containers;
 

@@ -4,6 +4,7 @@ using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Cri.Protocol;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.Reconcile.Pods;
 

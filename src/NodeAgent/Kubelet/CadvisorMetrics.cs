@@ -1,7 +1,6 @@
 using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
-using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.Reconcile.Pods;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Orchestrator.Model.Pods;
-using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Machine;

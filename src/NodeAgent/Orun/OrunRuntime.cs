@@ -4,6 +4,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Runtimes;
 using Orchestrator.NodeAgent.Syscalls;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.NodeAgent.Orun;
 

@@ -2,6 +2,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Tests.Containers;

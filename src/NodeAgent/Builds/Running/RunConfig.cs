@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.NodeAgent.Builds.Running;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Pods;
 
-namespace Orchestrator.NodeAgent.Containers;
+namespace Orchestrator.NodeAgent.Machine;
 
 /// <summary>
 /// A container's cgroup settings from its requests and limits, as Kubernetes translates them.
