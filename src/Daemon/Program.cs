@@ -17,6 +17,6 @@ return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? ()
     var command = parsed.CommandResult.Command;
 
     // Help and usage errors have another action, and are printed here.
-    if (command.Name is "agent" or "ingress" && parsed.Action == command.Action && NativeProgram.IsInstalled) NativeProgram.Exec(arguments);
+    if (command.Name is "agent" or "ingress" && parsed.Action == command.Action && NativeProgram.IsUsable) NativeProgram.Exec(arguments);
     return Invocation.RunAsync(parsed);
 }, ServerRole.Explain);

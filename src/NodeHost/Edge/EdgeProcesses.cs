@@ -33,7 +33,7 @@ static class EdgeProcesses
         // The run directory is there for tools that look for a node's processes: the shims name it too.
         string[] arguments = [Subcommand, IdOf(settings.DataDirectory), settings.RunDirectory];
         // Without the JIT's profile, an HTTP/1.1 request takes over a fifth more CPU time.
-        var isNative = settings.Ingress is null && NativeProgram.IsInstalled;
+        var isNative = settings.Ingress is null && NativeProgram.IsUsable;
         var program = isNative ? NativeProgram.Location : Path.Combine(AppContext.BaseDirectory, "orchd");
         ProcessStartInfo start = new(program, arguments)
         {

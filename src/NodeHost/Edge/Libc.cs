@@ -70,6 +70,9 @@ static partial class Libc
     [LibraryImport("libc", EntryPoint = "prctl", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Prctl(int operation, string argument);
 
+    [LibraryImport("libc", EntryPoint = "gnu_get_libc_version")]
+    public static partial nint GlibcVersion();
+
     /// <summary>struct msghdr.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public unsafe struct MessageHeader

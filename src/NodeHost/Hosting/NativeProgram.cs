@@ -14,10 +14,16 @@ static class NativeProgram
 {
     const string ArgumentsVariable = "ORCH_ARGUMENTS_FD";
 
+    /// <summary>What the packages are linked against. orchd itself runs on older ones.</summary>
+    public static readonly Version MinGlibc = new(2, 34);
+
     public static string Location { get; } = Path.Combine(AppContext.BaseDirectory, "orchd-node");
 
-    /// <summary>False after <c>dotnet build</c> alone; orchd then runs the same code itself.</summary>
-    public static bool IsInstalled => File.Exists(Location);
+    /// <summary>False after <c>dotnet build</c> alone, or with an older glibc; orchd then runs the same code itself.</summary>
+    public static bool IsUsable =>
+        File.Exists(Location)
+        && Version.TryParse(Marshal.PtrToStringUTF8(Libc.GlibcVersion()), out var glibc)
+        && glibc >= MinGlibc;
 
     /// <summary>Replaces this process.</summary>
     /// <exception cref="StartException">The program can't be executed.</exception>

@@ -166,7 +166,7 @@ static class OrchdHost
                 settings.Advertise, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
         }
 
-        if (!NativeProgram.IsInstalled) log.Information("{Program} is not installed, so agents use more memory", NativeProgram.Location);
+        if (!NativeProgram.IsUsable) log.Information("{Program} is missing or glibc is older than {Glibc}, so agents use more memory", NativeProgram.Location, NativeProgram.MinGlibc);
         log.Information("health and metrics on {Health}, loopback only", settings.Health);
         foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
             log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);
