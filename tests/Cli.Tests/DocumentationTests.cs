@@ -30,9 +30,13 @@ public sealed partial class DocumentationTests
         {
             var file = target.Split('#')[0] is { Length: > 0 } other ? Path.Combine(Path.GetDirectoryName(RepoRoot.Below(page))!, other) : RepoRoot.Below(page); // every page is in a directory
             Assert.True(Path.Exists(file), $"{page}: {target}");
-            if (target.Split('#') is [_, var heading]) Assert.Contains(heading, Headings().Matches(File.ReadAllText(file)).Select(match => match.Groups["text"].Value.Trim().ToLowerInvariant().Replace(' ', '-')));
+            if (target.Split('#') is [_, var heading]) Assert.Contains(heading, Headings().Matches(File.ReadAllText(file)).Select(match => AnchorOf(match.Groups["text"].Value)));
         }
     }
+
+    // Markdown renderers drop punctuation.
+    static string AnchorOf(string heading) =>
+        string.Concat(heading.Trim().ToLowerInvariant().Replace(' ', '-').Where(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_'));
 
     // In a block a command is a line of its own, perhaps with a comment, a pipe or a redirection; in the text it stands between backticks.
     [GeneratedRegex(@"(?:^(?:artifacts/bin/)?|`)(?<line>orch [a-z][^`#>|\n]*)", RegexOptions.Multiline)]
