@@ -83,7 +83,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         var (store, peers, gate, membership) = Opened;
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            // Who is gone without a word, as a machine without power, is noticed by nothing else for a quarter of an hour.
+            // Without keepalive pings, a dead peer goes unnoticed until TCP times out after 15 minutes.
             kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(5);
             kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
             kestrel.Listen(settings.Advertise, settings.Ports.Api, listen =>
@@ -167,7 +167,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         Task<ClusterStore> OpenAsync() => StoreKeys.OpenAsync(options, peers, others, logs, token);
     }
 
-    /// <summary>Goes on asking: the others may be starting, too.</summary>
+    /// <summary>Retries until there is a leader: the other servers may be starting too.</summary>
     static async Task RebuildAsync(
         StoreOptions options,
         IReadOnlyList<Peer.PeerClient> others,

@@ -14,12 +14,13 @@ static class StoreMembership
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Before the store of a server is opened for the first time: it is noted as a learner and takes a snapshot, or it is the first. A server that was here before and has no data any
-    /// more has forgotten what it acknowledged, and whom it voted for: it would make the others lose writes.
+    /// Before a store is first opened, joins as a learner and fetches a snapshot, unless this is the first server.
+    /// A former member without its data is rejected: it has lost its log and vote, so committed writes could be lost.
     /// </summary>
     /// <returns>
-    /// With the members that it begins with: those that vote and itself, so that it can vote for one of them from the moment that they count on it. One that had to be told first could
-    /// leave a cluster of two without a leader for good. Until they count on it they give it no vote: its log lacks the entry that says so.
+    /// Options whose initial members are the voters and this server, so it can vote as soon as it counts towards the
+    /// quorum. Otherwise a cluster of two could stay leaderless permanently. It can't win an election before its
+    /// promotion, because its log lacks that entry.
     /// </returns>
     /// <exception cref="StartException">It can't join, or its data are lost.</exception>
     public static async Task<StoreOptions> EnterAsync(

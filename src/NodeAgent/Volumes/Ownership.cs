@@ -53,7 +53,7 @@ static partial class Ownership
                     denial ??= below;
             }
 
-            // Last: an agent that is interrupted begins anew.
+            // The directory comes last, so that an interrupted run is retried.
             Change(entry, group, isDirectory ? SharedDirectory : Shared);
             return denial;
         }
