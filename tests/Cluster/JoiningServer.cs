@@ -45,10 +45,11 @@ public sealed class JoiningServer : IAsyncLifetime
     {
         var pem = $"{Lan.Directory}/{name}/pki/node.pem";
         if (File.Exists(pem)) return pem;
-        await using var ingress = RunningProgram.Start(Member.Namespace.Enter(
+        var ingress = RunningProgram.Start(Member.Namespace.Enter(
             Programs.Orchd, "ingress", "--name", name, "--advertise", Member.Address, "--data-dir", $"{Lan.Directory}/{name}", "--port", "7440", "--ingress-port", "8080", "--ingress-tls-port", "8443",
             "--join", Address, "--token", token ?? await TokenAsync("ingress")));
-        await Eventually.HoldsAsync(() => Task.FromResult(File.Exists(pem)), "an ingress", () => ingress.Output);
+        await using (ingress) await Eventually.HoldsAsync(() => Task.FromResult(File.Exists(pem)), "an ingress", () => ingress.Output);
+        await Shell.RunAsync(Programs.Orchd, "stop-edge", "--data-dir", $"{Lan.Directory}/{name}"); // if it has started by now, it outlives the daemon
         return pem;
     }
 
