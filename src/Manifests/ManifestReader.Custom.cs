@@ -1,8 +1,5 @@
-using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.CustomResources;
-using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model.Meta;
 
@@ -46,21 +43,4 @@ public sealed partial class ManifestReader
         };
 
     static string? TextOf(MappingNode mapping, string field) => (mapping.Find(field) as ScalarNode)?.Text;
-
-    JsonObject? CheckCustom(SchemaCheck check, MappingNode mapping, string path, CustomVersion version)
-    {
-        if (NodeJson.DepthOf(mapping) > JsonBody.MaxDepth)
-        {
-            _problems.Add(new Problem(mapping.Place, path, $"is nested more than {JsonBody.MaxDepth} levels deep"));
-            return null;
-        }
-
-        var isCommon = mapping.Entries.ToLookup(each =>
-            each.Key is "apiVersion" or "kind" or "metadata" || (each.Key == "status" && version.HasStatus)
-        );
-        var json = check.CheckDocument(mapping with { Entries = [.. isCommon[true]] }, path);
-        foreach (var entry in isCommon[false])
-            json?[entry.Key] = NodeJson.From(entry.Value);
-        return json;
-    }
 }

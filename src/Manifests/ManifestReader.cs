@@ -1,5 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Text;
@@ -102,7 +105,7 @@ public sealed partial class ManifestReader
 
         if (ObjectLists.ItemsOf(mapping) is { } items)
         {
-            for (var i = 0; i < items.Count; i++) Document(items[i], Field.Below(path, $"items[{i}]"));
+            for (var i = 0; i < items.Count; i++) Document(items[i], FieldPath.Below(path, $"items[{i}]"));
             return;
         }
 
@@ -116,34 +119,53 @@ public sealed partial class ManifestReader
             return;
         }
 
-        var check = new SchemaCheck(_problems, _warnings, kind);
-        var json = kind.Custom is { } custom ? CheckCustom(check, mapping, path, custom) : check.CheckDocument(mapping, path);
-        if (json is not null && !kind.IsBuiltIn) json["apiVersion"] = kind.ApiVersion; // the Gateway API's versions have the same fields
-        if (json?["metadata"] is JsonObject metadata && !kind.Namespaced) metadata.Remove("namespace"); // charts set it everywhere
-        if (json is null || _problems.Count > before) Findings(mapping, path, json, kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. check.Meant]);
-        else Accept(mapping, path, json, kind);
+        var maxDepth = kind.Custom is null ? RecordReader.MaxDepth : JsonBody.MaxDepth;
+        if (NodeJson.DepthOf(mapping) > maxDepth)
+        {
+            _problems.Add(new Problem(mapping.Place, path, $"is nested more than {maxDepth} levels deep"));
+            return;
+        }
+
+        var json = JsonOf(mapping, path, kind);
+        var read = RecordReader.Read(json, FieldTable.Of(kind));
+        HashSet<string> meant = [];
+        _problems.AddRange(ReadProblems.Of(read, mapping, path, meant).Take(InputLimits.MaxProblems + 1));
+        if (_problems.Count > before) Findings(mapping, path, read.Record, kind, [.. _problems.Skip(before).Select(problem => problem.Path), .. meant]);
+        else Accept(mapping, path, json, read.Record, kind);
         var reported = InputLimits.Reported(_problems.Skip(before)).ToList();
         _problems.RemoveRange(before, _problems.Count - before);
         _problems.AddRange(reported);
     }
 
-    void Accept(MappingNode mapping, string path, JsonObject json, ResourceDefinition kind)
+    JsonObject JsonOf(MappingNode mapping, string path, ResourceDefinition kind)
     {
-        if (kind.Namespaced && json["metadata"] is JsonObject metadata && !metadata.ContainsKey("namespace")) metadata["namespace"] = _namespace;
-        if (Decoded(json, kind) is not { } written || !Report(mapping, path, written, kind)) return;
-        foreach (var (below, message) in InputLimits.Reported(AnnotationWarnings.Of(written))) _warnings.Add(new Problem(Places.Nearest(mapping, below), Field.Below(path, below), message));
-        if (kind.IsBuiltIn) PlainText.PutIntoData(json);
-        if (Decoded(json, kind) is { } resource) _objects.Add(new ManifestObject(mapping.Place, json, resource) { Source = mapping });
+        // Of a custom resource only the metadata is known here.
+        var isKnown = mapping.Entries.ToLookup(each => kind.Custom is null || each.Key is "apiVersion" or "kind" or "metadata" || (each.Key == "status" && kind.Custom.HasStatus));
+        var json = new ManifestJson(_problems, _warnings).Of(mapping with { Entries = [.. isKnown[true]] }, FieldTable.Of(kind), path);
+        foreach (var entry in isKnown[false]) json[entry.Key] = NodeJson.From(entry.Value);
+        if (!kind.IsBuiltIn) json["apiVersion"] = kind.ApiVersion; // the Gateway API's versions have the same fields
+        if (json["metadata"] is not JsonObject metadata) return json;
+        if (kind.Namespaced) metadata.TryAdd("namespace", _namespace);
+        else metadata.Remove("namespace"); // charts set it everywhere
+        return json;
+    }
+
+    void Accept(MappingNode mapping, string path, JsonObject json, Resource written, ResourceDefinition kind)
+    {
+        if (!Report(mapping, path, written, kind)) return;
+        foreach (var (below, message) in InputLimits.Reported(AnnotationWarnings.Of(written))) _warnings.Add(new Problem(Places.Nearest(mapping, below), FieldPath.Below(path, below), message));
+        var resource = kind.IsBuiltIn && PlainText.PutIntoData(json) ? RecordReader.ReadStored(json, FieldTable.Of(kind)) : written;
+        _objects.Add(new ManifestObject(mapping.Place, json, resource) { Source = mapping });
     }
 
     /// <summary>Looks for more to say about an object that has problems already, as far as what is right of it can be read.</summary>
     /// <param name="said">The fields of which something has been said: what is wrong above or below them may come of that.</param>
-    void Findings(MappingNode mapping, string path, JsonObject? json, ResourceDefinition kind, IReadOnlyList<string> said)
+    void Findings(MappingNode mapping, string path, Resource resource, ResourceDefinition kind, IReadOnlyList<string> said)
     {
-        if (json is null || said.Count > InputLimits.MaxProblems || Decoded(json, kind) is not { } resource) return;
+        if (said.Count > InputLimits.MaxProblems) return;
         foreach (var (below, message) in ObjectValidation.Check(resource, kind.Namespaced).All.Take(2 * InputLimits.MaxProblems))
         {
-            var full = Field.Below(path, below);
+            var full = FieldPath.Below(path, below);
             if (!said.Any(each => FieldPath.Covers(each, full) || FieldPath.Covers(full, each)))
                 _problems.Add(new Problem(Places.Nearest(mapping, below), full, message));
         }
@@ -157,14 +179,7 @@ public sealed partial class ManifestReader
         return findings.All.Count == 0;
 
         Problem Placed((string Path, string Message) found) =>
-            new(Places.Nearest(mapping, found.Path), Field.Below(path, found.Path), found.Message);
-    }
-
-    static Resource? Decoded(JsonObject json, ResourceDefinition kind)
-    {
-        var filled = json.DeepClone();
-        Defaults.Fill(filled, kind.RecordOf().Type);
-        return (Resource?)filled.Deserialize(kind.RecordOf());
+            new(Places.Nearest(mapping, found.Path), FieldPath.Below(path, found.Path), found.Message);
     }
 
     /// <summary>The kind of an object; null when it has none, with a problem noted, or a warning where it is left out.</summary>
@@ -179,26 +194,26 @@ public sealed partial class ManifestReader
         var kind = stored.Find(each => each.ApiVersion == version.Text) ?? stored.FirstOrDefault();
         if (kind is null && KindNames.IsLeftOut(name.Text))
         {
-            _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), $"{name.Text} has no effect here; it is skipped"));
+            _warnings.Add(new Problem(name.Place, FieldPath.Below(path, "kind"), $"{name.Text} has no effect here; it is skipped"));
             return null;
         }
 
         if (kind is null || !KindNames.IsUserWritten(kind))
         {
-            _problems.Add(new Problem(name.Place, Field.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text, _registry) : $"{name.Text} is managed by the cluster"));
+            _problems.Add(new Problem(name.Place, FieldPath.Below(path, "kind"), kind is null ? KindNames.Unknown(name.Text, _registry) : $"{name.Text} is managed by the cluster"));
             return null;
         }
 
         if (kind.ApiVersion != version.Text && Kinds.Find(kind.ApiVersion, kind.Kind) is null && KindNames.WasLeftOut(name.Text))
         {
-            _warnings.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}; it is skipped"));
+            _warnings.Add(new Problem(version.Place, FieldPath.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}; it is skipped"));
             return null;
         }
 
         if (kind.ApiVersion != version.Text)
-            _problems.Add(new Problem(version.Place, Field.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}"));
+            _problems.Add(new Problem(version.Place, FieldPath.Below(path, "apiVersion"), $"a {kind.Kind} has apiVersion {kind.ApiVersion}, not {version.Text}"));
         else if (kind.NoEffectWarning is { } warning)
-            _warnings.Add(new Problem(name.Place, Field.Below(path, "kind"), warning));
+            _warnings.Add(new Problem(name.Place, FieldPath.Below(path, "kind"), warning));
         return kind;
 
         ScalarNode? Said(string field)
@@ -206,8 +221,8 @@ public sealed partial class ManifestReader
             var found = mapping.Find(field);
             if (found is ScalarNode { Text.Length: > 0 } scalar) return scalar;
             _problems.Add(found is null or ScalarNode
-                ? new Problem(mapping.Place, Field.Below(path, field), "is required")
-                : new Problem(found.Place, Field.Below(path, field), $"expected a string, found {found.Described}"));
+                ? new Problem(mapping.Place, FieldPath.Below(path, field), "is required")
+                : new Problem(found.Place, FieldPath.Below(path, field), $"expected a string, found {found.Described}"));
             return null;
         }
     }

@@ -1,7 +1,7 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Manifests.Checking;
@@ -27,28 +27,22 @@ public static class RecordProjection
         StructuralSchema? crd
     )
     {
-        List<Problem> problems = [],
-            warnings = [];
-        var input = WithoutNotes(document)!; // an object stays one
-        RemoveUnknownDefaults(input, own.RecordOf(), crd);
-        var text = JsonText.Read("", Encoding.UTF8.GetBytes(input.ToJsonString()));
-        var read = new SchemaCheck(problems, warnings, own) { TakesSystemFields = true }.CheckDocument(text, "") ?? [];
-        Defaults.Fill(read, own.RecordOf().Type);
-        read["metadata"] = document["metadata"]?.DeepClone();
-        foreach (
-            var (name, value) in document.Where(each =>
-                !each.Key.StartsWith('$') && !SourceForm.Parts.Contains(each.Key)
-            )
-        )
-            read.TryAdd(name, value?.DeepClone());
-
-        var typed = Deserialize(read);
-        var unsupported = problems
-            .Select(each => each.Path)
+        var record = FieldTable.Of(own);
+        var input = WithoutNotes(document)!.AsObject(); // an object stays one
+        RemoveUnknownDefaults(input, record, crd);
+        input["metadata"] = document["metadata"]?.DeepClone();
+        var read = RecordReader.Read(input, record);
+        var typed = read.Record;
+        var unsupported = read
+            .Errors.Select(each => ReadProblems.PathOf(each.Path))
             .Concat(ObjectValidation.Check(typed, own.Namespaced).All.Select(each => each.Path))
             .Where(path => FieldPath.Covers("spec", path))
             .ToList();
         var stored = JsonNode.Parse(ModelJson.Encode(typed))!.AsObject(); // a record is an object
+        foreach (
+            var (name, value) in document.Where(each => !each.Key.StartsWith('$') && record.Find(each.Key) is null)
+        )
+            stored.TryAdd(name, value?.DeepClone());
         var spec = stored["spec"]!.AsObject(); // each of these records has both parts
         if (typed is Gateway)
             GatewayProjection.OfGateway(spec, unsupported);
@@ -66,10 +60,10 @@ public static class RecordProjection
         )
             stored[part]?[SourceForm.Source] = document[part]?.DeepClone();
 
-        var ignored = warnings.Select(each => each.Path).Where(path => !GatewayProjection.Interprets(path));
-        return (Deserialize(stored), [.. ignored]);
-
-        Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(own.RecordOf())!; // it is an object
+        var ignored = read
+            .Ignored.Select(each => ReadProblems.PathOf(each))
+            .Where(path => !GatewayProjection.Interprets(path));
+        return ((Resource)stored.Deserialize(record.Stored)!, [.. ignored]); // it is an object
     }
 
     internal static string Explain(IReadOnlyList<string> paths) =>
@@ -79,20 +73,20 @@ public static class RecordProjection
     /// A newer CRD adds fields to every object by their defaults, which keep the earlier behaviour. Taking those for
     /// unsupported settings would turn the object off, and so stop the renewal of certificates.
     /// </summary>
-    static void RemoveUnknownDefaults(JsonNode? node, JsonTypeInfo record, StructuralSchema? schema)
+    static void RemoveUnknownDefaults(JsonNode? node, FieldType record, StructuralSchema? schema)
     {
-        if (node is JsonArray items && record.ElementType is { } element)
+        if (node is JsonArray items && record.Shape == FieldShape.List)
         {
             foreach (var item in items)
-                RemoveUnknownDefaults(item, Field.SchemaOf(element), schema?.Items);
+                RemoveUnknownDefaults(item, record.Element, schema?.Items);
         }
-        else if (node is JsonObject fields && record.Kind == JsonTypeInfoKind.Object && schema is not null)
+        else if (node is JsonObject fields && record.Shape == FieldShape.Record && schema is not null)
         {
             foreach (var (name, value) in fields.ToList())
             {
                 var field = schema.ForField(name);
-                if (Field.Find(record, name) is { } property)
-                    RemoveUnknownDefaults(value, Field.SchemaOf(Field.TypeOf(property)), field);
+                if (record.Find(name) is { } declared)
+                    RemoveUnknownDefaults(value, declared.Type, field);
                 else if (field?.Default is { } standard && JsonNode.DeepEquals(standard, value))
                     fields.Remove(name);
             }

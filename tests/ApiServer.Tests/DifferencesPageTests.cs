@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Documents;
@@ -45,8 +46,8 @@ public sealed class DifferencesPageTests
     {
         var kinds = BuiltInResources.Registry.All.Where(kind => kind is { IsBuiltIn: true, StoredAs: null }).ToList();
         var fields = kinds
-            .Where(kind => kind.RecordOf().Type != typeof(Unstructured))
-            .SelectMany(kind => Undeclared(kind.Schema, kind.RecordOf()))
+            .Where(kind => !FieldTable.Of(kind).IsUnstructured)
+            .SelectMany(kind => Undeclared(kind.Schema, FieldTable.Of(kind)))
             .Distinct()
             .Order()
             .ToLookup(ReasonFor);
@@ -73,14 +74,12 @@ public sealed class DifferencesPageTests
             .Select(each => each.Reason)
             .FirstOrDefault();
 
-    static IEnumerable<(string Type, string Field)> Undeclared(Schema schema, JsonTypeInfo record) =>
+    static IEnumerable<(string Type, string Field)> Undeclared(Schema schema, FieldType record) =>
         schema
             .Fields.Values.Where(field => field.Name is not ("apiVersion" or "kind" or "status"))
             .SelectMany(field =>
                 record.RecordAt(field.Name) is { } inner ? Undeclared(field.Schema.Items ?? field.Schema, inner)
-                : record.Properties.Any(property => property.Name == field.Name)
-                || ExtensionFieldsAttribute.Has(record.Type, field.Name)
-                    ? []
+                : record.HasEffect(field.Name) ? []
                 : [($"{schema.Name?.Split('.')[^1]}", field.Name)]
             );
 }

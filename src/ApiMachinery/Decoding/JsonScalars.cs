@@ -24,6 +24,15 @@ static class JsonScalars
     public static JsonValue Number(double value) =>
         JsonValue.Create(JsonElement.Parse(value.ToString(CultureInfo.InvariantCulture)))!; // null only for JSON null
 
+    /// <summary>Wraps the element without copying it.</summary>
+    public static JsonNode? NodeOf(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.Object => JsonObject.Create(json),
+            JsonValueKind.Array => JsonArray.Create(json),
+            _ => JsonValue.Create(json),
+        };
+
     /// <summary>Null if the node is not a string.</summary>
     public static string? AsText(JsonNode? node)
     {

@@ -21,9 +21,10 @@ public sealed class ObjectDecoder
 
     readonly FieldPathStack _path;
     ReportedPaths? _unknown;
+    bool _isStored;
 
     // The decoded fields of the structs that are being decoded, by position. Entries from _top on are null.
-    JsonNode?[] _slots = new JsonNode?[128];
+    JsonNode?[] _slots = [];
     int _top;
 
     ObjectDecoder(FieldPathStack path, ReportedPaths? unknown) => (_path, _unknown) = (path, unknown);
@@ -46,6 +47,20 @@ public sealed class ObjectDecoder
 
     internal static JsonObject DecodeAt(FieldPathStack path, JsonNode input, Schema schema, ReportedPaths? unknown) =>
         new ObjectDecoder(path, unknown).DecodeValue(input, schema)!.AsObject(); // an object stays one
+
+    /// <summary>For the parts of one stored object, whose depth was checked when it was written.</summary>
+    internal static ObjectDecoder ForStored() => new(new FieldPathStack(), null) { _isStored = true };
+
+    /// <summary>Null if Go leaves the value out.</summary>
+    internal JsonNode? DecodeField(JsonNode? node, SchemaField field)
+    {
+        _path.Push(field.Name);
+        var value = node is null ? null : DecodeValue(node, field.Schema);
+        _path.Pop();
+        return value is not null && field is { IsPointer: false, OmitEmpty: true } && IsEmpty(value, field.Schema.Type)
+            ? null
+            : value;
+    }
 
     /// <returns>Null for a zero time or an empty union.</returns>
     JsonNode? DecodeValue(JsonNode node, Schema schema)
@@ -76,12 +91,13 @@ public sealed class ObjectDecoder
             SchemaType.Quantity => DecodeQuantity(node),
             SchemaType.Time or SchemaType.MicroTime => DecodeTime(node, schema.Type == SchemaType.MicroTime),
             SchemaType.Any when schema.Alternatives.Count > 0 => DecodeUnion(node, schema),
+            SchemaType.Any when schema.Name == FieldsV1 && _isStored => node.DeepClone(),
             SchemaType.Any when schema.Name == FieldsV1 => Copy(node, _path.Depth - ManagedFieldsDepth, sort: false),
             SchemaType.Any => Copy(node, _path.Depth, sort: schema.Name != RawExtension),
         };
     }
 
-    JsonObject DecodeStruct(JsonObject? input, Schema schema)
+    internal JsonObject DecodeStruct(JsonObject? input, Schema schema)
     {
         var layout = schema.Layout;
         var start = _top;
@@ -94,15 +110,17 @@ public sealed class ObjectDecoder
         {
             var (name, node) = input.GetAt(i);
             var position = layout.PositionOf(name);
-            _path.Push(name);
-            if (position >= 0 && node is not null)
+            if (position >= 0)
             {
-                var decoded = DecodeValue(node, layout.Fields[position].Schema); // may replace _slots
+                var decoded = DecodeField(node, layout.Fields[position]); // may replace _slots
                 _slots[start + position] = decoded;
+                continue;
             }
-            else if (position < 0 && schema.PreservesUnknownFields)
+
+            _path.Push(name);
+            if (schema.PreservesUnknownFields)
                 (preserved ??= []).Add(new(name, Copy(node, _path.Depth, sort: true)));
-            else if (position < 0)
+            else
                 _unknown?.Add(_path);
             _path.Pop();
         }
@@ -114,10 +132,9 @@ public sealed class ObjectDecoder
             if (value is not null)
             {
                 _slots[start + position] = null;
-                if (field.IsPointer || !field.OmitEmpty || !IsEmpty(value, field.Schema.Type))
-                    output.Add(field.Name, value);
+                output.Add(field.Name, value);
             }
-            else if (!field.OmitZero && (!field.OmitEmpty || (!field.IsPointer && IsGoStruct(field.Schema))))
+            else if (layout.IsAlwaysWritten[position])
                 output.Add(field.Name, field.IsPointer ? null : ZeroValue(field.Schema));
         }
 
@@ -218,7 +235,7 @@ public sealed class ObjectDecoder
         return text.EndsWith(last, StringComparison.Ordinal) ? text : text[..^4] + last;
     }
 
-    JsonNode? ZeroValue(Schema schema) =>
+    internal JsonNode? ZeroValue(Schema schema) =>
         schema.Type switch
         {
             SchemaType.Struct => DecodeStruct(null, schema),
@@ -229,16 +246,6 @@ public sealed class ObjectDecoder
             SchemaType.Quantity => "0",
             _ => null,
         };
-
-    /// <summary>Go's omitempty never applies to these.</summary>
-    static bool IsGoStruct(Schema schema) =>
-        schema.Type
-            is SchemaType.Struct
-                or SchemaType.Quantity
-                or SchemaType.IntOrString
-                or SchemaType.Time
-                or SchemaType.MicroTime
-        || (schema.Type == SchemaType.Any && schema.Name is not null);
 
     static bool IsEmpty(JsonNode value, SchemaType type) =>
         type switch

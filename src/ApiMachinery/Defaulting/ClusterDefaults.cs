@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Model.Policies;
+using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ApiMachinery.Defaulting;
 
@@ -14,12 +16,12 @@ static class ClusterDefaults
         {
             "api.discovery.v1.EndpointPort" => port => port.Default("name", "").Default("protocol", "TCP"),
             "api.networking.v1.NetworkPolicySpec" => NetworkPolicy,
-            "api.networking.v1.NetworkPolicyPort" => port => port.Default("protocol", "TCP"),
+            "api.networking.v1.NetworkPolicyPort" => port => port.DefaultsOf<NetworkPolicyPort>(),
             "api.networking.v1.IngressClassParametersReference" => reference => reference.Default("scope", "Cluster"),
             "api.scheduling.v1.PriorityClass" => priority =>
                 priority.Default("preemptionPolicy", "PreemptLowerPriority"),
             "api.storage.v1.StorageClass" => storage =>
-                storage.Default("reclaimPolicy", "Delete").Default("volumeBindingMode", "Immediate"),
+                storage.DefaultsOf<StorageClass>("reclaimPolicy").Default("volumeBindingMode", "Immediate"),
             "api.storage.v1.CSIDriverSpec" => CsiDriver,
             "api.resource.v1.ExactDeviceRequest" or "api.resource.v1.DeviceSubRequest" => DeviceRequest,
             "api.rbac.v1.RoleRef" => role => role.Default("apiGroup", RbacGroup),
@@ -49,7 +51,7 @@ static class ClusterDefaults
     static void NetworkPolicy(TypedObject spec)
     {
         if (spec.IsUnset("policyTypes"))
-            spec.Set("policyTypes", spec.Has("egress") ? new JsonArray("Ingress", "Egress") : new JsonArray("Ingress"));
+            spec.Put("policyTypes", spec.Has("egress") ? new JsonArray("Ingress", "Egress") : new JsonArray("Ingress"));
     }
 
     static void CsiDriver(TypedObject spec) =>
@@ -90,8 +92,8 @@ static class ClusterDefaults
         if (names.Text("kind") is { Length: > 0 } kind)
             names.Default("singular", kind.ToLowerInvariant()).Default("listKind", $"{kind}List");
         if (!spec.Has("conversion"))
-            spec.Ensure("conversion").Set("strategy", "None");
-        foreach (var version in spec.Each("versions").Where(each => (bool?)each["storage"] == true))
+            spec.Ensure("conversion").Put("strategy", "None");
+        foreach (var version in spec.Elements("versions").Where(each => (bool?)each["storage"] == true))
             definition.Ensure("status").DefaultTo("storedVersions", new JsonArray(version.Text("name")));
     }
 }

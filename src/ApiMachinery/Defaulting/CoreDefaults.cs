@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.Model.Configuration;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.ApiMachinery.Defaulting;
 
@@ -24,36 +26,39 @@ static class CoreDefaults
 
     static void Service(TypedObject service)
     {
-        const int AffinityTimeoutSeconds = 3 * 60 * 60;
-        var spec = service.Ensure("spec").Default("type", "ClusterIP").Default("sessionAffinity", "None");
+        var spec = service.Ensure("spec").DefaultsOf<ServiceSpec>("type", "sessionAffinity");
         if (spec.Text("sessionAffinity") == "None")
-            spec.Json.Remove("sessionAffinityConfig");
+            spec.Remove("sessionAffinityConfig");
         else if (spec.Text("sessionAffinity") == "ClientIP")
-            spec.Ensure("sessionAffinityConfig").Ensure("clientIP").Default("timeoutSeconds", AffinityTimeoutSeconds);
-        foreach (var port in spec.Each("ports"))
+            spec.Ensure("sessionAffinityConfig").Ensure("clientIP").DefaultsOf<ClientIpConfig>();
+        foreach (var port in spec.Elements("ports"))
             port.DefaultTo("targetPort", port["port"]);
 
         var type = spec.Text("type");
         if (type is "NodePort" or "LoadBalancer" || (type == "ClusterIP" && spec.Has("externalIPs")))
-            spec.Default("externalTrafficPolicy", "Cluster");
+            spec.DefaultsOf<ServiceSpec>("externalTrafficPolicy");
         if (type is "ClusterIP" or "NodePort" or "LoadBalancer")
-            spec.Default("internalTrafficPolicy", "Cluster");
+            spec.DefaultsOf<ServiceSpec>("internalTrafficPolicy");
         if (type != "LoadBalancer")
             return;
         spec.Default("allocateLoadBalancerNodePorts", true);
         foreach (
-            var ingress in service.Ensure("status").Ensure("loadBalancer").Each("ingress").Where(each => each.Has("ip"))
+            var ingress in service
+                .Ensure("status")
+                .Ensure("loadBalancer")
+                .Elements("ingress")
+                .Where(each => each.Has("ip"))
         )
             ingress.Default("ipMode", "VIP");
     }
 
     static void Secret(TypedObject secret)
     {
-        secret.Default("type", "Opaque");
+        secret.DefaultsOf<Secret>();
         if (secret["stringData"] is not JsonObject texts)
             return;
         secret.Merge("data", texts.Select(each => KeyValuePair.Create(each.Key, Encode(each.Value))), overwrite: true);
-        secret.Json.Remove("stringData");
+        secret.Remove("stringData");
 
         static JsonNode? Encode(JsonNode? text) =>
             Convert.ToBase64String(Encoding.UTF8.GetBytes(JsonScalars.AsText(text) ?? ""));
@@ -76,7 +81,7 @@ static class CoreDefaults
         var spec = node.Ensure("spec");
         var first = JsonScalars.AsText((spec["podCIDRs"] as JsonArray)?.FirstOrDefault()) ?? "";
         if (spec.Has("podCIDR") && spec.Text("podCIDR") != first)
-            spec.Set("podCIDRs", new JsonArray(spec.Text("podCIDR")));
+            spec.Put("podCIDRs", new JsonArray(spec.Text("podCIDR")));
         else if (first.Length > 0)
             spec.Default("podCIDR", first);
     }

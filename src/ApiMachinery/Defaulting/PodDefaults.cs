@@ -1,34 +1,28 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.Model.Pods;
 
 namespace Orchestrator.ApiMachinery.Defaulting;
 
 /// <summary>Defaults of pods and pod templates.</summary>
 static partial class PodDefaults
 {
-    const int DefaultFileMode = 0b110_100_100; // rw-r--r--
-
     public static Action<TypedObject>? For(string type) =>
         type switch
         {
             "api.core.v1.Pod" => Pod,
             "api.core.v1.PodSpec" => PodSpec,
             "api.core.v1.Container" or "api.core.v1.EphemeralContainer" => Container,
-            "api.core.v1.Probe" => probe =>
-                probe
-                    .Default("timeoutSeconds", 1)
-                    .Default("periodSeconds", 10)
-                    .Default("successThreshold", 1)
-                    .Default("failureThreshold", 3),
-            "api.core.v1.HTTPGetAction" => action => action.Default("path", "/").Default("scheme", "HTTP"),
-            "api.core.v1.ObjectFieldSelector" => selector => selector.Default("apiVersion", "v1"),
+            "api.core.v1.Probe" => probe => probe.DefaultsOf<Probe>(),
+            "api.core.v1.HTTPGetAction" => action => action.DefaultsOf<HttpGetAction>(),
+            "api.core.v1.ObjectFieldSelector" => selector => selector.DefaultsOf<ObjectFieldSelector>(),
             "api.core.v1.Volume" => Volume,
             "api.core.v1.HostPathVolumeSource" => source => source.Default("type", ""),
-            "api.core.v1.ConfigMapVolumeSource"
-            or "api.core.v1.DownwardAPIVolumeSource"
-            or "api.core.v1.ProjectedVolumeSource"
-            or "api.core.v1.SecretVolumeSource" => source => source.Default("defaultMode", DefaultFileMode),
+            "api.core.v1.ConfigMapVolumeSource" => source => source.DefaultsOf<ConfigMapVolume>(),
+            "api.core.v1.DownwardAPIVolumeSource" => source => source.DefaultsOf<DownwardApiVolume>(),
+            "api.core.v1.ProjectedVolumeSource" => source => source.DefaultsOf<ProjectedVolume>(),
+            "api.core.v1.SecretVolumeSource" => source => source.DefaultsOf<SecretVolume>(),
             "api.core.v1.ServiceAccountTokenProjection" => token => token.Default("expirationSeconds", 3600),
             _ => null,
         };
@@ -41,48 +35,46 @@ static partial class PodDefaults
         if (spec.Has("hostNetwork"))
         {
             foreach (
-                var port in spec.Each("containers")
-                    .Concat(spec.Each("initContainers"))
-                    .SelectMany(each => each.Each("ports"))
+                var port in spec.Elements("containers")
+                    .Concat(spec.Elements("initContainers"))
+                    .SelectMany(each => each.Elements("ports"))
             )
                 if (!port.IsUnset("containerPort"))
                     port.DefaultTo("hostPort", port["containerPort"]);
         }
 
         if (JsonScalars.AsInteger(spec["terminationGracePeriodSeconds"]) < 0)
-            spec.Set("terminationGracePeriodSeconds", JsonScalars.Integer(1));
+            spec.Put("terminationGracePeriodSeconds", JsonScalars.Integer(1));
 
         // The singular field wins, because older clients know only that one.
         var status = pod.Ensure("status");
-        var first = JsonScalars.AsText((status["podIPs"] as JsonArray)?.FirstOrDefault()?["ip"]) ?? "";
+        var first = status.Elements("podIPs") is [var address, ..] ? address.Text("ip") : "";
         if (status.Has("podIP") && status.Text("podIP") != first)
-            status.Set("podIPs", new JsonArray(new JsonObject { ["ip"] = status.Text("podIP") }));
+            status.Put("podIPs", new JsonArray(new JsonObject { ["ip"] = status.Text("podIP") }));
         else if (first.Length > 0)
             status.Default("podIP", first);
     }
 
     static void PodSpec(TypedObject spec)
     {
-        spec.Default("restartPolicy", "Always")
-            .Default("terminationGracePeriodSeconds", 30)
-            .Default("dnsPolicy", "ClusterFirst")
+        spec.DefaultsOf<PodSpec>()
             .Default("schedulerName", "default-scheduler")
             .DefaultTo("serviceAccountName", spec["serviceAccount"])
             .Ensure("securityContext");
         if (spec.Has("serviceAccountName"))
-            spec.Set("serviceAccount", spec.Text("serviceAccountName"));
+            spec.Put("serviceAccount", spec.Text("serviceAccountName"));
     }
 
     static void Container(TypedObject container)
     {
         container.Default("terminationMessagePath", "/dev/termination-log").Default("terminationMessagePolicy", "File");
         if (container.IsUnset("imagePullPolicy"))
-            container.Set("imagePullPolicy", IsLatest(container.Text("image")) ? "Always" : "IfNotPresent");
+            container.Put("imagePullPolicy", IsLatest(container.Text("image")) ? "Always" : "IfNotPresent");
     }
 
     static void Volume(TypedObject volume)
     {
-        if (volume.Json.Count == 1) // only the name
+        if (volume.Count == 1) // only the name
             volume.Ensure("emptyDir");
     }
 

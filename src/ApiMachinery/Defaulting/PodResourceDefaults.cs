@@ -9,7 +9,7 @@ static class PodResourceDefaults
 {
     public static void Apply(TypedObject spec)
     {
-        foreach (var container in spec.Each("containers").Concat(spec.Each("initContainers")))
+        foreach (var container in spec.Elements("containers").Concat(spec.Elements("initContainers")))
             if (container.Find("resources") is { } own)
                 own.Merge("requests", own["limits"]?.AsObject());
 
@@ -46,9 +46,9 @@ static class PodResourceDefaults
         Amounts running = [],
             sidecars = [],
             peak = [];
-        foreach (var container in spec.Each("containers"))
+        foreach (var container in spec.Elements("containers"))
             Add(running, Read(container, field));
-        foreach (var container in spec.Each("initContainers"))
+        foreach (var container in spec.Elements("initContainers"))
         {
             var own = Read(container, field);
             if (container.Text("restartPolicy") == "Always")
@@ -72,7 +72,7 @@ static class PodResourceDefaults
     }
 
     static Amounts Read(TypedObject container, string field) =>
-        (container["resources"]?[field]?.AsObject() ?? []).ToDictionary(
+        (container.Find("resources")?[field]?.AsObject() ?? []).ToDictionary(
             each => each.Key,
             each => ExactQuantity.Parse(JsonScalars.AsText(each.Value) ?? "").GetValueOrDefault()
         );

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Schemas;
 
 namespace Orchestrator.ApiMachinery.Defaulting;
@@ -20,8 +21,10 @@ public static class UpstreamDefaults
         if (schema.Structural is { } custom)
             new SchemaDefaults().Apply(decoded, custom);
         else
-            Plans.GetValue(schema, each => Compile(each, [])).Run(decoded);
+            PlanOf(schema).Apply(decoded);
     }
+
+    internal static Plan PlanOf(Schema schema) => Plans.GetValue(schema, each => Compile(each, []));
 
     static Plan Compile(Schema schema, Dictionary<Schema, Plan?> compiled)
     {
@@ -37,7 +40,7 @@ public static class UpstreamDefaults
         foreach (var field in schema.Fields.Values)
         {
             if (field.Default is { } value && (field.IsPointer || !IsZero(value)))
-                plan.Declared.Add((field.Name, value));
+                plan.Declared.Add(field);
             if (
                 field.Schema is { Type: SchemaType.Map, Items.Type: SchemaType.Quantity }
                 && name.StartsWith("api.core.", StringComparison.Ordinal)
@@ -50,7 +53,7 @@ public static class UpstreamDefaults
                 && (compiled.TryGetValue(inner, out var known) ? known : Compile(inner, compiled))
                     is { IsEmpty: false } child
             )
-                plan.Children.Add((field.Name, child));
+                plan.Children[schema.Layout.PositionOf(field.Name)] = child;
         }
 
         return compiled[schema] = plan;
@@ -60,35 +63,46 @@ public static class UpstreamDefaults
     static bool IsZero(JsonElement value) => value.GetRawText() is "\"\"" or "0" or "false" or "{}";
 
     /// <summary>What to do for one struct type. It visits only the fields below which there are defaults.</summary>
-    sealed class Plan(Schema schema, Action<TypedObject>? rule)
+    internal sealed class Plan(Schema schema, Action<TypedObject>? rule)
     {
-        public List<(string Field, JsonElement Value)> Declared { get; } = [];
+        /// <summary>The fields whose defaults OpenAPI publishes.</summary>
+        public List<SchemaField> Declared { get; } = [];
 
         public List<string> ResourceLists { get; } = [];
 
-        public List<(string Field, Plan Plan)> Children { get; } = [];
+        /// <summary>By position: for a struct, or for the elements of a list.</summary>
+        public Plan?[] Children { get; } = new Plan?[schema.Fields.Count];
 
-        public bool IsEmpty => rule is null && Declared.Count + ResourceLists.Count + Children.Count == 0;
+        public bool IsEmpty =>
+            rule is null
+            && Declared.Count + ResourceLists.Count == 0
+            && Array.TrueForAll(Children, each => each is null);
 
-        public void Run(JsonObject json)
+        /// <summary>Must run before the plans of the children.</summary>
+        public void ApplyOwn(TypedObject target)
         {
-            var target = new TypedObject(json, schema);
             rule?.Invoke(target);
-            foreach (var (name, value) in Declared)
-                if (target.IsUnset(name))
-                    target.Set(name, JsonNode.Parse(value.GetRawText())!); // no default is null
+            foreach (var field in Declared)
+                if (field.Default is { } value && target.IsUnset(field.Name))
+                    target.Put(field.Name, JsonScalars.NodeOf(value)!); // no default is null
             foreach (var name in ResourceLists)
-                if (json[name] is JsonObject amounts)
+                if (target[name] is JsonObject amounts)
                     PodResourceDefaults.RoundToMillis(amounts);
+        }
 
-            foreach (var (name, plan) in Children)
+        public void Apply(JsonObject json)
+        {
+            ApplyOwn(new TreeObject(json, schema));
+            for (var position = 0; position < Children.Length; position++)
             {
-                var child = json[name];
+                if (Children[position] is not { } plan)
+                    continue;
+                var child = json[schema.Layout.Fields[position].Name];
                 if (child is JsonObject single)
-                    plan.Run(single);
+                    plan.Apply(single);
                 else if (child is JsonArray items)
                     for (var i = 0; i < items.Count; i++)
-                        plan.Run(items[i]!.AsObject()); // the decoder leaves no null struct
+                        plan.Apply(items[i]!.AsObject()); // the decoder leaves no null struct
             }
         }
     }

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
+using Orchestrator.Model.Autoscaling;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiMachinery.Defaulting;
 
@@ -14,16 +16,13 @@ static class WorkloadDefaults
             "api.apps.v1.DeploymentSpec" => Deployment,
             "api.apps.v1.DaemonSetSpec" => DaemonSet,
             "api.apps.v1.StatefulSetSpec" => StatefulSet,
-            "api.apps.v1.ReplicaSetSpec" => spec => spec.Default("replicas", 1),
+            "api.apps.v1.ReplicaSetSpec" => spec => spec.DefaultsOf<ReplicaSetSpec>(),
             "api.core.v1.ReplicationController" => ReplicationController,
             "api.batch.v1.Job" => Job,
-            "api.batch.v1.PodFailurePolicyOnPodConditionsPattern" => pattern => pattern.Default("status", "True"),
-            "api.batch.v1.CronJobSpec" => spec =>
-                spec.Default("concurrencyPolicy", "Allow")
-                    .Default("suspend", false)
-                    .Default("successfulJobsHistoryLimit", 3)
-                    .Default("failedJobsHistoryLimit", 1),
-            "api.autoscaling.v1.HorizontalPodAutoscalerSpec" => spec => spec.Default("minReplicas", 1),
+            "api.batch.v1.PodFailurePolicyOnPodConditionsPattern" => pattern =>
+                pattern.DefaultsOf<PodConditionRequirement>(),
+            "api.batch.v1.CronJobSpec" => spec => spec.DefaultsOf<CronJobSpec>().Default("suspend", false),
+            "api.autoscaling.v1.HorizontalPodAutoscalerSpec" => spec => spec.DefaultsOf<HorizontalPodAutoscalerSpec>(),
             "api.autoscaling.v2.HorizontalPodAutoscalerSpec" => Autoscaler,
             _ => null,
         };
@@ -46,39 +45,37 @@ static class WorkloadDefaults
 
     static void Deployment(TypedObject spec)
     {
-        spec.Default("replicas", 1).Default("revisionHistoryLimit", 10).Default("progressDeadlineSeconds", 600);
-        var strategy = spec.Ensure("strategy").Default("type", RollingUpdate);
+        spec.DefaultsOf<DeploymentSpec>();
+        var strategy = spec.Ensure("strategy").DefaultsOf<DeploymentStrategy>();
         if (strategy.Text("type") == RollingUpdate)
-            strategy.Ensure("rollingUpdate").Default("maxUnavailable", "25%").Default("maxSurge", "25%");
+            strategy.Ensure("rollingUpdate").DefaultsOf<RollingUpdate>();
         strategy.Find("rollingUpdate")?.Default("maxUnavailable", 0).Default("maxSurge", 0);
     }
 
     static void DaemonSet(TypedObject spec)
     {
-        var strategy = spec.Default("revisionHistoryLimit", 10).Ensure("updateStrategy").Default("type", RollingUpdate);
+        var strategy = spec.DefaultsOf<DaemonSetSpec>().Ensure("updateStrategy").DefaultsOf<DaemonSetUpdateStrategy>();
         if (strategy.Text("type") == RollingUpdate)
-            strategy.Ensure("rollingUpdate").Default("maxUnavailable", 1);
+            strategy.Ensure("rollingUpdate").DefaultsOf<DaemonSetRollingUpdate>();
         strategy.Find("rollingUpdate")?.Default("maxUnavailable", 0).Default("maxSurge", 0);
     }
 
     static void StatefulSet(TypedObject spec)
     {
-        spec.Default("replicas", 1).Default("podManagementPolicy", "OrderedReady").Default("revisionHistoryLimit", 10);
-        spec.Ensure("persistentVolumeClaimRetentionPolicy")
-            .Default("whenDeleted", "Retain")
-            .Default("whenScaled", "Retain");
+        spec.DefaultsOf<StatefulSetSpec>();
+        spec.Ensure("persistentVolumeClaimRetentionPolicy").DefaultsOf<ClaimRetentionPolicy>();
         var strategy = spec.Ensure("updateStrategy");
         if (strategy.IsUnset("type"))
-            strategy.Set("type", RollingUpdate).Ensure("rollingUpdate");
+            strategy.DefaultsOf<StatefulSetUpdateStrategy>().Ensure("rollingUpdate");
         strategy.Find("rollingUpdate")?.Default("partition", 0);
-        foreach (var claim in spec.Each("volumeClaimTemplates"))
-            claim.Set("kind", "PersistentVolumeClaim").Set("apiVersion", "v1");
+        foreach (var claim in spec.Elements("volumeClaimTemplates"))
+            claim.Put("kind", "PersistentVolumeClaim").Put("apiVersion", "v1");
     }
 
     static void ReplicationController(TypedObject controller)
     {
         var spec = controller.Ensure("spec");
-        var labels = spec["template"]?["metadata"]?["labels"];
+        var labels = spec.Find("template")?.Find("metadata")?["labels"];
         spec.DefaultTo("selector", labels);
         controller.Ensure("metadata").DefaultTo("labels", labels);
     }
@@ -88,20 +85,21 @@ static class WorkloadDefaults
     {
         var spec = job.Ensure("spec");
         if (!spec.Has("parallelism"))
-            spec.Default("completions", 1).Default("parallelism", 1);
-        spec.Default("backoffLimit", spec.Has("backoffLimitPerIndex") ? int.MaxValue : 6)
-            .Default("completionMode", "NonIndexed")
+            spec.Default("completions", 1);
+        if (spec.Has("backoffLimitPerIndex"))
+            spec.Default("backoffLimit", int.MaxValue);
+        spec.DefaultsOf<JobSpec>()
             .Default("suspend", false)
             .Default("manualSelector", false)
             .Default("podReplacementPolicy", spec.Has("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
-        job.Ensure("metadata").DefaultTo("labels", spec["template"]?["metadata"]?["labels"]);
+        job.Ensure("metadata").DefaultTo("labels", spec.Find("template")?.Find("metadata")?["labels"]);
     }
 
     static void Autoscaler(TypedObject spec)
     {
-        spec.Default("minReplicas", 1);
+        spec.DefaultsOf<HorizontalPodAutoscalerSpec>();
         if (spec.IsUnset("metrics"))
-            spec.Set("metrics", new JsonArray(CpuUtilizationMetric()));
+            spec.Put("metrics", new JsonArray(CpuUtilizationMetric()));
         if (spec.Find("behavior") is not { } behavior)
             return;
         behavior

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Orchestrator.ApiMachinery.Schemas;
 
 /// <summary>The fields of a struct, indexed for decoding.</summary>
@@ -12,6 +14,9 @@ sealed class StructLayout
     public StructLayout(IReadOnlyDictionary<string, SchemaField> fields)
     {
         Fields = [.. fields.Values];
+        IsAlwaysWritten = Array.ConvertAll(Fields, field =>
+            !field.OmitZero && (!field.OmitEmpty || (!field.IsPointer && IsGoStruct(field.Schema)))
+        );
         foreach (var field in Fields)
         {
             _positions.Add(field.Name, _positions.Count);
@@ -25,6 +30,12 @@ sealed class StructLayout
 
     public SchemaField[] Fields { get; }
 
+    /// <summary>By position: Go writes the field even if it has no value.</summary>
+    public bool[] IsAlwaysWritten { get; }
+
+    public JsonEncodedText[] EncodedNames =>
+        field ??= Array.ConvertAll(Fields, each => JsonEncodedText.Encode(each.Name));
+
     /// <summary>The index in <see cref="Fields"/>, or -1.</summary>
     public int PositionOf(string name) => _positions.TryGetValue(name, out var position) ? position : -1;
 
@@ -35,6 +46,16 @@ sealed class StructLayout
         (path, field) = (Append(parent, number), null);
         return number <= MaxProtobufNumber && _byProtobufPath.TryGetValue(path, out field);
     }
+
+    /// <summary>Go's omitempty never applies to these.</summary>
+    static bool IsGoStruct(Schema schema) =>
+        schema.Type
+            is SchemaType.Struct
+                or SchemaType.Quantity
+                or SchemaType.IntOrString
+                or SchemaType.Time
+                or SchemaType.MicroTime
+        || (schema.Type == SchemaType.Any && schema.Name is not null);
 
     static long Append(long path, int number) => path * (MaxProtobufNumber + 1) + number;
 }

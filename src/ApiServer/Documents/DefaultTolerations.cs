@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -17,12 +18,13 @@ static class DefaultTolerations
 
     static readonly string[] Keys = ["node.kubernetes.io/not-ready", NodeConditions.Unreachable.Key];
 
-    public static void Add(JsonObject pod)
+    public static void Add(TypedObject pod)
     {
+        var spec = pod.Ensure("spec");
         foreach (var key in Keys)
         {
-            if (pod["spec"] is JsonObject spec && !Cover(spec.ObjectsIn(Field), key))
-                (spec[Field] ??= new JsonArray()).AsArray().Add((JsonNode)For(key));
+            if (!spec.Elements(Field).Any(each => Covers(each.Text("key"), each.Text("effect"), key)))
+                spec.Append(Field, For(key));
         }
     }
 
@@ -67,9 +69,10 @@ static class DefaultTolerations
         );
 
     static bool Cover(IEnumerable<JsonNode?> tolerations, string key) =>
-        tolerations.Any(each =>
-            (each.StringIn("key") is "" || each.StringIn("key") == key) && each.StringIn("effect") is "" or Effect
-        );
+        tolerations.Any(each => Covers(each.StringIn("key"), each.StringIn("effect"), key));
+
+    static bool Covers(string ownKey, string effect, string key) =>
+        (ownKey is "" || ownKey == key) && effect is "" or Effect;
 
     static JsonObject For(string key) =>
         new()

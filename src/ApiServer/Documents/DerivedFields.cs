@@ -1,7 +1,7 @@
-using System.Text.Json;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Schemas;
-using Orchestrator.Model;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -16,118 +16,134 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Fields that Kubernetes stores and that follow from others here, so objects of every release show them.</summary>
 static class DerivedFields
 {
-    public static void Add(Resource resource, JsonObject json)
+    public static void Add(Resource resource, TypedObject shown)
     {
-        if (resource is Job { Status.StartTime: null })
-            At(json, "status").Remove("ready");
-        if (resource is Job { Status.Terminating: not null } observed)
-            AddToJob(observed.Spec, At(json, "status"));
-        if (resource is PersistentVolumeClaim)
-            AddDataSource(At(json, "spec"));
         switch (resource)
         {
-            case StatefulSet when At(json, "metadata")["annotations"] is JsonObject annotations:
-                if (annotations.Remove(AutomaticFailover.OptInMarker) && annotations.Count == 0)
-                    At(json, "metadata").Remove("annotations");
+            case Pod pod:
+                AddToPod(pod, shown.Ensure("spec"), shown.Ensure("status"));
                 break;
-            case Job { Metadata.Uid: { } uid } job when ((bool?)json["spec"]?["manualSelector"] != true):
-                var labels = At(json, "spec", "template", "metadata", "labels");
-                (labels[Job.UidLabel], labels[Job.OldUidLabel]) = (uid, uid);
-                (labels[Job.NameLabel], labels[Job.OldNameLabel]) = (job.Name, job.Name);
-                At(json, "spec", "selector", "matchLabels")[Job.UidLabel] = uid;
+            case StatefulSet when shown.Ensure("metadata")["annotations"] is JsonObject annotations:
+                if (annotations.Remove(AutomaticFailover.OptInMarker) && annotations.Count == 0)
+                    shown.Ensure("metadata").Remove("annotations");
+                break;
+            case Job job:
+                AddToJob(job, shown.Ensure("spec"), shown.Ensure("status"));
                 break;
             case ControllerRevision { Data.Spec.Template.Spec.Containers.Count: > 0 }:
-                At(json, "data", "spec", "template")["$patch"] = "replace"; // kubectl undoes a rollout by this patch
-                json["data"] = Sorted(json["data"]); // clients compare its bytes with a patch of their own
+                var data = shown["data"] as JsonObject ?? [];
+                At(data, "spec", "template")["$patch"] = "replace"; // kubectl undoes a rollout by this patch
+                shown.Put("data", Sorted(data)); // clients compare its bytes with a patch of their own
                 break;
             case Namespace:
-                At(json, "spec").TryAdd("finalizers", new JsonArray("kubernetes"));
+                shown.Ensure("spec").DefaultTo("finalizers", new JsonArray("kubernetes"));
                 break;
             case Node { Status.NodeInfo.AgentVersion: { } version } node:
-                At(json, "status", "nodeInfo").TryAdd("kubeletVersion", KubernetesVersion.Of(version));
+                shown.Ensure("status").Ensure("nodeInfo").Default("kubeletVersion", KubernetesVersion.Of(version));
                 if (node.Status.NodeInfo.KubeletPort is { } port)
-                    At(json, "status", "daemonEndpoints", "kubeletEndpoint")["Port"] = port;
+                    shown.Ensure("status").Ensure("daemonEndpoints").Ensure("kubeletEndpoint").Put("Port", port);
                 break;
-            case IpAddressPool { Spec.AutoAssign: false }:
-                At(json, "spec").TryAdd("autoAssign", false); // a record leaves false out, and the real CRD defaults to true
-                break;
-            case Gateway or HttpRoute:
-                foreach (
-                    var condition in json["status"]
-                        .ObjectsIn("parents")
-                        .Append(json["status"])
-                        .SelectMany(each => each.ObjectsIn("conditions"))
-                )
-                    condition.TryAdd("message", ""); // the real CRDs require one
-                break;
-            case PersistentVolumeClaim { Status.Phase: ClaimPhase.Bound }:
-                At(json, "status").TryAdd("accessModes", json["spec"]?["accessModes"]?.DeepClone());
+            case PersistentVolumeClaim claim:
+                AddDataSource(shown.Ensure("spec"));
+                if (claim.Status.Phase == ClaimPhase.Bound)
+                    shown.Ensure("status").DefaultTo("accessModes", shown.Ensure("spec")["accessModes"]);
                 break;
             case PersistentVolume { Spec.ClaimRef.Uid: not null }:
-                At(json, "spec", "claimRef").TryAdd("apiVersion", "v1");
-                At(json, "spec", "claimRef").TryAdd("kind", PersistentVolumeClaim.KindName);
+                shown
+                    .Ensure("spec")
+                    .Ensure("claimRef")
+                    .Default("apiVersion", "v1")
+                    .Default("kind", PersistentVolumeClaim.KindName);
                 break;
             case Service service:
-                AddToService(service.Spec, At(json, "spec"));
-                break;
-            case Pod pod:
-                AddToPod(pod, At(json, "spec"), At(json, "status"));
+                AddToService(service.Spec, shown.Ensure("spec"));
                 break;
         }
     }
 
-    static void AddToPod(Pod pod, JsonObject spec, JsonObject status)
+    /// <summary>For the kinds of add-ons, which upstream has no structs for. Changes and returns the JSON.</summary>
+    public static JsonObject AddToAddOn(Resource resource, JsonObject json)
     {
-        spec.TryAdd("priority", 0);
-        spec.TryAdd("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
-        status.TryAdd("qosClass", Quality.Of(pod.Spec).ToString());
-        if (pod.Status.HostIp is { } address)
-            status.TryAdd("hostIPs", new JsonArray(new JsonObject { ["ip"] = address }));
+        if (resource is IpAddressPool { Spec.AutoAssign: false })
+            At(json, "spec").TryAdd("autoAssign", false); // a record leaves false out, and the real CRD defaults to true
+        if (resource is Gateway or HttpRoute)
+        {
+            var statuses = json["status"].ObjectsIn("parents").Append(json["status"]);
+            foreach (var condition in statuses.SelectMany(each => each.ObjectsIn("conditions")))
+                condition.TryAdd("message", ""); // the real CRDs require one
+        }
+
+        return json;
+    }
+
+    static void AddToPod(Pod pod, TypedObject spec, TypedObject status)
+    {
+        spec.Default("priority", 0).Default("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
+        status.Default("qosClass", Quality.Of(pod.Spec).ToString());
+        if (pod.Status.HostIp is { } address && !status.Has("hostIPs"))
+            status.Append("hostIPs", new() { ["ip"] = address });
         if (pod.Spec.SchedulingGates.Count == 0 || pod.Status.Conditions.Find(PodConditions.PodScheduled) is not null)
             return;
-        var gated = new Condition
+        JsonObject gated = new()
         {
-            Type = PodConditions.PodScheduled,
-            Status = ConditionStatus.False,
-            Reason = "SchedulingGated",
-            Message = "Scheduling is blocked due to non-empty scheduling gates",
-            LastTransitionTime = pod.Metadata.CreationTimestamp,
+            ["type"] = PodConditions.PodScheduled,
+            ["status"] = nameof(ConditionStatus.False),
+            ["lastTransitionTime"] = pod.Metadata.CreationTimestamp is { } time ? $"{time.UtcDateTime:s}Z" : null,
+            ["reason"] = "SchedulingGated",
+            ["message"] = "Scheduling is blocked due to non-empty scheduling gates",
         };
-        (status["conditions"] ??= new JsonArray())
-            .AsArray()
-            .Add(JsonSerializer.SerializeToNode(gated, ModelJson.SchemaOf<Condition>()));
+        status.Append("conditions", gated);
     }
 
     // Provisioners read the one, and volume populators the other.
-    static void AddDataSource(JsonObject spec)
+    static void AddDataSource(TypedObject spec)
     {
-        if (spec["dataSource"] is { } source)
-            spec.TryAdd("dataSourceRef", source.DeepClone());
-        else if (spec["dataSourceRef"] is JsonObject reference && reference["namespace"] is null)
-            spec["dataSource"] = reference.DeepClone();
+        var (source, reference) = (spec.Find("dataSource"), spec.Find("dataSourceRef"));
+        if (source is not null && reference is null)
+            Copy(source, spec.Ensure("dataSourceRef"));
+        else if (source is null && reference?.Has("namespace") == false)
+            Copy(reference, spec.Ensure("dataSource"));
+
+        static void Copy(TypedObject from, TypedObject to) =>
+            to.DefaultTo("apiGroup", from["apiGroup"]).DefaultTo("kind", from["kind"]).DefaultTo("name", from["name"]);
     }
 
-    static void AddToJob(JobSpec spec, JsonObject status)
+    static void AddToJob(Job job, TypedObject spec, TypedObject status)
     {
-        status.TryAdd("ready", 0);
-        status.TryAdd("uncountedTerminatedPods", new JsonObject());
-        if (spec.BackoffLimitPerIndex is not null)
-            status.TryAdd("failedIndexes", "");
+        if (job.Status.StartTime is null)
+            status.Remove("ready");
+        if (job.Status.Terminating is not null)
+            status.Default("ready", 0).Ensure("uncountedTerminatedPods");
+        if (job is { Status.Terminating: not null, Spec.BackoffLimitPerIndex: not null })
+            status.Default("failedIndexes", "");
+        if (job.Metadata.Uid is not { } uid || (bool?)spec["manualSelector"] == true)
+            return;
+        JsonObject labels = new()
+        {
+            [Job.UidLabel] = uid,
+            [Job.OldUidLabel] = uid,
+            [Job.NameLabel] = job.Name,
+            [Job.OldNameLabel] = job.Name,
+        };
+        spec.Ensure("template").Ensure("metadata").Merge("labels", labels, overwrite: true);
+        spec.Ensure("selector").Merge("matchLabels", [new(Job.UidLabel, uid)], overwrite: true);
     }
 
-    static void AddToService(ServiceSpec spec, JsonObject json)
+    static void AddToService(ServiceSpec spec, TypedObject shown)
     {
-        if (!spec.IsOnNodes && json["externalIPs"] is null)
-            json.Remove("externalTrafficPolicy");
+        if (!spec.IsOnNodes && !shown.Has("externalIPs"))
+            shown.Remove("externalTrafficPolicy");
         if (spec.Type == ServiceType.ExternalName)
-            json.Remove("internalTrafficPolicy");
+            shown.Remove("internalTrafficPolicy");
         if (spec.Type == ServiceType.ExternalName || spec.ClusterIp is not { } address)
             return;
-        json.TryAdd("clusterIPs", new JsonArray(address));
-        json.TryAdd("ipFamilies", new JsonArray(nameof(IpFamily.IPv4)));
-        json.TryAdd("ipFamilyPolicy", nameof(IpFamilyPolicy.SingleStack));
+        shown
+            .DefaultTo("clusterIPs", new JsonArray(address))
+            .DefaultTo("ipFamilies", new JsonArray(nameof(IpFamily.IPv4)))
+            .Default("ipFamilyPolicy", nameof(IpFamilyPolicy.SingleStack));
     }
 
+    [return: NotNullIfNotNull(nameof(node))]
     static JsonNode? Sorted(JsonNode? node) =>
         node switch
         {

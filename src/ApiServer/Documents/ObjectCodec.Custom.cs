@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Codec;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Registry;
@@ -17,8 +18,7 @@ public sealed partial class ObjectCodec
     internal static JsonObject InOwnVersion(Resource resource, CustomDefinition crd)
     {
         var schema = crd.FindVersion(resource.ApiVersion)?.Schema ?? UpstreamSchemas.Schemaless;
-        var raw = Raw(resource);
-        DerivedFields.Add(resource, raw);
+        var raw = DerivedFields.AddToAddOn(resource, StoredJson.Of(resource));
         if (resource is not Unstructured && resource.SameStatusAs(resource.WithoutStatus()))
             raw.Remove("status"); // a record always has one, which would keep the schema's default out
         var document = ObjectDecoder.Decode(raw, schema);

@@ -1,16 +1,19 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Codec;
 using Orchestrator.ApiMachinery.Conversion;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
-using Orchestrator.Manifests;
+using Orchestrator.Manifests.Checking;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Documents;
 
@@ -25,25 +28,37 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
 
     /// <summary>The object in upstream's shape: with its defaults, and without the fields that only this control plane has.</summary>
     /// <param name="version">In place of the object's own.</param>
+    public void Write(Utf8JsonWriter writer, Resource resource, ResourceVersion? version = null)
+    {
+        if (IsStorageVersion(resource))
+            RecordWriter.Write(writer, Open(resource, version));
+        else
+            Present(resource, version).WriteTo(writer);
+    }
+
+    /// <summary>Only the value of its <c>metadata</c>.</summary>
+    public void WriteMetadata(Utf8JsonWriter writer, Resource resource, ResourceVersion? version = null)
+    {
+        // A conversion may change labels and annotations.
+        if (IsStorageVersion(resource))
+            RecordWriter.WriteMetadata(writer, Open(resource, version));
+        else if (
+            served.Custom is { } custom
+            && (resource.ApiVersion == custom.ApiVersion || !custom.Definition.ConvertsByWebhook)
+        )
+            RecordWriter.Write(writer, Stamp(RecordWriter.Open(resource.Metadata), resource, version));
+        else
+            Present(resource, version)["metadata"]!.WriteTo(writer); // every object has it
+    }
+
+    /// <summary>What <see cref="Write"/> writes, as a tree.</summary>
     public JsonObject Present(Resource resource, ResourceVersion? version = null)
     {
-        var document = served.Custom is { } custom
-            ? ShowCustom(resource, custom)
-            : Convert(Show(resource, Raw(resource)), served);
+        if (served.Custom is not { } custom)
+            return Convert(RecordWriter.ToJson(Open(resource, version)), served);
+        var document = ShowCustom(resource, custom);
         var metadata = (document["metadata"] ??= new JsonObject()).AsObject();
-        if (resource.Metadata.ResourceVersion is not null)
-            metadata["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString();
-        if (resource is Pod)
-            DefaultTolerations.Add(document);
-        if (resource is Node node)
-            ShownTaints.Add(document, node);
-        ProtectionFinalizers.Add(metadata, resource);
-        if (!served.HasGeneration)
-            metadata.Remove("generation");
-        else if (resource.Key.Kind == Crds.StorageName)
-            metadata.Remove("deletionGracePeriodSeconds"); // upstream marks a deleted CRD by its timestamp alone
-        else if (resource.Metadata is { DeletionTimestamp: not null, Generation: { } generation })
-            metadata["generation"] = generation + 1; // operators that watch the generation must notice a deletion
+        Stamp(new TreeObject(metadata, UpstreamSchemas.ObjectMeta), resource, version);
         return document;
     }
 
@@ -55,10 +70,14 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
     {
         if (served.Custom is not null || SourceForm.IsIn(live?.Resource)) // the latter has outlived its CRD
             return StoreCustom(served.Custom is null ? Convert(document, _stored) : document, live?.Resource);
-        var wanted = Convert(document, _stored);
-        var before = live is null ? null : Convert(live.Value.Document, _stored);
+        var (wanted, record) = (Convert(document, _stored), FieldTable.Of(_stored));
+        if (live is not var (stored, shown))
+            return WithExactValues(Read(wanted, wanted, record), wanted, record, []);
+
+        var before = Convert(shown, _stored);
         string[] implied = [];
-        if (live is (Pod pod, var shown))
+        var isSameSpec = JsonNode.DeepEquals(wanted["spec"], before["spec"]);
+        if (!isSameSpec && stored is Pod pod)
         {
             implied = DefaultTolerations.ImpliedIn(pod, shown);
             (wanted, before) = (
@@ -67,38 +86,25 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             );
         }
 
-        if (live is (Node node, var presented))
-            (wanted, before) = (ShownTaints.Trimmed(wanted, node), ShownTaints.Trimmed(presented, node));
+        if (!isSameSpec && stored is Node node)
+            (wanted, before) = (ShownTaints.Trimmed(wanted, node), ShownTaints.Trimmed(shown, node));
 
-        var liveJson = live is null ? [] : ModelJson.Encode(live.Value.Resource);
-        var json = live is null
-            ? wanted
-            : KeepUnchanged(wanted, before!, Raw(live.Value.Resource, liveJson), _stored.Schema); // both or neither
+        // An unchanged part is not read at all, and so stays exactly as it is stored.
+        List<string> kept = [];
+        if (
+            record.Find("spec") is not null
+            && (isSameSpec || wanted["spec"] is null || JsonNode.DeepEquals(wanted["spec"], before["spec"]))
+        )
+            kept.Add("spec");
+        if (record.Find("status") is not null && JsonNode.DeepEquals(wanted["status"], before["status"]))
+            kept.Add("status");
+        var json = KeepUnchanged(wanted, before, StoredJson.Of(stored), _stored.Schema, kept);
         DefaultTolerations.Remove(json, implied);
-        ProtectionFinalizers.Remove(json, live?.Resource);
-        var read = StoredForm.Check(json, _stored, out var problems)
-            ?? throw Invalid(wanted, problems.Select(each => (each.Path, each.Message)));
-        var record = _stored.RecordOf();
-        if (record.Type == typeof(Unstructured))
-            return Deserialize(read);
-
-        // What is not written needs no notes, and a spec that is unchanged stays exactly as it is stored.
-        string[] untouched =
-        [
-            .. Parts.Where(part => wanted[part] is null || JsonNode.DeepEquals(wanted[part], before?[part])),
-        ];
-        if (live is not null && untouched.Contains("spec") && Parse(liveJson).Remove("spec", out var spec))
-            read["spec"] = spec;
-        var typed = Deserialize(read);
-        var typedJson = ModelJson.Encode(typed);
-        if (ExactValues.MayBeIn(typedJson) && ExactValues.ReservedIn(wanted, record).FirstOrDefault() is { } reserved)
-            throw Invalid(wanted, [(reserved, "this field name is reserved; rename the field")]);
-        var stored = Parse(typedJson);
-        return ExactValues.Note(stored, Show(typed, Raw(typed, typedJson)), wanted, record, ["metadata", .. untouched])
-            ? Deserialize(stored)
-            : typed;
-
-        Resource Deserialize(JsonObject json) => (Resource)json.Deserialize(record)!; // it is an object
+        ProtectionFinalizers.Remove(json, stored);
+        var typed = Read(json, wanted, record);
+        typed = kept.Contains("spec") ? typed.WithSpecOf(stored) : typed;
+        typed = kept.Contains("status") ? typed.WithStatusOf(stored) : typed;
+        return kept.Count == Parts.Length ? typed : WithExactValues(typed, wanted, record, kept);
     }
 
     internal JsonObject ToStorageVersion(JsonObject document) => Convert(document, _stored);
@@ -111,7 +117,30 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             FieldErrors.From(findings, document)
         );
 
-    static JsonObject Parse(byte[] record) => JsonNode.Parse(record)!.AsObject(); // a record is an object
+    Resource Read(JsonObject json, JsonObject wanted, FieldType record)
+    {
+        var read = RecordReader.Read(json, record);
+        return read.Errors.Count == 0 ? read.Record : throw Invalid(wanted, ReadProblems.Of(read));
+    }
+
+    /// <summary>Notes whatever the client would otherwise read back differently.</summary>
+    Resource WithExactValues(Resource typed, JsonObject wanted, FieldType record, List<string> kept)
+    {
+        if (record.IsUnstructured)
+            return typed;
+        // Decoding has dropped such names wherever upstream has a struct.
+        if (
+            (typed is ControllerRevision || !_stored.IsBuiltIn)
+            && ExactValues.ReservedIn(wanted, record).FirstOrDefault() is { } reserved
+        )
+            throw Invalid(wanted, [(reserved, "this field name is reserved; rename the field")]);
+        string[] unwritten = ["metadata", .. kept, .. Parts.Where(part => wanted[part] is null)];
+        var shown = RecordWriter.ToJson(WithDerivedFields(typed), unwritten);
+        var stored = JsonNode.Parse(ModelJson.Encode(typed))!.AsObject(); // a record is an object
+        return ExactValues.Note(stored, shown, wanted, record, unwritten)
+            ? (Resource)stored.Deserialize(record.Stored)!
+            : typed;
+    }
 
     /// <summary>Decodes and defaults, as upstream does with whatever it reads.</summary>
     public static JsonObject Normalize(JsonObject json, ResourceDefinition kind)
@@ -121,10 +150,46 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         return decoded;
     }
 
-    JsonObject Show(Resource resource, JsonObject raw)
+    bool IsStorageVersion(Resource resource) =>
+        served.Custom is null && (ReferenceEquals(served, _stored) || resource.ApiVersion == served.ApiVersion);
+
+    TypedObject Open(Resource resource, ResourceVersion? version)
     {
-        DerivedFields.Add(resource, raw);
-        return Normalize(raw, _stored);
+        var shown = WithDerivedFields(resource);
+        if (resource is Pod)
+            DefaultTolerations.Add(shown);
+        if (resource is Node node)
+            ShownTaints.Add(shown, node);
+        Stamp(shown.Ensure("metadata"), resource, version);
+        return shown;
+    }
+
+    TypedObject WithDerivedFields(Resource resource)
+    {
+        var schema = _stored.Schema;
+        if (!_stored.IsBuiltIn)
+            return new TreeObject(
+                ObjectDecoder.Decode(DerivedFields.AddToAddOn(resource, StoredJson.Of(resource)), schema),
+                schema
+            );
+        var shown = RecordWriter.Open(resource, schema);
+        DerivedFields.Add(resource, shown);
+        return shown;
+    }
+
+    /// <summary>Sets the metadata that is shown differently from how it is stored.</summary>
+    TypedObject Stamp(TypedObject metadata, Resource resource, ResourceVersion? version)
+    {
+        if (resource.Metadata.ResourceVersion is not null)
+            metadata.Put("resourceVersion", (version ?? ResourceVersion.Of(resource)).ToString());
+        ProtectionFinalizers.Add(metadata, resource);
+        if (!served.HasGeneration)
+            metadata.Remove("generation");
+        else if (resource.Key.Kind == Crds.StorageName)
+            metadata.Remove("deletionGracePeriodSeconds"); // upstream marks a deleted CRD by its timestamp alone
+        else if (resource.Metadata is { DeletionTimestamp: not null, Generation: { } generation })
+            metadata.Put("generation", generation + 1); // operators that watch the generation must notice a deletion
+        return metadata;
     }
 
     JsonObject Convert(JsonObject document, ResourceDefinition to) =>
@@ -132,24 +197,20 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             ? document
             : Normalize(VersionConversion.Convert(document, to.ApiVersion), to);
 
-    static JsonObject Raw(Resource resource) => Raw(resource, ModelJson.Encode(resource));
-
-    static JsonObject Raw(Resource resource, byte[] bytes)
-    {
-        var json = Parse(bytes);
-        if (resource is not Unstructured && ExactValues.MayBeIn(bytes))
-            ExactValues.Resolve(json, ModelJson.SchemaOf(resource.GetType()), apply: true);
-        return SourceForm.Restore(resource, json);
-    }
-
     /// <summary>
     /// What a client left as it was shown keeps its stored form. So a default that was only shown is not stored, which
     /// would change a template's hash, and fields that were not shown, such as a node's fencing state, are not erased.
     /// </summary>
-    static JsonObject KeepUnchanged(JsonObject wanted, JsonObject shown, JsonObject stored, Schema schema)
+    static JsonObject KeepUnchanged(
+        JsonObject wanted,
+        JsonObject shown,
+        JsonObject stored,
+        Schema schema,
+        List<string> except
+    )
     {
         var merged = new JsonObject();
-        foreach (var name in stored.Concat(wanted).Select(field => field.Key).Distinct())
+        foreach (var name in stored.Concat(wanted).Select(field => field.Key).Except(except))
         {
             var value = (wanted[name], shown[name], stored[name], schema.Fields.GetValueOrDefault(name)?.Schema) switch
             {
@@ -158,7 +219,8 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
                     want,
                     show,
                     have,
-                    inner
+                    inner,
+                    []
                 ),
                 var (want, _, _, _) => want?.DeepClone(),
             };

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -12,10 +13,10 @@ namespace Orchestrator.ApiServer.Documents;
 /// </summary>
 static class ProtectionFinalizers
 {
-    public static void Add(JsonObject metadata, Resource resource)
+    public static void Add(TypedObject metadata, Resource resource)
     {
         if (ImpliedIn(resource) is { } name && !resource.AwaitsFinalizers())
-            (metadata["finalizers"] ??= new JsonArray()).AsArray().Insert(0, name);
+            metadata.Put("finalizers", resource.Metadata.Finalizers.Prepend(name).ToJsonStrings());
     }
 
     public static void Remove(JsonObject document, Resource? live)

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.ApiServer.Documents;
@@ -7,28 +7,30 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Shows <see cref="ConditionTaints"/>, and keeps them out of exact values, where they would outlast their cause.</summary>
 static class ShownTaints
 {
-    public static void Add(JsonObject document, Node node)
+    public static void Add(TypedObject document, Node node)
     {
         foreach (var taint in ConditionTaints.Of(node))
-        {
-            JsonNode shown = new JsonObject { ["key"] = taint.Key, ["effect"] = $"{taint.Effect}" };
-            if (taint.TimeAdded is { } time)
-                shown["timeAdded"] = $"{time.UtcDateTime:s}Z";
-            ((document["spec"] ??= new JsonObject())["taints"] ??= new JsonArray()).AsArray().Add(shown);
-        }
+            document.Ensure("spec").Append("taints", JsonOf(taint));
     }
 
     /// <summary>A copy without those that <see cref="Add"/> gives the stored node.</summary>
     public static JsonObject Trimmed(JsonObject document, Node live)
     {
-        JsonObject copy = document.DeepClone().AsObject(),
-            derived = [];
+        var copy = document.DeepClone().AsObject();
         if (copy["spec"]?["taints"] is not JsonArray list)
             return copy;
-        Add(derived, live);
-        list.RemoveAll(each => derived["spec"].ObjectsIn("taints").Any(shown => JsonNode.DeepEquals(shown, each)));
+        var derived = ConditionTaints.Of(live).Select(JsonOf).ToList();
+        list.RemoveAll(each => derived.Exists(shown => JsonNode.DeepEquals(shown, each)));
         if (list.Count == 0)
             copy["spec"]?.AsObject().Remove("taints");
         return copy;
+    }
+
+    static JsonObject JsonOf(Taint taint)
+    {
+        var json = new JsonObject { ["key"] = taint.Key, ["effect"] = $"{taint.Effect}" };
+        if (taint.TimeAdded is { } time)
+            json["timeAdded"] = $"{time.UtcDateTime:s}Z";
+        return json;
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Orchestrator.ApiServer.Documents;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 
@@ -14,7 +15,7 @@ static class HiddenNotes
         if (!ExactValues.MayBeIn(bytes))
             return wanted;
         var (shown, json) = (JsonNode.Parse(bytes)!.AsObject(), JsonNode.Parse(ModelJson.Encode(wanted))!); // records are objects
-        ExactValues.Resolve(shown, ModelJson.SchemaOf(live.GetType()), apply: false);
+        ExactValues.Resolve(shown, FieldTable.Of(live), apply: false);
         Copy(JsonNode.Parse(bytes), shown, json);
         return ModelJson.DecodeResource(System.Text.Encoding.UTF8.GetBytes(json.ToJsonString()));
     }

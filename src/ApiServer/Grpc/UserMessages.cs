@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
@@ -27,7 +27,7 @@ public static class UserMessages
         if (!ExactValues.MayBeIn(message.Json.Span))
             return message;
         var json = JsonNode.Parse(message.Json.Span)!.AsObject(); // a record is an object
-        ExactValues.Resolve(json, ModelJson.SchemaOf(resource.GetType()), apply: false);
+        ExactValues.Resolve(json, FieldTable.Of(resource), apply: false);
         message.Json = ByteString.CopyFromUtf8(json.ToJsonString());
         return message;
     }

@@ -32,10 +32,9 @@ static class EncodedObjects
             && known.Heartbeat == heartbeat
         )
             return known.Json;
-        var document = codec.Present(resource, version);
-        if (heartbeat is { } time)
-            NodeHeartbeats.AddStatusTime(document, time);
-        var json = Encode(document);
+        var json = heartbeat is { } time
+            ? WithHeartbeat(codec.Present(resource, version), time)
+            : Encode(writer => codec.Write(writer, resource, version));
         if (json.Length <= MaxCachedBytes)
             Cache.AddOrUpdate(resource, new Encoded(codec.Served, shown, heartbeat, json));
         return json;
@@ -51,12 +50,20 @@ static class EncodedObjects
         return [(byte)'{', .. json.AsSpan((int)reader.TokenStartIndex)];
     }
 
-    public static byte[] Encode(JsonNode json)
+    public static byte[] Encode(JsonNode json) => Encode(writer => json.WriteTo(writer));
+
+    public static byte[] Encode(Action<Utf8JsonWriter> write)
     {
         var bytes = new ArrayBufferWriter<byte>(4096);
         using (var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions))
-            json.WriteTo(writer);
+            write(writer);
         return bytes.WrittenSpan.ToArray();
+    }
+
+    static byte[] WithHeartbeat(JsonObject node, DateTimeOffset time)
+    {
+        NodeHeartbeats.AddStatusTime(node, time);
+        return Encode(node);
     }
 
     sealed record Encoded(ResourceDefinition Kind, ResourceVersion? Version, DateTimeOffset? Heartbeat, byte[] Json);

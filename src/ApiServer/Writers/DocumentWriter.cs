@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.ServerSideApply;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Documents;
-using Orchestrator.Manifests;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -122,7 +122,7 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
     internal void AddUpdate(Resource live, JsonObject before, JsonObject after)
     {
         if (live is Pod)
-            DefaultTolerations.Add(after);
+            DefaultTolerations.Add(new TreeObject(after, Kind.Schema));
         // Writing a custom resource back unchanged is how it is migrated to a new storage version.
         var isOutdated = Kind.Custom is not null && live.ApiVersion != (Kind.StoredAs ?? Kind.ApiVersion);
         if (!isOutdated && JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
@@ -192,11 +192,8 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
     {
         if (target.Subresource.Length == 0 && Kind.StoredAs is null)
         {
-            var record = Kind.RecordOf();
-            var added = IneffectiveFields
-                .In(decoded, record)
-                .Except(before is null ? [] : IneffectiveFields.In(before, record));
-            _decoder.Warnings.AddRange(added.Select(each => $"{each.Path}: is stored but has no effect here"));
+            var added = IneffectiveFields.AddedIn(decoded, before, FieldTable.Of(Kind));
+            _decoder.Warnings.AddRange(added.Select(path => $"{path}: is stored but has no effect here"));
         }
 
         UpstreamDefaults.Apply(decoded, Kind.Schema);

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
-using Orchestrator.ApiServer.Documents;
-using Orchestrator.Model.Meta;
-using Orchestrator.Model.Schema;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Records;
+using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Manifests.Checking;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Writers;
@@ -10,29 +10,37 @@ namespace Orchestrator.ApiServer.Writers;
 /// <summary>Finds the fields of a client's object that are stored but have no effect: those that no record declares.</summary>
 static class IneffectiveFields
 {
-    /// <summary>Each with its value, so that a caller can tell a new one from one that was there.</summary>
-    public static IEnumerable<(string Path, string Value)> In(JsonObject document, JsonTypeInfo record) =>
-        record.Type == typeof(Unstructured) ? [] : Below(document, record, "");
-
-    static IEnumerable<(string, string)> Below(JsonObject json, JsonTypeInfo record, string prefix)
+    /// <summary>The paths of those that are new, or have another value than before.</summary>
+    public static List<string> AddedIn(JsonObject document, JsonObject? before, FieldType record)
     {
-        foreach (var (name, value) in json)
+        List<string> found = [];
+        if (!record.IsUnstructured)
+            Collect(document, before, record, null, found);
+        return found;
+    }
+
+    static void Collect(JsonNode? node, JsonNode? before, FieldType record, ValuePath? path, List<string> found)
+    {
+        for (var i = 0; node is JsonArray items && i < items.Count; i++)
+            Collect(
+                items[i],
+                before is JsonArray old && i < old.Count ? old[i] : null,
+                record,
+                new(path, null, i),
+                found
+            );
+        for (var i = 0; node is JsonObject fields && i < fields.Count; i++)
         {
+            var (name, value) = fields.GetAt(i);
             var isEnvelope =
                 name is "status" or "apiVersion" or "kind"
-                && (prefix.Length == 0 || record.Type == typeof(ClaimTemplate));
+                && (path is null || record.Stored.Type == typeof(ClaimTemplate));
             if (isEnvelope || value is null or JsonObject { Count: 0 })
                 continue;
-            if (!record.Declares(name) && !ExtensionFieldsAttribute.Has(record.Type, name))
-                yield return (prefix + name, value.ToJsonString());
-            if (record.RecordAt(name) is not { } inner)
-                continue;
-            var items = value is JsonArray list ? list.Select((item, i) => (item, $"{name}[{i}]")) : [(value, name)];
-            foreach (var (item, path) in items)
-            {
-                foreach (var found in item is JsonObject map ? Below(map, inner, $"{prefix}{path}.") : [])
-                    yield return found;
-            }
+            if (record.RecordAt(name) is { } inner)
+                Collect(value, before.Child(name), inner, new(path, name), found);
+            else if (!record.HasEffect(name) && !JsonNode.DeepEquals(value, before.Child(name)))
+                found.Add(ReadProblems.PathOf(new(path, name)));
         }
     }
 }

@@ -1,7 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
-using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
-using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Manifests.Checking;
 
@@ -9,14 +7,6 @@ namespace Orchestrator.Manifests.Checking;
 static class Field
 {
     public static JsonPropertyInfo? Find(JsonTypeInfo type, string name) => type.Properties.FirstOrDefault(property => property.Name == name && !property.IsExtensionData);
-
-    public static IReadOnlyList<string> KnownUpstream(JsonTypeInfo type) =>
-        Attribute.GetCustomAttribute(type.Type, typeof(KnownUpstreamAttribute)) is KnownUpstreamAttribute known ? known.Fields : [];
-
-    /// <summary>Whether an entry sets an upstream field that restricts access.</summary>
-    public static bool Restricts(JsonTypeInfo type, MappingEntry entry) =>
-        Attribute.GetCustomAttribute(type.Type, typeof(UpstreamRestrictionAttribute)) is UpstreamRestrictionAttribute restriction && restriction.Field == entry.Key
-        && (restriction.Part is null ? entry.Value : (entry.Value as MappingNode)?.Find(restriction.Part)) is not (null or ScalarNode { Kind: ScalarKind.Null });
 
     public static T? Said<T>(this JsonPropertyInfo property)
         where T : Attribute => property.AttributeProvider?.GetCustomAttributes(typeof(T), inherit: true).OfType<T>().FirstOrDefault();

@@ -10,11 +10,13 @@ namespace Orchestrator.Manifests.Checking;
 /// </summary>
 static class PlainText
 {
-    public static void PutIntoData(JsonObject json)
+    /// <returns>Whether there was any.</returns>
+    public static bool PutIntoData(JsonObject json)
     {
-        if ((string?)json["kind"] != Secret.KindName || json["stringData"] is not JsonObject plain) return;
+        if ((string?)json["kind"] != Secret.KindName || json["stringData"] is not JsonObject plain) return false;
         json.Remove("stringData");
         if (json["data"] is not JsonObject data) json["data"] = data = [];
         foreach (var (key, value) in plain) data[key] = Convert.ToBase64String(Encoding.UTF8.GetBytes((string?)value ?? ""));
+        return true;
     }
 }

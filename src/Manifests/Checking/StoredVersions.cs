@@ -25,7 +25,7 @@ static class StoredVersions
         try
         {
             if (NodeJson.DepthOf(document) > JsonBody.MaxDepth)
-                throw ApiException.BadRequest(SchemaCheck.TooDeep);
+                throw ApiException.BadRequest(ReadProblems.TooDeep);
             List<string> unknown = [];
             var decoded = ObjectDecoder.Decode(
                 (JsonObject)NodeJson.From(document)!,
@@ -35,7 +35,7 @@ static class StoredVersions
             problems.AddRange(
                 unknown.Select(field => new Problem(
                     Places.Nearest(document, field),
-                    Field.Below(path, field),
+                    FieldPath.Below(path, field),
                     $"unknown field in {version}"
                 ))
             );

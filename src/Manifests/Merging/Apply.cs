@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.Manifests.Checking;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model;
@@ -43,8 +45,7 @@ public static class Apply
         var liveJson = JsonNode.Parse(ModelJson.Encode(live));
         var before = live.Metadata.Annotations.TryGetValue(LastApplied, out var text) ? JsonNode.Parse(text) : null;
         var merged = ThreeWayMerge.Merge(before, wanted.Written, liveJson, schema.Type);
-        Defaults.Fill(merged, schema.Type);
-        var resource = (Resource)merged.Deserialize(schema)!; // both sides were objects
+        var resource = RecordReader.ReadStored(merged!.AsObject(), FieldTable.Of(live)); // both sides were objects
         if (resource is Service { Spec.IsOnNodes: false } inside && wanted.Resource is Service { Spec.Ports: var said } && said.All(port => port.NodePort is null))
             resource = inside with { Spec = inside.Spec with { Ports = [.. inside.Spec.Ports.Select(port => port with { NodePort = null })] } }; // the cluster gave them, and takes them back
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = Dated(node.Spec.Taints, (Node)live) } };

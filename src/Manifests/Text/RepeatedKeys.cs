@@ -1,5 +1,3 @@
-using Orchestrator.Manifests.Checking;
-
 namespace Orchestrator.Manifests.Text;
 
 /// <summary>Of a key that a mapping has twice, the last one wins, as with kubectl. Charts do this by accident.</summary>
@@ -32,7 +30,7 @@ static class RepeatedKeys
     {
         foreach (var same in mapping.Entries.GroupBy(entry => entry.Key, StringComparer.Ordinal))
         {
-            var (last, below) = (same.Last(), Field.Below(path, same.Key));
+            var (last, below) = (same.Last(), FieldPath.Below(path, same.Key));
             var where = last.Place.Line > 0 ? $" at line {last.Place.Line}" : "";
             foreach (var replaced in same.SkipLast(1))
                 warnings.Add(new(replaced.Place, below, $"duplicate key; the later value{where} is used"));

@@ -30,6 +30,9 @@ public abstract record Resource(
     /// <summary>This object's spec and metadata with the status of <paramref name="other"/>; itself for a kind without a status.</summary>
     public virtual Resource WithStatusOf(Resource other) => this;
 
+    /// <summary>This object with the spec of <paramref name="other"/>; itself for a record without a spec.</summary>
+    public virtual Resource WithSpecOf(Resource other) => this;
+
     /// <summary>True when the same was observed of both; true for a kind without a status.</summary>
     public virtual bool SameStatusAs(Resource other) => true;
 
@@ -53,6 +56,8 @@ public abstract record Resource<TSpec, TStatus>(string ApiVersion, string Kind) 
     public TStatus Status { get; init => field = value ?? new(); } = new();
 
     public override Resource WithStatusOf(Resource other) => this with { Status = ((Resource<TSpec, TStatus>)other).Status };
+
+    public override Resource WithSpecOf(Resource other) => this with { Spec = ((Resource<TSpec, TStatus>)other).Spec };
 
     public override bool SameStatusAs(Resource other) => other is Resource<TSpec, TStatus> same && (ReferenceEquals(Status, same.Status) || ModelJson.Same(Status, same.Status));
 

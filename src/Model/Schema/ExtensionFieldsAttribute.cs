@@ -1,5 +1,3 @@
-using System.Reflection;
-
 namespace Orchestrator.Model.Schema;
 
 /// <summary>
@@ -10,7 +8,4 @@ namespace Orchestrator.Model.Schema;
 public sealed class ExtensionFieldsAttribute(params string[] names) : Attribute
 {
     public IReadOnlyList<string> Names => names;
-
-    public static bool Has(Type record, string name) =>
-        record.GetCustomAttribute<ExtensionFieldsAttribute>()?.Names.Contains(name) == true;
 }

@@ -1,20 +1,25 @@
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
+using Orchestrator.ApiMachinery.Records;
 
-namespace Orchestrator.ApiServer.Documents;
+namespace Orchestrator.ApiMachinery.Codec;
 
 /// <summary>
 /// Keeps what a record can't say of a field that it declares: an explicit <c>false</c> or <c>""</c>, or that a value is
 /// only its own default. The differences are noted among the record's other fields, and hold as long as the declared
 /// value stays what it was. Most objects have none.
 /// </summary>
-static class ExactValues
+public static class ExactValues
 {
     /// <summary>Values of the record that the client's object does not have.</summary>
     const string Omitted = "$omitted";
 
     /// <summary>Values of the client's object that the record does not have.</summary>
     const string Restored = Model.Schema.ExtensionValues.Restored;
+
+    /// <summary>In the record itself, not below it.</summary>
+    internal static bool AreIn(object record) =>
+        record is Model.Schema.Extensible { OtherFields: { } others }
+        && (others.ContainsKey(Omitted) || others.ContainsKey(Restored));
 
     public static bool MayBeIn(ReadOnlySpan<byte> json) =>
         json.IndexOf("\"$omitted\""u8) >= 0 || json.IndexOf("\"$restored\""u8) >= 0;
@@ -23,7 +28,7 @@ static class ExactValues
     /// The paths in a client's object that would be mistaken for notes. Decoding drops unknown fields, so only a field
     /// that upstream leaves free-form can have them, such as a ControllerRevision's data.
     /// </summary>
-    public static IEnumerable<string> ReservedIn(JsonNode? wanted, JsonTypeInfo? record, string path = "") =>
+    public static IEnumerable<string> ReservedIn(JsonNode? wanted, FieldType? record, string path = "") =>
         (wanted, record) switch
         {
             (JsonArray items, not null) => items.SelectMany((item, i) => ReservedIn(item, record, $"{path}[{i}]")),
@@ -42,7 +47,7 @@ static class ExactValues
         JsonObject stored,
         JsonObject shown,
         JsonObject wanted,
-        JsonTypeInfo record,
+        FieldType record,
         params string[] except
     )
     {
@@ -76,7 +81,7 @@ static class ExactValues
 
     /// <summary>Takes the notes out of a stored object.</summary>
     /// <param name="apply">False leaves the declared values as they are.</param>
-    public static void Resolve(JsonObject stored, JsonTypeInfo record, bool apply)
+    public static void Resolve(JsonObject stored, FieldType record, bool apply)
     {
         foreach (var (name, value) in stored)
         {
