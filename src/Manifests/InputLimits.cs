@@ -18,13 +18,15 @@ public static class InputLimits
     public static string TooManyEntries { get; } = $"has more than {MaxListEntries:N0} mappings in its lists";
 
     /// <summary>Nulls count too, since they are decoded as empty mappings.</summary>
-    public static int ListEntriesOf(JsonNode? node) =>
-        node switch
-        {
-            JsonObject fields => fields.Sum(field => ListEntriesOf(field.Value)),
-            JsonArray items => items.Sum(item => ListEntriesOf(item) + (item is JsonValue ? 0 : 1)),
-            _ => 0,
-        };
+    public static int ListEntriesOf(JsonNode? node)
+    {
+        var count = 0;
+        for (var i = 0; node is JsonObject fields && i < fields.Count; i++)
+            count += ListEntriesOf(fields.GetAt(i).Value);
+        for (var i = 0; node is JsonArray items && i < items.Count; i++)
+            count += ListEntriesOf(items[i]) + (items[i] is JsonValue ? 0 : 1);
+        return count;
+    }
 
     /// <summary>The first problems, and then a note if there are more.</summary>
     public static IEnumerable<(string Path, string Message)> Reported(

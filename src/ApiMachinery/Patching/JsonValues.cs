@@ -50,12 +50,18 @@ public static class JsonValues
             case (JsonObject one, JsonObject other):
                 if (one.Count != other.Count)
                     return false;
-                foreach (var (name, value) in one)
-                    if (!other.TryGetPropertyValue(name, out var match) || !Equal(value, match))
+                for (var i = 0; i < one.Count; i++)
+                    if (
+                        one.GetAt(i) is var (name, value)
+                        && !(other.TryGetPropertyValue(name, out var match) && Equal(value, match))
+                    )
                         return false;
                 return true;
             case (JsonArray one, JsonArray other):
-                return one.Count == other.Count && one.Zip(other).All(pair => Equal(pair.First, pair.Second));
+                for (var i = 0; i < one.Count && i < other.Count; i++)
+                    if (!Equal(one[i], other[i]))
+                        return false;
+                return one.Count == other.Count;
         }
 
         return KindOf(left) == KindOf(right)

@@ -19,38 +19,45 @@ readonly record struct FieldChanges(FieldSet Written, FieldSet Removed)
         if (schema.HasGranularFields() && (before is JsonObject { Count: > 0 } || after is JsonObject { Count: > 0 }))
         {
             var changesType = before is JsonValue or JsonArray || after is JsonValue or JsonArray;
-            return Combine(changesType, OfFields(before as JsonObject ?? [], after as JsonObject ?? [], schema));
+            return OfFields(before as JsonObject ?? [], after as JsonObject ?? [], schema, changesType);
         }
         if (schema.HasGranularItems() && (before is JsonArray { Count: > 0 } || after is JsonArray { Count: > 0 }))
-            return Combine(false, OfItems(before as JsonArray ?? [], after as JsonArray ?? [], schema));
+            return OfItems(before as JsonArray ?? [], after as JsonArray ?? [], schema);
         return Modified;
     }
 
     public FieldChanges ExceptSubtrees(FieldSet ignored) =>
         new(Written.ExceptSubtrees(ignored), Removed.ExceptSubtrees(ignored));
 
-    static IEnumerable<(PathElement, FieldChanges)> OfFields(JsonObject before, JsonObject after, Schema schema)
+    static FieldChanges OfFields(JsonObject before, JsonObject after, Schema schema, bool isWritten)
     {
+        var (written, removed) = (new FieldSet.Builder(), new FieldSet.Builder());
         foreach (var (name, value) in after)
-            yield return (
-                PathElement.Field(name),
-                before.TryGetPropertyValue(name, out var old)
-                    ? Between(old, value, schema.OfField(name))
-                    : new(Everything(value, schema.OfField(name)), FieldSet.Empty)
-            );
+        {
+            var changes = before.TryGetPropertyValue(name, out var old)
+                ? Between(old, value, schema.OfField(name))
+                : new(Everything(value, schema.OfField(name)), FieldSet.Empty);
+            var element = PathElement.Field(name);
+            written.Add(element, changes.Written);
+            removed.Add(element, changes.Removed);
+        }
         foreach (var (name, old) in before)
             if (!after.ContainsKey(name))
-                yield return (PathElement.Field(name), new(FieldSet.Empty, Everything(old, schema.OfField(name))));
+                removed.Add(PathElement.Field(name), Everything(old, schema.OfField(name)));
+        return new(written.Build(isWritten), removed.Build(false));
     }
 
-    static IEnumerable<(PathElement, FieldChanges)> OfItems(JsonArray before, JsonArray after, Schema schema)
+    static FieldChanges OfItems(JsonArray before, JsonArray after, Schema schema)
     {
-        var old = before.ToLookup(item => PathElement.Item(item, schema));
-        var current = after.ToLookup(item => PathElement.Item(item, schema));
-        return old.Concat(current)
-            .Select(group => group.Key)
-            .Distinct()
-            .Select(key => (key, OfKey([.. old[key]], [.. current[key]], schema.OfItems())));
+        var (written, removed) = (new FieldSet.Builder(), new FieldSet.Builder());
+        var (old, current) = (PathElement.ItemsOf(before, schema), PathElement.ItemsOf(after, schema));
+        foreach (var key in old.Concat(current).Select(group => group.Key).Distinct())
+        {
+            var changes = OfKey([.. old[key]], [.. current[key]], schema.OfItems());
+            written.Add(new(key), changes.Written);
+            removed.Add(new(key), changes.Removed);
+        }
+        return new(written.Build(false), removed.Build(false));
     }
 
     static FieldChanges OfKey(JsonNode?[] before, JsonNode?[] after, Schema schema) =>
@@ -64,31 +71,18 @@ readonly record struct FieldChanges(FieldSet Written, FieldSet Removed)
             _ => new(EverythingOfKey(after, schema), EverythingOfKey(before, schema)),
         };
 
-    static FieldChanges Combine(bool isWritten, IEnumerable<(PathElement Element, FieldChanges Changes)> children)
-    {
-        var all = children.ToList();
-        return new(
-            FieldSet.Of(isWritten, all.Select(each => (each.Element, each.Changes.Written))),
-            FieldSet.Of(false, all.Select(each => (each.Element, each.Changes.Removed)))
-        );
-    }
-
     /// <summary>A value and all its parts.</summary>
-    static FieldSet Everything(JsonNode? value, Schema schema) =>
-        value switch
-        {
-            JsonObject fields when schema.HasGranularFields() => FieldSet.Of(
-                true,
-                fields.Select(each => (PathElement.Field(each.Key), Everything(each.Value, schema.OfField(each.Key))))
-            ),
-            JsonArray items when schema.HasGranularItems() => FieldSet.Of(
-                true,
-                items
-                    .GroupBy(item => PathElement.Item(item, schema))
-                    .Select(group => (group.Key, EverythingOfKey([.. group], schema.OfItems())))
-            ),
-            _ => FieldSet.Leaf,
-        };
+    static FieldSet Everything(JsonNode? value, Schema schema)
+    {
+        var parts = new FieldSet.Builder();
+        if (value is JsonObject fields && schema.HasGranularFields())
+            foreach (var (name, field) in fields)
+                parts.Add(PathElement.Field(name), Everything(field, schema.OfField(name)));
+        else if (value is JsonArray items && schema.HasGranularItems())
+            foreach (var same in PathElement.ItemsOf(items, schema))
+                parts.Add(new(same.Key), EverythingOfKey([.. same], schema.OfItems()));
+        return parts.Build(true);
+    }
 
     static FieldSet EverythingOfKey(JsonNode?[] items, Schema schema) =>
         items switch

@@ -7,9 +7,10 @@ sealed class FieldSet
 {
     const string Self = ".";
 
-    readonly Dictionary<PathElement, FieldSet> _children;
+    // By PathElement.Text: collections of references are precompiled, and those of our structs are not.
+    readonly Dictionary<string, FieldSet> _children;
 
-    FieldSet(bool isMember, Dictionary<PathElement, FieldSet> children) => (IsMember, _children) = (isMember, children);
+    FieldSet(bool isMember, Dictionary<string, FieldSet> children) => (IsMember, _children) = (isMember, children);
 
     public static FieldSet Empty { get; } = new(false, []);
 
@@ -25,18 +26,7 @@ sealed class FieldSet
 
     public bool HasChildren => _children.Count > 0;
 
-    public FieldSet this[PathElement element] => _children.GetValueOrDefault(element, Empty);
-
-    public static FieldSet Of(bool isMember, IEnumerable<(PathElement Element, FieldSet Set)> children)
-    {
-        Dictionary<PathElement, FieldSet>? kept = null;
-        foreach (var (element, set) in children)
-            if (!set.IsEmpty)
-                (kept ??= [])[element] = set;
-        return kept is not null ? new(isMember, kept)
-            : isMember ? Leaf
-            : Empty;
-    }
+    public FieldSet this[PathElement element] => _children.TryGetValue(element.Text, out var child) ? child : Empty;
 
     /// <param name="paths">Dotted field names, such as <c>spec.replicas</c>.</param>
     public static FieldSet OfPaths(params IEnumerable<string> paths) =>
@@ -44,7 +34,7 @@ sealed class FieldSet
             paths.Select(path =>
                 Enumerable
                     .Reverse(path.Split('.'))
-                    .Aggregate(Leaf, (set, name) => Of(false, [(PathElement.Field(name), set)]))
+                    .Aggregate(Leaf, (set, name) => new(false, new() { [PathElement.Field(name).Text] = set }))
             )
         );
 
@@ -53,8 +43,15 @@ sealed class FieldSet
         var all = sets.Where(set => !set.IsEmpty).ToList();
         if (all.Count < 2)
             return all.FirstOrDefault(Empty);
-        var children = all.SelectMany(set => set._children).GroupBy(each => each.Key, each => each.Value);
-        return Of(all.Any(set => set.IsMember), children.Select(group => (group.Key, Union(group))));
+        Dictionary<string, List<FieldSet>> groups = [];
+        foreach (var set in all)
+        foreach (var (element, child) in set._children)
+            if (!groups.TryAdd(element, [child]))
+                groups[element].Add(child);
+        var union = new Builder();
+        foreach (var (element, group) in groups)
+            union.Add(new(element), group.Count == 1 ? group[0] : Union(group));
+        return union.Build(all.Exists(set => set.IsMember));
     }
 
     /// <summary>Reads FieldsV1. Null if it is malformed.</summary>
@@ -74,14 +71,25 @@ sealed class FieldSet
 
     public FieldSet WithMember(bool isMember) => isMember == IsMember ? this : new(isMember, _children);
 
-    /// <summary>A set with each child replaced.</summary>
-    public FieldSet Select(bool isMember, Func<PathElement, FieldSet, FieldSet> replace) =>
-        Of(isMember, _children.Select(each => (each.Key, replace(each.Key, each.Value))));
+    /// <summary>A set with each child replaced; this one if nothing changes.</summary>
+    public FieldSet Select(bool isMember, Func<PathElement, FieldSet, FieldSet> replace)
+    {
+        Dictionary<string, FieldSet>? changed = null;
+        foreach (var (element, child) in _children)
+        {
+            var replaced = replace(new(element), child);
+            if (replaced.IsEmpty)
+                (changed ??= new(_children)).Remove(element);
+            else if (replaced != child)
+                (changed ??= new(_children))[element] = replaced;
+        }
+        return changed is null ? WithMember(isMember) : new(isMember, changed);
+    }
 
     /// <summary>Such as <c>.spec.containers[name="web"].image</c>. At each level the members come first.</summary>
     public IEnumerable<string> Paths(string prefix = "")
     {
-        var elements = PathElement.Sorted(_children.Keys).ToList();
+        var elements = PathElement.Sorted(_children.Keys).Select(text => new PathElement(text)).ToList();
         return elements
             .Where(element => this[element].IsMember)
             .Select(element => prefix + element)
@@ -95,7 +103,7 @@ sealed class FieldSet
             json[Self] = new JsonObject();
         if (HasChildren)
             foreach (var element in PathElement.Sorted(_children.Keys))
-                json[element.Text] = this[element].ToFieldsV1();
+                json[element] = _children[element].ToFieldsV1();
         return json;
     }
 
@@ -103,15 +111,34 @@ sealed class FieldSet
     {
         if (node is not JsonObject fields)
             return node is null ? Leaf : null;
-        var children = new List<(PathElement, FieldSet)>();
-        foreach (var (key, value) in fields)
+        var children = new Builder();
+        for (var i = 0; i < fields.Count; i++)
         {
+            var (key, value) = fields.GetAt(i);
             if (key == Self || PathElement.HasUnknownPrefix(key))
                 continue;
             if (PathElement.Parse(key) is not { } element || ParseNode(value) is not { } child)
                 return null;
-            children.Add((element, child));
+            children.Add(element, child);
         }
-        return Of(children.Count == 0 || fields.ContainsKey(Self), children);
+        return children.Build(children.IsEmpty || fields.ContainsKey(Self));
+    }
+
+    public struct Builder
+    {
+        Dictionary<string, FieldSet>? _children;
+
+        public readonly bool IsEmpty => _children is null;
+
+        public void Add(PathElement element, FieldSet set)
+        {
+            if (!set.IsEmpty)
+                (_children ??= [])[element.Text] = set;
+        }
+
+        public readonly FieldSet Build(bool isMember) =>
+            _children is not null ? new(isMember, _children)
+            : isMember ? Leaf
+            : Empty;
     }
 }

@@ -66,7 +66,7 @@ public static class FieldTracking
         var id = applier.Id;
         var (last, others) = (entries.Find(entry => entry.Id == id), entries.FindAll(entry => entry.Id != id));
         var merged = StructuredMerge.Merge(before, applied, schema);
-        if (last is not null)
+        if (last is not null && !last.Fields.Except(applier.Fields).IsEmpty)
         {
             var owned = FieldSet.Union(others.Append(applier).Select(entry => entry.Fields));
             merged = StructuredMerge.Prune(merged, last.Fields, owned, schema);
@@ -136,8 +136,8 @@ public static class FieldTracking
     public static JsonObject WithoutTimeOnlyChanges(JsonObject live, JsonObject updated)
     {
         var isSame =
-            EqualExcept(live, updated, "metadata")
-            && EqualExcept(live["metadata"], updated["metadata"], "managedFields")
+            EqualExcept(live["metadata"], updated["metadata"], "managedFields")
+            && EqualExcept(live, updated, "metadata")
             && Entries(live) is var before
             && Entries(updated) is var after
             && before.Count == after.Count
@@ -153,14 +153,15 @@ public static class FieldTracking
             + $"{JsonValues.Field(entry, "apiVersion")} {JsonValues.Field(entry, "subresource")}";
     }
 
-    static bool EqualExcept(JsonNode? left, JsonNode? right, string name) =>
-        left is JsonObject one && right is JsonObject other
-            ? one.Count(each => each.Key != name) == other.Count(each => each.Key != name)
-                && one.All(each =>
-                    each.Key == name
-                    || (other.TryGetPropertyValue(each.Key, out var value) && JsonValues.Equal(each.Value, value))
-                )
-            : JsonValues.Equal(left, right);
+    static bool EqualExcept(JsonNode? left, JsonNode? right, string except)
+    {
+        if (left is not JsonObject one || right is not JsonObject other)
+            return JsonValues.Equal(left, right);
+        foreach (var (name, value) in one)
+            if (name != except && !(other.TryGetPropertyValue(name, out var match) && JsonValues.Equal(value, match)))
+                return false;
+        return one.Count - (one.ContainsKey(except) ? 1 : 0) == other.Count - (other.ContainsKey(except) ? 1 : 0);
+    }
 
     /// <summary>A client may replace or clear the entries. One that does not know them must not lose them.</summary>
     static List<ManagedEntry> RequestedEntries(JsonObject? live, JsonObject updated)

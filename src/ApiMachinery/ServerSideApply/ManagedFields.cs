@@ -12,6 +12,15 @@ static class ManagedFields
     const string Name = "managedFields";
     const string OldUpdaters = "ancient-changes";
 
+    static readonly Comparer<ManagedEntry> StoredOrder = Comparer<ManagedEntry>.Create(
+        (one, other) =>
+            one.IsApply != other.IsApply ? other.IsApply.CompareTo(one.IsApply)
+            : one.Seconds != other.Seconds ? one.Seconds.CompareTo(other.Seconds)
+            : one.Manager != other.Manager ? string.CompareOrdinal(one.Manager, other.Manager)
+            : one.ApiVersion != other.ApiVersion ? string.CompareOrdinal(one.ApiVersion, other.ApiVersion)
+            : string.CompareOrdinal(one.Subresource, other.Subresource)
+    );
+
     public static JsonArray? ListIn(JsonObject? @object) => JsonValues.Field(@object?["metadata"], Name) as JsonArray;
 
     /// <summary>Empty if any entry is invalid. Of entries with one identity the last counts.</summary>
@@ -34,12 +43,7 @@ static class ManagedFields
         foreach (var (name, value) in @object["metadata"] as JsonObject ?? [])
             if (name != Name)
                 metadata[name] = value?.DeepClone();
-        var sorted = entries
-            .Where(entry => !entry.Fields.IsEmpty)
-            .OrderBy(entry => (!entry.IsApply, entry.Seconds))
-            .ThenBy(entry => entry.Manager, StringComparer.Ordinal)
-            .ThenBy(entry => entry.ApiVersion, StringComparer.Ordinal)
-            .ThenBy(entry => entry.Subresource, StringComparer.Ordinal);
+        var sorted = entries.Where(entry => !entry.Fields.IsEmpty).Order(StoredOrder);
         if (new JsonArray([.. sorted.Select(entry => entry.ToJson())]) is { Count: > 0 } list)
             metadata[Name] = list;
 

@@ -55,10 +55,25 @@ readonly record struct PathElement(string Text)
     }
 
     /// <summary>In the order of Kubernetes, where port 80 comes before port 443.</summary>
-    public static IEnumerable<PathElement> Sorted(IReadOnlyCollection<PathElement> elements) =>
-        elements.Count < 2 || elements.All(each => each.Text[0] == 'f')
-            ? elements.OrderBy(each => each.Text, StringComparer.Ordinal)
-            : elements.OrderBy(each => each.SortKey(), Comparer<(double, string)[]>.Create(Compare));
+    public static string[] Sorted(IEnumerable<string> elements)
+    {
+        var sorted = elements.ToArray();
+        if (sorted.Length < 2 || Array.TrueForAll(sorted, each => each[0] == 'f'))
+            Array.Sort(sorted, StringComparer.Ordinal);
+        else
+            sorted =
+            [
+                .. sorted.OrderBy(
+                    each => new PathElement(each).SortKey(),
+                    Comparer<(double, string)[]>.Create(Compare)
+                ),
+            ];
+        return sorted;
+    }
+
+    /// <summary>The elements of a list by the text of their keys.</summary>
+    public static ILookup<string, JsonNode?> ItemsOf(JsonArray items, Schema list) =>
+        items.ToLookup(item => Item(item, list).Text);
 
     /// <summary>As a conflict names it: <c>.image</c>, <c>[name="web"]</c>, <c>[="x"]</c>.</summary>
     public override string ToString() =>

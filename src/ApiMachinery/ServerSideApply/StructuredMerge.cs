@@ -9,17 +9,16 @@ static class StructuredMerge
     /// <summary>The fields that applying a value claims.</summary>
     public static FieldSet FieldsOf(JsonNode? value, Schema schema)
     {
+        var parts = new FieldSet.Builder();
         if (schema.HasGranularFields() && value is JsonObject fields)
-            return FieldSet.Of(
-                false,
-                fields.Select(each => (PathElement.Field(each.Key), OfField(each.Key, each.Value)))
-            );
-        if (schema.HasGranularItems() && value is JsonArray items)
-            return FieldSet.Of(
-                false,
-                items.GroupBy(item => PathElement.Item(item, schema)).Select(group => (group.Key, OfKey([.. group])))
-            );
-        return FieldSet.Leaf;
+            foreach (var (name, field) in fields)
+                parts.Add(PathElement.Field(name), OfField(name, field));
+        else if (schema.HasGranularItems() && value is JsonArray items)
+            foreach (var same in PathElement.ItemsOf(items, schema))
+                parts.Add(new(same.Key), OfKey([.. same]));
+        else
+            return FieldSet.Leaf;
+        return parts.Build(false);
 
         FieldSet OfField(string name, JsonNode? field)
         {
@@ -76,15 +75,16 @@ static class StructuredMerge
     /// <summary>Applied elements take the applied order. The others keep their places between them.</summary>
     static JsonArray MergeItems(JsonArray live, JsonArray applied, Schema schema)
     {
-        var liveKeys = live.Select(item => PathElement.Item(item, schema)).ToList();
-        var liveByKey = liveKeys.Zip(live).ToLookup(each => each.First, each => each.Second);
-        var keys = applied.Select(item => PathElement.Item(item, schema)).ToList();
-        var (appliedKeys, done) = (keys.ToHashSet(), new HashSet<PathElement>());
-        var shared = new Queue<PathElement>(keys.Where(liveByKey.Contains));
+        var liveKeys = live.Select(item => PathElement.Item(item, schema).Text).ToList();
+        var liveByKey = PathElement.ItemsOf(live, schema);
+        var keys = applied.Select(item => PathElement.Item(item, schema).Text).ToList();
+        var (appliedKeys, done) = (keys.ToHashSet(), new HashSet<string>());
+        var shared = new Queue<string>(keys.Where(liveByKey.Contains));
         var merged = new JsonArray();
         var next = 0;
-        foreach (var (key, item) in keys.Zip(applied))
+        for (var i = 0; i < applied.Count; i++)
         {
+            var (key, item) = (keys[i], applied[i]);
             // Advance to the live element that is merged next.
             for (; next < live.Count; next++)
             {
