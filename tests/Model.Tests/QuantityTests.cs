@@ -15,6 +15,8 @@ public sealed class QuantityTests
     [InlineData("1024Mi", 1073741824000, 1073741824, "1Gi")]
     [InlineData("2G", 2000000000000, 2000000000, "2G")]
     [InlineData("1e3", 1000000, 1000, "1k")]
+    [InlineData("1e-10", 1, 1, "1n")]
+    [InlineData("1.953125Ki", 2000000, 2000, "2000")]
     [InlineData("0", 0, 0, "0")]
     [InlineData("100u", 1, 1, "100u")]
     public void Reads_and_prints_as_Kubernetes_does(string text, long millis, long units, string printed)
@@ -34,6 +36,7 @@ public sealed class QuantityTests
     [InlineData("Mi")]
     [InlineData("1..2")]
     [InlineData("1e99")]
+    [InlineData("1e-2147483648")]
     [InlineData("99999999999999999999E")]
     public void Refuses_what_is_no_quantity(string text) => Assert.False(Quantity.TryParse(text, out _));
 

@@ -1,16 +1,13 @@
 using System.Globalization;
 using System.Numerics;
+using Orchestrator.Model.Values;
+using static Orchestrator.Model.Values.QuantitySyntax;
 
 namespace Orchestrator.ApiMachinery.Decoding;
 
-public enum QuantityNotation
-{
-    DecimalSuffix,
-    BinarySuffix,
-    Exponent,
-}
-
-/// <summary>A quantity with upstream's range, rounding and canonical spelling, which Model's Quantity only approximates.</summary>
+/// <summary>
+/// Upstream's rounding and canonical spelling, over a range that a stored <see cref="Quantity"/> can't hold.
+/// </summary>
 /// <param name="Nanos">The amount in billionths, the smallest unit.</param>
 /// <param name="Spelling">The original text, in the cases where upstream keeps it.</param>
 public readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation Notation, string? Spelling = null)
@@ -20,9 +17,6 @@ public readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation N
 
     const int NanosPerUnit = 1_000_000_000;
     const int NanosPerMilli = 1_000_000;
-
-    static readonly string[] DecimalSuffixes = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
-    static readonly string[] BinarySuffixes = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 
     /// <summary>Null if the text is not a quantity.</summary>
     public static string? Canonicalize(string text) => IsPlainlyCanonical(text) ? text : Parse(text)?.ToString();
@@ -39,21 +33,16 @@ public readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation N
     public static ExactQuantity? Parse(string text)
     {
         text = text.Trim();
-        if (text.Length is 0 or > MaxDigits)
+        if (
+            text.Length > MaxDigits
+            || !TryParse(text, out var syntax)
+            || syntax.Exponent is < -MaxDigits or > MaxDigits
+        )
             return null;
-        var rest = text.AsSpan(text[0] is '+' or '-' ? 1 : 0);
-        var whole = TakeDigits(ref rest).TrimStart('0') is { Length: > 0 } significant ? significant : "0";
-        var fraction = "";
-        if (rest is ['.', ..])
-        {
-            rest = rest[1..];
-            fraction = TakeDigits(ref rest);
-        }
-
-        if (ParseSuffix(rest.ToString()) is not var (notation, exponent))
-            return null;
-
-        var digits = whole + fraction;
+        var whole = syntax.Whole.TrimStart('0') is { Length: > 0 } significant ? significant : "0";
+        var fraction = syntax.Fraction;
+        var (notation, exponent) = (syntax.Notation, syntax.Exponent);
+        var digits = string.Concat(whole, fraction);
         var mantissa = BigInteger.Parse(digits, CultureInfo.InvariantCulture);
         var isBinary = notation == QuantityNotation.BinarySuffix;
         var scale = (isBinary ? 0 : exponent) - fraction.Length;
@@ -115,32 +104,5 @@ public readonly record struct ExactQuantity(BigInteger Nanos, QuantityNotation N
     {
         var power = BigInteger.Pow(10, Math.Abs(exponent));
         return exponent >= 0 ? value * power : (value + power - 1) / power;
-    }
-
-    static (QuantityNotation Notation, int Exponent)? ParseSuffix(string suffix)
-    {
-        if (Array.IndexOf(DecimalSuffixes, suffix) is >= 0 and var thousands)
-            return (QuantityNotation.DecimalSuffix, thousands * 3 - 9);
-        if (Array.IndexOf(BinarySuffixes, suffix) is >= 0 and var powers)
-            return (QuantityNotation.BinarySuffix, powers * 10);
-        return
-            suffix is ['e' or 'E', .., >= '0' and <= '9']
-            && int.TryParse(
-                suffix.AsSpan(1),
-                NumberStyles.AllowLeadingSign,
-                CultureInfo.InvariantCulture,
-                out var exponent
-            )
-            && exponent is >= -MaxDigits and <= MaxDigits
-            ? (QuantityNotation.Exponent, exponent)
-            : null;
-    }
-
-    static string TakeDigits(ref ReadOnlySpan<char> text)
-    {
-        var length = text.IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? end : text.Length;
-        var digits = text[..length].ToString();
-        text = text[length..];
-        return digits;
     }
 }

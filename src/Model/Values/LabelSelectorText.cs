@@ -41,8 +41,8 @@ public static class LabelSelectorText
         return true;
     }
 
-    // Commas inside parentheses separate values, not requirements.
-    static IEnumerable<string> Parts(string text)
+    /// <summary>The text of each requirement. Commas inside parentheses separate values.</summary>
+    public static IEnumerable<string> Parts(string text)
     {
         if (string.IsNullOrWhiteSpace(text)) yield break;
         var (start, depth) = (0, 0);
@@ -60,7 +60,8 @@ public static class LabelSelectorText
         yield return text[start..];
     }
 
-    static LabelRequirement? Requirement(string part)
+    /// <summary>Null if a trimmed part is no requirement. Any characters are allowed in its key and values.</summary>
+    public static LabelRequirement? Requirement(string part)
     {
         if (part.Length > 1 && part[0] == '!') return Named(part[1..], LabelOperator.DoesNotExist);
         if (part.IndexOf("!=", StringComparison.Ordinal) is var unequal and > 0) return Named(part[..unequal], LabelOperator.NotIn, part[(unequal + 2)..]);

@@ -11,11 +11,14 @@ namespace Orchestrator.Model.Values;
 [JsonConverter(typeof(QuantityConverter))]
 public readonly record struct Quantity : IComparable<Quantity>
 {
+    /// <summary>The largest power of ten that a long holds.</summary>
+    const int MaxExponent = 18;
+
     static readonly (string Suffix, decimal Factor)[] Binary =
-        [("Ki", 1024m), ("Mi", 1048576m), ("Gi", 1073741824m), ("Ti", 1099511627776m), ("Pi", 1125899906842624m), ("Ei", 1152921504606846976m)];
+        [.. QuantitySyntax.BinarySuffixes.Select((suffix, i) => (suffix, (decimal)(1L << (i * 10))))];
 
     static readonly (string Suffix, decimal Factor)[] Decimal =
-        [("n", 1e-9m), ("u", 1e-6m), ("m", 1e-3m), ("k", 1e3m), ("M", 1e6m), ("G", 1e9m), ("T", 1e12m), ("P", 1e15m), ("E", 1e18m)];
+        [.. QuantitySyntax.DecimalSuffixes.Select((suffix, i) => (suffix, PowerOfTen(i * 3 - 9)))];
 
     /// <summary>The amount in whole units: cores for cpu, bytes for memory.</summary>
     public decimal Value { get; }
@@ -40,21 +43,16 @@ public readonly record struct Quantity : IComparable<Quantity>
     public static bool TryParse(string? text, out Quantity quantity)
     {
         quantity = default;
-        if (string.IsNullOrEmpty(text)) return false;
-        var digits = 0;
-        while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] is '.' || (digits == 0 && text[digits] is '+' or '-')))
-            digits++;
-        if (!decimal.TryParse(text.AsSpan(0, digits), NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+        if (!QuantitySyntax.TryParse(text, out var syntax)
+            || syntax is { Notation: QuantityNotation.Exponent, Exponent: < -MaxExponent or > MaxExponent }
+            || !decimal.TryParse(syntax.Number, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
             return false;
-        var suffix = text[digits..];
-        if (suffix.Length == 0) return Made(number, 1m, binary: false, out quantity);
-        foreach (var (name, factor) in Binary)
-            if (name == suffix) return Made(number, factor, binary: true, out quantity);
-        foreach (var (name, factor) in Decimal)
-            if (name == suffix) return Made(number, factor, binary: false, out quantity);
-        if (suffix[0] is 'e' or 'E' && int.TryParse(suffix.AsSpan(1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var exponent) && Math.Abs(exponent) <= 18)
-            return Made(number, exponent >= 0 ? PowerOfTen(exponent) : 1m / PowerOfTen(-exponent), binary: false, out quantity);
-        return false;
+        var binary = syntax.Notation == QuantityNotation.BinarySuffix;
+        var factor = binary ? 1L << syntax.Exponent : PowerOfTen(syntax.Exponent);
+        // Either form alone would overflow for some factors.
+        if (factor < 1 ? Math.Abs(number) * factor > long.MaxValue : Math.Abs(number) > long.MaxValue / factor) return false;
+        quantity = new Quantity(number * factor, binary);
+        return true;
     }
 
     /// <exception cref="FormatException">The text is not a quantity.</exception>
@@ -78,35 +76,15 @@ public readonly record struct Quantity : IComparable<Quantity>
     public override string ToString()
     {
         if (Value == 0) return "0";
-        if (_binary)
-        {
-            for (var i = Binary.Length - 1; i >= 0; i--)
-                if (Value % Binary[i].Factor == 0) return Plain(Value / Binary[i].Factor) + Binary[i].Suffix;
-            if (Value == decimal.Truncate(Value)) return Plain(Value);
-        }
-
-        if (Value != decimal.Truncate(Value))
-        {
-            for (var i = 2; i >= 0; i--)
-                if (Value % Decimal[i].Factor == 0) return Plain(Value / Decimal[i].Factor) + Decimal[i].Suffix;
-            return Plain(Math.Ceiling(Value * 1e9m)) + "n";
-        }
-
-        for (var i = Decimal.Length - 1; i >= 3; i--)
-            if (Value % Decimal[i].Factor == 0) return Plain(Value / Decimal[i].Factor) + Decimal[i].Suffix;
-        return Plain(Value);
-    }
-
-    static bool Made(decimal number, decimal factor, bool binary, out Quantity quantity)
-    {
-        quantity = default;
-        if (Math.Abs(number) > long.MaxValue / factor) return false;
-        quantity = new Quantity(number * factor, binary);
-        return true;
+        var units = _binary && decimal.IsInteger(Value) ? Binary : Decimal;
+        for (var i = units.Length - 1; i >= 0; i--)
+            if (Math.Abs(Value) >= units[i].Factor && Value % units[i].Factor == 0) return Plain(Value / units[i].Factor) + units[i].Suffix;
+        return Plain(Math.Ceiling(Value * 1e9m)) + "n";
     }
 
     static decimal PowerOfTen(int exponent)
     {
+        if (exponent < 0) return new decimal(1, 0, 0, isNegative: false, scale: (byte)-exponent);
         var power = 1m;
         for (var i = 0; i < exponent; i++) power *= 10m;
         return power;
