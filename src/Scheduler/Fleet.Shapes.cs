@@ -200,12 +200,12 @@ sealed partial class Fleet
 
     Term TermOf(Places places, LabelSelector? selector, IReadOnlyList<string> namespaces, LabelSelector? namespaceSelector, bool staying)
     {
-        var text = new Signature().Add(places.Number).Add(selector).Add(namespaces).Add(namespaceSelector).Add(staying ? 1 : 0).Text.ToString();
-        if (_termsByText.TryGetValue(text, out var known)) return known;
+        var text = _signature.Clear().Add(places.Number).Add(selector).Add(namespaces).Add(namespaceSelector).Add(staying ? 1 : 0).Text;
+        if (_termsByText.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var known)) return known;
         var term = new Term(places, selector, namespaces, namespaceSelector, staying);
         _labelNames.UnionWith(term.LabelNames);
         _terms.Add(term);
-        return _termsByText[text] = term;
+        return _termsByText[text.ToString()] = term;
     }
 
     /// <summary>The places of a spread: all nodes, or those that the pod's own choice of nodes leaves in.</summary>

@@ -38,7 +38,7 @@ sealed class Signature
     {
         Add(pairs.Count);
         if (pairs.Count == 0) return this;
-        foreach (var (name, value) in pairs.OrderBy(pair => pair.Key, StringComparer.Ordinal)) Add(name).Add(value);
+        foreach (var (name, value) in pairs.Count == 1 ? pairs.AsEnumerable() : pairs.OrderBy(pair => pair.Key, StringComparer.Ordinal)) Add(name).Add(value);
         return this;
     }
 

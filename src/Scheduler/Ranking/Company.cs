@@ -20,7 +20,6 @@ sealed class Company
         _wide = Asked.Of(shape, matched, places => !places.OneNodeEach);
         Larger = [.. _wide.All.Select(term => term.Places).Distinct()];
         _smallest = new int[_wide.Spreads.Length];
-        WideCounts = [.. _wide.Spreads.Select(spread => new SmallestCount(spread))];
     }
 
     /// <summary>The kinds of place that hold more than one node.</summary>
@@ -28,16 +27,10 @@ sealed class Company
 
     public Spread[] LocalSpreads => _local.Spreads;
 
-    SmallestCount[] WideCounts { get; }
-
     /// <summary>Looks anew at what holds for all places together.</summary>
     public void Update()
     {
-        for (var i = 0; i < _smallest.Length; i++)
-        {
-            WideCounts[i].Recount();
-            _smallest[i] = WideCounts[i].Smallest;
-        }
+        for (var i = 0; i < _smallest.Length; i++) _smallest[i] = Filter.Smallest(_wide.Spreads[i]);
     }
 
     public bool AllowsLocally(int node, bool first)
