@@ -1,4 +1,5 @@
 using Orchestrator.Manifests.Merging;
+using Orchestrator.Manifests.Validation;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
@@ -91,8 +92,8 @@ public sealed class ApplyTests
     public void A_pod_can_change_its_image_but_not_its_command()
     {
         var live = Assert.IsType<ToCreate>(Apply.Decide(Pod("web:1"), null)).Resource;
-        Assert.IsType<ToUpdate>(Apply.Decide(Pod("web:2"), live));
-        Assert.Equal("spec", Assert.IsType<Impossible>(Apply.Decide(Pod("web:1", "other"), live)).Problems[0].Path);
+        Assert.Empty(Problems(Pod("web:2"), live));
+        Assert.Equal("spec", Problems(Pod("web:1", "other"), live)[0].Path);
         Assert.IsType<Unchanged>(Apply.Decide(Pod("web:1"), live));
 
         static ManifestObject Pod(string image, string command = "serve") =>
@@ -111,9 +112,12 @@ public sealed class ApplyTests
     {
         var live = Created(Manifest());
         var other = ManifestReader.Read([new ManifestFile("t", Text().Replace("app: web", "app: other", StringComparison.Ordinal))]).Objects.Single();
-        var impossible = Assert.IsType<Impossible>(Apply.Decide(other, live));
-        Assert.Equal("spec.selector", impossible.Problems[0].Path);
+        Assert.Equal("spec.selector", Problems(other, live)[0].Path);
     }
+
+    /// <summary>What admission finds in the merged object.</summary>
+    internal static IReadOnlyList<(string Path, string Message)> Problems(ManifestObject manifest, Resource live) =>
+        new ObjectRules(Namespaced: true).CheckUpdate(Assert.IsType<ToUpdate>(Apply.Decide(manifest, live)).Resource, live);
 
     static Deployment Created(ManifestObject manifest)
     {

@@ -23,13 +23,13 @@ public sealed class ConfigurationTests
     public void An_immutable_secret_keeps_its_content_and_stays_immutable()
     {
         var live = Created("stringData: {user: admin}", "immutable: true");
-        Assert.Equal("immutable", Assert.IsType<Impossible>(Apply.Decide(Secret("stringData: {user: root}", "immutable: true"), live)).Problems.Single().Path);
-        Assert.Equal("immutable", Assert.IsType<Impossible>(Apply.Decide(Secret("stringData: {user: admin}"), live)).Problems.Single().Path);
+        Assert.Equal("immutable", ApplyTests.Problems(Secret("stringData: {user: root}", "immutable: true"), live).Single().Path);
+        Assert.Equal("immutable", ApplyTests.Problems(Secret("stringData: {user: admin}"), live).Single().Path);
     }
 
     [Fact]
     public void The_type_of_a_secret_can_not_be_changed() =>
-        Assert.Equal("type", Assert.IsType<Impossible>(Apply.Decide(Secret("type: other", "stringData: {user: admin}"), Created("stringData: {user: admin}"))).Problems.Single().Path);
+        Assert.Equal("type", ApplyTests.Problems(Secret("type: other", "stringData: {user: admin}"), Created("stringData: {user: admin}")).Single().Path);
 
     [Fact]
     public void A_secret_as_text_says_nothing_of_its_content() =>

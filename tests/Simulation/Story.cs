@@ -130,9 +130,10 @@ sealed partial class Story
             {
                 ToCreate create => new Create(create.Resource with { Metadata = create.Resource.Metadata with { Uid = $"uid-{create.Resource.Key}" } }),
                 ToUpdate update => (Operation)new Update(update.Resource),
-                Impossible impossible => throw new InvalidOperationException(string.Join("; ", impossible.Problems)),
                 _ => new Expect(wanted.Resource.Key, _cluster.State.Find(wanted.Resource.Key)!.Metadata.Revision()), // unchanged, so it is there
             };
+            if (operation is Update { Resource: var merged })
+                Assert.Empty(new Manifests.Validation.ObjectRules(Namespaced: merged.Namespace.Length > 0).CheckUpdate(merged, _cluster.State.Find(merged.Key)!));
             said.Append(Refusal(_cluster.Write(operation)));
         }
 

@@ -5,10 +5,13 @@ namespace Orchestrator.ApiMachinery.Patching;
 
 /// <summary>Identifies and orders the elements of a list in a strategic merge patch.</summary>
 /// <param name="mergeKey">Null for a list of scalars.</param>
-sealed class ElementOrder(string field, string? mergeKey)
+/// <param name="stored">In place of the merge key, for a list of a record.</param>
+sealed class ElementOrder(string field, string? mergeKey, ElementKeys? stored = null)
 {
     public string KeyOf(JsonNode? element)
     {
+        if (stored?.KeyOf(element) is { } known)
+            return known;
         if (mergeKey is null)
             return element is JsonObject
                 ? throw ApiException.BadRequest($"cannot merge lists without merge key for {field}")

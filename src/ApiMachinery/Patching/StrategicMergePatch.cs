@@ -14,24 +14,41 @@ public sealed class StrategicMergePatch
     /// </summary>
     public const int MaxRemergedBytes = 3 * 1024 * 1024;
 
-    const string Directive = "$patch";
+    internal const string Directive = "$patch";
+    internal const string SetOrder = "$setElementOrder";
     const string RetainKeys = "$retainKeys";
-    const string SetOrder = "$setElementOrder";
     const string DeleteFromList = "$deleteFromPrimitiveList";
+    const string Value = "$value";
 
+    readonly bool _isComputed;
     long _remergedBytes;
 
-    StrategicMergePatch() { }
+    StrategicMergePatch(bool isComputed) => _isComputed = isComputed;
 
     public static JsonObject Apply(JsonObject target, JsonNode? patch, Schema schema)
     {
         JsonValues.RequireReadable(patch);
         return (patch ?? new JsonObject()) is JsonObject fields
-            ? new StrategicMergePatch().MergeObject(target, fields, schema)
+            ? new StrategicMergePatch(isComputed: false).MergeObject(target, fields, MergeRule.Of(schema))
             : throw ApiException.BadRequest("error decoding patch: a strategic merge patch must be a JSON object");
     }
 
-    JsonObject MergeObject(JsonObject live, JsonObject patch, Schema schema)
+    /// <summary>
+    /// For a <see cref="ThreeWayPatch"/>. A manifest's nulls and names such as <c>$patch</c> may be data, so unlike a
+    /// client's patch it can use <see cref="Literal"/> and <see cref="Escape"/>.
+    /// </summary>
+    internal static JsonObject ApplyComputed(JsonObject target, JsonObject patch, MergeRule rule) =>
+        new StrategicMergePatch(isComputed: true).MergeObject(target, patch, rule);
+
+    /// <summary>Sets a field to exactly this value.</summary>
+    internal static JsonNode Literal(JsonNode? value) =>
+        value is JsonValue ? value : new JsonObject { [Value] = value };
+
+    internal static string Escape(string name) => name.StartsWith('$') ? $"${name}" : name;
+
+    string Unescape(string name) => _isComputed && name.StartsWith('$') ? name[1..] : name;
+
+    JsonObject MergeObject(JsonObject live, JsonObject patch, MergeRule rule)
     {
         if (patch.TryGetPropertyValue(Directive, out var directive))
             return JsonValues.TextOf(directive) switch
@@ -45,17 +62,17 @@ public sealed class StrategicMergePatch
         var merged = live.Where(each => retained?.Contains(each.Key) != false).ToDictionary();
         foreach (var (key, order) in patch)
             if (TargetOf(key, SetOrder) is { } name)
-                MergeInOrder(merged, patch, FieldOf(schema, name), AsList(order, key));
+                MergeInOrder(merged, patch, rule.Child(name), AsList(order, key));
         foreach (var (name, change) in patch)
             if (name != RetainKeys && !IsListDirective(name) && !patch.ContainsKey($"{SetOrder}/{name}"))
-                MergeField(merged, FieldOf(schema, name), change);
+                MergeField(merged, rule.Child(Unescape(name)), change);
         foreach (var (key, unwanted) in patch)
             if (TargetOf(key, DeleteFromList) is { } name)
                 DeleteScalars(merged, name, AsList(unwanted, key));
         return ToObject(merged);
     }
 
-    void MergeField(Dictionary<string, JsonNode?> merged, SchemaField field, JsonNode? change)
+    void MergeField(Dictionary<string, JsonNode?> merged, MergeRule field, JsonNode? change)
     {
         var name = field.Name;
         switch (merged.GetValueOrDefault(name), change)
@@ -63,9 +80,12 @@ public sealed class StrategicMergePatch
             case (_, null):
                 merged.Remove(name);
                 break;
+            case (_, JsonObject literal) when _isComputed && literal.TryGetPropertyValue(Value, out var value):
+                merged[name] = value;
+                break;
             case (JsonObject live, JsonObject patch):
-                var replaces = field.PatchStrategy.HasFlag(PatchStrategy.Replace);
-                merged[name] = replaces ? patch : MergeObject(live, patch, field.Schema);
+                var replaces = field.Field.PatchStrategy.HasFlag(PatchStrategy.Replace);
+                merged[name] = replaces ? patch : MergeObject(live, patch, field);
                 break;
             case (JsonArray live, JsonArray patch):
                 merged[name] = ToArray(MergeList(live, patch, field).Elements);
@@ -80,14 +100,14 @@ public sealed class StrategicMergePatch
         }
     }
 
-    void MergeInOrder(Dictionary<string, JsonNode?> merged, JsonObject patch, SchemaField field, JsonArray wanted)
+    void MergeInOrder(Dictionary<string, JsonNode?> merged, JsonObject patch, MergeRule field, JsonArray wanted)
     {
         var live = merged.TryGetValue(field.Name, out var value) ? AsList(value, field.Name) : null;
         var changes = patch.TryGetPropertyValue(field.Name, out value) ? AsList(value, field.Name) : null;
         if (live is null && changes is null)
             return;
         RequireOneElementType(field.Name, [.. live ?? [], .. changes ?? []]);
-        var order = new ElementOrder(field.Name, field.PatchMergeKey);
+        var order = field.Order();
         order.RequireSubsequence((changes ?? []).Where(each => !HasDirective(each)), wanted);
         var list =
             changes is null ? new MergedList(live!, live!) // one of them exists
@@ -96,13 +116,13 @@ public sealed class StrategicMergePatch
         merged[field.Name] = ToArray(order.Arrange(list.Elements, wanted, list.LiveOrder));
     }
 
-    MergedList MergeList(JsonArray live, JsonArray patch, SchemaField field)
+    MergedList MergeList(JsonArray live, JsonArray patch, MergeRule field)
     {
-        if (!field.PatchStrategy.HasFlag(PatchStrategy.Merge))
+        if (!field.MergesElements)
             return new(patch, live);
         RequireOneElementType(field.Name, [.. live, .. patch]);
-        var order = new ElementOrder(field.Name, field.PatchMergeKey);
-        if (field.PatchMergeKey is null)
+        var order = field.Order();
+        if (!field.HasKey)
             return new(order.Arrange(live.Concat(patch).DistinctBy(order.KeyOf), patch, live), live);
 
         var (deleted, replaces) = (new HashSet<string>(), false);
@@ -121,12 +141,12 @@ public sealed class StrategicMergePatch
         if (replaces)
             return new(order.Arrange(changes, [], changes), live);
         var kept = live.Where(each => !deleted.Contains(order.KeyOf(each))).ToList();
-        var elements = MergeElements(kept, changes, order, field.Schema.Items ?? Schema.Any);
+        var elements = MergeElements(kept, changes, order, field.Element);
         // Kubernetes edits the live list in place, so added elements take the live positions that deletions freed.
         return new(order.Arrange(elements, changes, kept), elements.Take(live.Count));
     }
 
-    List<JsonNode?> MergeElements(List<JsonNode?> live, List<JsonNode?> changes, ElementOrder order, Schema schema)
+    List<JsonNode?> MergeElements(List<JsonNode?> live, List<JsonNode?> changes, ElementOrder order, MergeRule rule)
     {
         var elements = live.ToList();
         var positions = order.Positions(live);
@@ -137,7 +157,7 @@ public sealed class StrategicMergePatch
             if (!seen.Add(key) && (_remergedBytes += JsonValues.SizeOf(elements[positions[key]])) > MaxRemergedBytes)
                 throw new ApiException(422, "Invalid", $"the patch repeats the list element {key} too often");
             if (positions.TryGetValue(key, out var index))
-                elements[index] = MergeObject((JsonObject)elements[index]!, (JsonObject)change!, schema); // both have keys
+                elements[index] = MergeObject((JsonObject)elements[index]!, (JsonObject)change!, rule); // both have keys
             else
             {
                 positions[key] = elements.Count;
@@ -193,9 +213,6 @@ public sealed class StrategicMergePatch
             _ => node,
         };
 
-    static SchemaField FieldOf(Schema schema, string name) =>
-        schema.Fields.GetValueOrDefault(name) ?? new(name, schema.Items ?? Schema.Any);
-
     /// <summary>The field that a key such as <c>$setElementOrder/ports</c> is about.</summary>
     static string? TargetOf(string key, string directive)
     {
@@ -208,7 +225,7 @@ public sealed class StrategicMergePatch
 
     static bool IsListDirective(string key) => (TargetOf(key, SetOrder) ?? TargetOf(key, DeleteFromList)) is not null;
 
-    static bool HasDirective(JsonNode? node) => node is JsonObject fields && fields.ContainsKey(Directive);
+    internal static bool HasDirective(JsonNode? node) => node is JsonObject fields && fields.ContainsKey(Directive);
 
     static JsonArray AsList(JsonNode? node, string name) =>
         node as JsonArray ?? throw ApiException.BadRequest($"invalid patch format: {name} is not a list");

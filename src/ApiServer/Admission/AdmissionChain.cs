@@ -115,19 +115,23 @@ public sealed class AdmissionChain
             plugin.Validate(_draft, each)
         );
 
-    WriteStep AdmitOperation(WriteStep step) =>
-        step.Operation switch
-        {
-            Create create => step with { Operation = new Create(AdmitCreate(step, create.Resource)) },
-            Update update => step with
-            {
-                Operation = SystemFields.WithGeneration(_draft, AdmitUpdate(step, update.Resource)),
-            },
-            Delete delete => AdmitDelete(step, delete),
-            _ => step,
-        };
+    WriteStep AdmitOperation(WriteStep step)
+    {
+        if (step.Operation is Delete delete)
+            return AdmitDelete(step, delete);
+        if (step.Resource is not { } resource)
+            return step;
+        var rules = RulesFor(step, resource);
+        if (step.Operation is Create)
+            step = step with { Operation = new Create(AdmitCreate(step, resource, rules)) };
+        else if (step.Operation is Update)
+            step = step with { Operation = SystemFields.WithGeneration(_draft, AdmitUpdate(step, resource, rules)) };
+        else if (step.NeedsWarnings)
+            rules.Check(resource); // an unchanged object is not rejected
+        return rules.Warnings is [_, ..] found ? step with { Warnings = [.. step.Warnings, .. found] } : step;
+    }
 
-    Resource AdmitCreate(WriteStep step, Resource wanted)
+    Resource AdmitCreate(WriteStep step, Resource wanted, ObjectRules rules)
     {
         var created = SystemFields.ForCreate(wanted, _draft.Origin, _context.NewUid());
         CheckNamespace(step, created);
@@ -143,7 +147,7 @@ public sealed class AdmissionChain
             },
             _ => created,
         };
-        var invalid = step.IsRestored ? [] : RulesFor(step, created).CheckCreate(created);
+        var invalid = step.IsRestored ? [] : rules.CheckCreate(created);
         var limited = created is Pod admitted ? PodAdmission.Check(_policies, admitted).ToList() : [];
         // Where a LimitRange's default made the pod invalid, its message says so.
         Report(
@@ -162,7 +166,7 @@ public sealed class AdmissionChain
         return invalid.Count == 0 ? Allocate(step, created) : created;
     }
 
-    Resource AdmitUpdate(WriteStep step, Resource wanted)
+    Resource AdmitUpdate(WriteStep step, Resource wanted, ObjectRules rules)
     {
         if (_draft.State.Find(wanted.Key) is not { } live)
             return wanted; // the state machine rejects it
@@ -170,7 +174,7 @@ public sealed class AdmissionChain
         var updated = Allocate(step, SystemFields.ForUpdate(_draft, step, wanted, live));
         var invalid = step.IsRestored
             ? Apply.Fixed(updated, live)
-            : RulesFor(step, updated).CheckUpdate(updated, live, _draft.Access?.Subresource ?? "");
+            : rules.CheckUpdate(updated, live, _draft.Access?.Subresource ?? "");
         Report(step, wanted.Key, invalid);
         return updated;
     }
@@ -240,7 +244,10 @@ public sealed class AdmissionChain
         new(
             _draft.Registry.FindByStorageName(resource.Key.Kind)?.Namespaced ?? resource.Namespace.Length > 0,
             AsUpstream: step.IsWhole
-        );
+        )
+        {
+            Warnings = step.NeedsWarnings ? [] : null,
+        };
 
     void Report(
         WriteStep step,

@@ -103,6 +103,9 @@ public sealed record WriteStep(int Index, Operation? Operation)
     /// <summary>The client saw the object's finalizers and managed fields, so what it sends of them counts.</summary>
     public bool IsWhole { get; init; }
 
+    /// <summary>Validation adds its warnings. A manifest got them when it was read.</summary>
+    public bool NeedsWarnings { get; init; }
+
     /// <summary>The object comes from the history. It was valid under the rules of its API and release, which may not be these.</summary>
     public bool IsRestored { get; init; }
 

@@ -1,22 +1,23 @@
+using System.Text.Json;
+using Orchestrator.ApiMachinery.CustomResources;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Writers;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Grpc;
 
-/// <summary>Decodes the objects of gRPC writes, which are manifests in JSON, into a draft.</summary>
+/// <summary>Reads and authorizes the objects of gRPC writes, and hands each to a <see cref="DocumentWriter"/>.</summary>
 public static class ManifestWrites
 {
-    const string VersionField = "metadata.resourceVersion";
-
     /// <summary>Merges each object with the stored one, three ways, as <c>orch apply</c> does.</summary>
     public static void Apply(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects)
     {
-        CustomManifests.DefineKinds(draft, objects);
+        DefineKinds(draft, objects);
         HashSet<ResourceKey> named = [];
         for (var index = 0; index < objects.Count; index++)
         {
@@ -30,29 +31,7 @@ public static class ManifestWrites
             }
 
             draft.Authorize("get", key);
-            var live = draft.State.Find(key);
-            if (live is not null)
-                CheckVersion(draft, index, wanted.Resource, live);
-            if (CustomManifests.TryApply(draft, index, wanted))
-                continue;
-            var step = new WriteStep(index, null) { Warnings = warnings };
-            switch (Manifests.Merging.Apply.Decide(wanted, live))
-            {
-                case ToCreate create:
-                    draft.Steps.Add(step with { Operation = new Create(create.Resource) });
-                    break;
-                case ToUpdate update:
-                    draft.Steps.Add(step with { Operation = new Update(update.Resource) });
-                    break;
-                case Unchanged unchanged:
-                    draft.Steps.Add(step with { Resource = unchanged.Resource });
-                    break;
-                case Impossible impossible:
-                    draft.Problems.AddRange(
-                        impossible.Problems.Select(each => new WriteProblem(index, each.Path, each.Message))
-                    );
-                    break;
-            }
+            Write(draft, index, wanted.Resource, writer => writer.ApplyManifest(wanted, warnings));
         }
     }
 
@@ -80,31 +59,24 @@ public static class ManifestWrites
         var live = draft.State.Find(wanted.Key);
         if (live is not null || !draft.Allows("create", wanted.Key)) // the error must not tell whether it exists
             draft.Authorize("update", wanted.Key);
-        if (live is not null)
-            CheckVersion(draft, index, wanted, live);
-        else if (wanted.Metadata.ResourceVersion is { Length: > 0 } read)
-            Outdated(draft, index, $"is {read}, but {wanted.Key} was deleted; omit resourceVersion to recreate it");
-        if (CustomManifests.TryPut(draft, index, manifest, isComplete))
-            return wanted.Key;
-        if (live is not null)
-            wanted = isComplete ? HiddenNotes.Restore(wanted, live) : UndeclaredFields.CarryOver(wanted, live);
-        draft.Steps.Add(
-            new WriteStep(index, live is null ? new Create(WithOwnersBehavior(draft, wanted)) : new Update(wanted))
-        );
+        Write(draft, index, wanted, writer => writer.PutManifest(manifest, isComplete));
         return wanted.Key;
     }
 
-    /// <summary>A Job that is started by hand behaves like the scheduled ones of its CronJob.</summary>
-    static Resource WithOwnersBehavior(Draft draft, Resource wanted) =>
-        wanted is Job
-        && wanted.Metadata.Controller() is { } reference
-        && draft.State.Find(new ResourceKey(CronJob.KindName, wanted.Namespace, reference.Name)) is { } owner
-        && owner.Metadata.Uid == reference.Uid
-            ? wanted with
-            {
-                Metadata = wanted.Metadata with { Behavior = owner.Metadata.Behavior },
-            }
-            : wanted;
+    /// <summary>Goes on after an invalid object, so that the response has the problems of all.</summary>
+    static void Write(Draft draft, int index, Resource wanted, Action<DocumentWriter> write)
+    {
+        var kind = draft.Registry.FindFor(wanted)!; // it was read as one of the registry's kinds
+        var target = new WriteTarget(kind, wanted.Namespace, wanted.Name, SystemFields.OrchManager);
+        try
+        {
+            write(new DocumentWriter(draft, target) { Index = index });
+        }
+        catch (Exception wrong) when (wrong is ApiException { Code: 400 or 422 } or JsonException)
+        {
+            draft.Problems.Add(new WriteProblem(index, "", wrong.Message));
+        }
+    }
 
     static (ManifestObject Object, IReadOnlyList<string> Warnings)? Read(
         Draft draft,
@@ -119,22 +91,33 @@ public static class ManifestWrites
             : null;
     }
 
-    // An object from kubectl has the Kubernetes API's form of the version.
-    static void CheckVersion(Draft draft, int index, Resource wanted, Resource live)
+    /// <summary>Lets the objects of an apply use the kinds that it defines.</summary>
+    static void DefineKinds(Draft draft, IEnumerable<ReadOnlyMemory<byte>> objects)
     {
-        var present = live.Metadata.ResourceVersion;
-        if (
-            wanted.Metadata.ResourceVersion is { Length: > 0 } read
-            && read != present
-            && read != Documents.ResourceVersion.Of(live).ToString()
-        )
-            Outdated(
-                draft,
-                index,
-                $"is {read}, but {wanted.Key} was modified and is now at {present}; get the latest version, or omit resourceVersion to overwrite it"
+        var manifests = objects
+            .Where(json => json.Span.IndexOf("\"CustomResourceDefinition\""u8) >= 0)
+            .SelectMany(json => ManifestReader.ReadJson("request", json).Objects.Take(1))
+            .Where(each => each.Resource.Key.Kind == Crds.StorageName);
+        List<Resource> pending = [];
+        foreach (var manifest in CustomRegistry.IsEnabled(draft.State) ? manifests : [])
+        {
+            var (verb, crd) = Manifests.Merging.Apply.Decide(manifest, draft.State.Find(manifest.Resource.Key)) switch
+            {
+                ToCreate create => ("create", create.Resource),
+                ToUpdate update => ("update", update.Resource),
+                _ => ("", null),
+            };
+            if (crd is null)
+                continue;
+
+            // Now, because decoding the other objects may already call the webhook that it names.
+            draft.Authorize(verb, crd.Key);
+            pending.Add(crd);
+        }
+
+        if (pending.Count > 0)
+            draft.Registry = draft.Registry.WithCrds(
+                pending.UnionBy(draft.State.All<Resource>(Crds.StorageName), each => each.Name)
             );
     }
-
-    static void Outdated(Draft draft, int index, string message) =>
-        draft.Problems.Add(new WriteProblem(index, VersionField, message, ProblemKind.Outdated));
 }

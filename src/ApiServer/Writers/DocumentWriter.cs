@@ -16,7 +16,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ApiServer.Writers;
 
 /// <summary>Turns a create, update, patch or apply of one object or its status into a step of a draft.</summary>
-public sealed class DocumentWriter(Draft draft, WriteTarget target)
+public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
 {
     const string Modified =
         "the object has been modified; please apply your changes to the latest version and try again";
@@ -127,14 +127,19 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         var isOutdated = Kind.Custom is not null && live.ApiVersion != (Kind.StoredAs ?? Kind.ApiVersion);
         if (!isOutdated && JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
         {
-            Add(new WriteStep(0, null) { Resource = live });
+            Add(new WriteStep(Index, null) { Resource = live });
             return;
         }
 
         if (live is Service)
             ServiceTypeChange.DropStaleFields(before, after);
         var updated = _codec.Store(after, (live, before));
-        Add(new WriteStep(0, IsStatusWrite ? new UpdateStatus(updated) { WithMetadata = true } : new Update(updated)));
+        Add(
+            new WriteStep(
+                Index,
+                IsStatusWrite ? new UpdateStatus(updated) { WithMetadata = true } : new Update(updated)
+            )
+        );
     }
 
     bool IsStatusWrite => target.Subresource is "status" or "approval";
@@ -168,23 +173,15 @@ public sealed class DocumentWriter(Draft draft, WriteTarget target)
         // A node registers with its status. Of all others it is observed later.
         if (HasStatus && Kind.StorageName != Node.KindName)
             document.Remove("status");
-        Add(new WriteStep(0, new Create(_codec.Store(document, null))));
+        Add(new WriteStep(Index, new Create(_codec.Store(document, null))));
     }
 
     void Add(WriteStep step)
     {
-        if (target.Subresource.Length == 0 && step.Resource is { } resource)
-        {
-            _decoder.Warnings.AddRange(
-                new ObjectRules(Kind.Namespaced, AsUpstream: true)
-                    .Warnings(resource)
-                    .Select(each => $"{each.Path}: {each.Message}")
-            );
-            if (Kind.NoEffectWarning is { } warning)
-                _decoder.Warnings.Add(warning);
-        }
-
-        draft.Steps.Add(step with { Warnings = _decoder.Warnings, IsWhole = true });
+        var isObject = target.Subresource.Length == 0;
+        if (isObject && Kind.NoEffectWarning is { } warning)
+            _decoder.Warnings.Add(warning);
+        draft.Steps.Add(step with { Warnings = _decoder.Warnings, IsWhole = true, NeedsWarnings = isObject });
     }
 
     /// <summary>Warns before the defaults are added, so only of what the client set.</summary>

@@ -1,13 +1,13 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
-using Orchestrator.Manifests.Checking;
+using Orchestrator.ApiMachinery.Codec;
+using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.Manifests.Validation;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
-using Orchestrator.Model.Schema;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage;
 
@@ -25,10 +25,7 @@ public sealed record ToUpdate(Resource Resource) : ApplyOutcome;
 /// <summary>The live object says already what the manifest says.</summary>
 public sealed record Unchanged(Resource Resource) : ApplyOutcome;
 
-/// <summary>The change is not possible, and why.</summary>
-public sealed record Impossible(IReadOnlyList<(string Path, string Message)> Problems) : ApplyOutcome;
-
-/// <summary>Decides what applying a manifest's object does to the live one.</summary>
+/// <summary>Decides what applying a manifest's object does to the live one. Admission validates the result.</summary>
 public static class Apply
 {
     /// <summary>Keeps what was applied last, so that the next apply knows what has been taken out. The same as kubectl's.</summary>
@@ -39,33 +36,30 @@ public static class Apply
         var written = Remembered(wanted.Written).ToJsonString();
         if (live is null) return new ToCreate(Annotated(wanted.Resource, written));
 
-        var schema = ModelJson.SchemaOf(live.GetType());
-        var liveJson = JsonNode.Parse(ModelJson.Encode(live));
-        var before = live.Metadata.Annotations.TryGetValue(LastApplied, out var text) ? JsonNode.Parse(text) : null;
-        var merged = ThreeWayMerge.Merge(before, wanted.Written, liveJson, schema.Type);
-        Defaults.Fill(merged, schema.Type);
-        var resource = (Resource)merged.Deserialize(schema)!; // both sides were objects
+        var (record, stored) = (FieldTable.Of(live), JsonNode.Parse(ModelJson.Encode(live))!.AsObject()); // a record is an object
+        var resource = RecordReader.ReadStored(ThreeWayPatch.Apply(LastIn(stored), wanted.Written, stored, record), record);
         if (resource is Service { Spec.IsOnNodes: false } inside && wanted.Resource is Service { Spec.Ports: var said } && said.All(port => port.NodePort is null))
             resource = inside with { Spec = inside.Spec with { Ports = [.. inside.Spec.Ports.Select(port => port with { NodePort = null })] } }; // the cluster gave them, and takes them back
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = Dated(node.Spec.Taints, (Node)live) } };
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
-        var problems = new ObjectRules(Namespaced: live.Namespace.Length > 0).CheckUpdate(resource, live);
-        if (problems.Count > 0) return new Impossible(problems);
-        resource = WithOwn(resource, live);
+        if (!OfClaim(resource, live).Any()) resource = WithOwn(resource, live); // else admission has to see the change, to reject it
         return ModelJson.Same(resource, live) ? new Unchanged(live) : new ToUpdate(resource);
     }
 
     /// <summary>The same merge for a custom resource, on JSON. Its lists are replaced whole, as by kubectl.</summary>
     /// <param name="live">In the manifest's version; null if there is none.</param>
-    /// <exception cref="JsonException">The annotation with the last manifest is not JSON.</exception>
     public static JsonObject MergeCustom(JsonObject written, JsonObject? live)
     {
-        var before = (string?)live?["metadata"]?["annotations"]?[LastApplied] is { Length: > 0 } text ? JsonNode.Parse(text) : null;
-        var merged = ThreeWayMerge.Merge(before, written, live, typeof(Unstructured))!.AsObject(); // an object stays one
+        var merged = ThreeWayPatch.Apply(LastIn(live), written, live ?? [], record: null);
         ((merged["metadata"] ??= new JsonObject())["annotations"] ??= new JsonObject())[LastApplied] = Remembered(written).ToJsonString();
         return merged;
     }
+
+    static JsonNode? LastIn(JsonObject? live) =>
+        (string?)live?["metadata"]?["annotations"]?[LastApplied] is not { Length: > 0 } text ? null
+        : JsonValues.TryParse(text, out var last) ? last
+        : throw ApiException.BadRequest($"the stored annotation {LastApplied} is not valid JSON; remove it and apply again");
 
     // A manifest seldom says since when a taint is there, and the cluster has noted it.
     static List<Taint> Dated(IEnumerable<Taint> taints, Node live)
@@ -93,8 +87,8 @@ public static class Apply
 
     /// <summary>The fields that differ though they can't be changed once the object exists.</summary>
     public static IEnumerable<(string Path, string Message)> Fixed(Resource after, Resource live) =>
-        Fixed(JsonNode.Parse(ModelJson.EncodeDeclared(after)), JsonNode.Parse(ModelJson.EncodeDeclared(live)), ModelJson.SchemaOf(live.GetType()), "")
-            .Select(each => (each.Path, each.Message + CostOfDeleting(live))).Concat(Sealed(after, live))
+        (after.GetType() == live.GetType() ? ChangedImmutable(after, live, FieldTable.Of(live)) : [])
+            .Select(path => (path, UpdateRules.Immutable + CostOfDeleting(live))).Concat(Sealed(after, live))
             .Concat(UpdateRules.Check(after, live));
 
     static string CostOfDeleting(Resource live) => live switch
@@ -124,16 +118,15 @@ public static class Apply
         yield return ("immutable", "is set, so the content can't be changed; delete the object and apply it again, or use another name");
     }
 
-    static IEnumerable<(string Path, string Message)> Fixed(JsonNode? after, JsonNode? live, JsonTypeInfo schema, string path)
+    static IEnumerable<string> ChangedImmutable(object after, object live, FieldType record)
     {
-        if (schema.Kind != JsonTypeInfoKind.Object || after is not JsonObject || live is not JsonObject) yield break;
-        foreach (var property in schema.Properties.Where(static property => !property.IsExtensionData))
+        foreach (var field in record.Fields)
         {
-            var below = Field.Below(path, property.Name);
-            if (property.Said<ImmutableAttribute>() is not null && !JsonNode.DeepEquals(after[property.Name], live[property.Name]))
-                yield return (below, UpdateRules.Immutable);
-            if (property.Said<CopiedAttribute>() is not null) continue;
-            foreach (var problem in Fixed(after[property.Name], live[property.Name], Field.SchemaOf(Field.TypeOf(property)), below)) yield return problem;
+            var (next, stored) = (field.ValueIn(after), field.ValueIn(live));
+            if (field.IsAdded || ReferenceEquals(next, stored)) continue;
+            if (field.IsImmutable && !RecordEquality.Same(next, stored, field.Type, declaredOnly: true)) yield return field.Name;
+            if (field.IsCopied || next is null || stored is null || field.Type.Shape != FieldShape.Record) continue;
+            foreach (var below in ChangedImmutable(next, stored, field.Type)) yield return $"{field.Name}.{below}";
         }
     }
 }

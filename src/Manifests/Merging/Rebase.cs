@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
-using Orchestrator.Manifests.Checking;
+using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.ApiMachinery.Records;
+using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Schema;
 
 namespace Orchestrator.Manifests.Merging;
 
@@ -26,22 +26,22 @@ public sealed class Rebase
     /// <returns>The live object with the changes; and the fields that both sides have changed, with what others have made of them (null for gone): there, too, it is as is wanted.</returns>
     public static (Resource Merged, IReadOnlyList<(string Path, string? Theirs)> Contested) Onto(Resource live, Resource before, Resource after)
     {
-        var (rebase, schema) = (new Rebase(), ModelJson.SchemaOf(live.GetType()));
-        var merged = rebase.Merge(Json(before), Json(after), Json(live), schema, key: null, "");
-        return ((Resource)merged.Deserialize(schema)!, rebase._contested); // all three are objects
+        var (rebase, schema) = (new Rebase(), FieldTable.Of(live));
+        var merged = rebase.Merge(Json(before), Json(after), Json(live), schema, keys: null, "");
+        return ((Resource)merged.Deserialize(schema.Stored)!, rebase._contested); // all three are objects
     }
 
     // The revision that was read is no change of anybody's.
     static JsonNode? Json(Resource resource) => JsonNode.Parse(ModelJson.Encode(resource with { Metadata = resource.Metadata.Unversioned() }));
 
-    JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, JsonTypeInfo? schema, MergeKeyAttribute? key, string path)
+    JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? live, FieldType? schema, ElementKeys? keys, string path)
     {
         if (JsonNode.DeepEquals(before, after)) return live?.DeepClone();
         switch (after, live)
         {
             case (JsonObject wanted, JsonObject present):
                 return MergeObject(before as JsonObject, wanted, present, schema, path);
-            case (JsonArray wanted, JsonArray present) when key is not null && schema is not null && new ElementKeys(schema, key) is var keys && keys.AreUnique(before as JsonArray) && keys.AreUnique(wanted) && keys.AreUnique(present):
+            case (JsonArray wanted, JsonArray present) when keys is not null && keys.AreUnique(before as JsonArray) && keys.AreUnique(wanted) && keys.AreUnique(present):
                 return MergeList(before as JsonArray, wanted, present, keys, path);
             default:
                 if (!JsonNode.DeepEquals(before, live) && !JsonNode.DeepEquals(after, live)) _contested.Add((path, live?.ToJsonString()));
@@ -49,16 +49,16 @@ public sealed class Rebase
         }
     }
 
-    JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, JsonTypeInfo? schema, string path)
+    JsonObject MergeObject(JsonObject? before, JsonObject after, JsonObject live, FieldType? schema, string path)
     {
         var merged = new JsonObject();
         foreach (var name in live.Concat(after).Select(field => field.Key).Distinct())
         {
-            var property = schema?.Kind == JsonTypeInfoKind.Object ? Field.Find(schema, name) : null;
-            var type = property is not null ? Field.TypeOf(property) : schema?.ElementType;
-            var value = property?.Said<SystemWrittenAttribute>() is not null
+            var field = schema?.Find(name);
+            var type = schema?.Shape == FieldShape.Map ? schema.Element : field?.Type;
+            var value = field is { IsSystemWritten: true }
                 ? live[name]?.DeepClone()
-                : Merge(before?[name], after[name], live[name], type is null ? null : Field.SchemaOf(type), property?.Said<MergeKeyAttribute>(), Field.Below(path, name));
+                : Merge(before?[name], after[name], live[name], type, ElementKeys.Of(field), FieldPath.Below(path, name));
             if (value is not null) merged[name] = value;
         }
 
@@ -70,7 +70,7 @@ public sealed class Rebase
         var merged = new JsonArray();
         foreach (var item in InOrder(before ?? [], after, live, keys))
         {
-            if (Merge(keys.Find(before, item), keys.Find(after, item), keys.Find(live, item), keys.Element, key: null, $"{path}[{keys.NameOf(item)}]") is { } value) merged.Add(value);
+            if (Merge(keys.Find(before, item), keys.Find(after, item), keys.Find(live, item), keys.Element, keys: null, $"{path}[{keys.NameOf(item)}]") is { } value) merged.Add(value);
         }
 
         return merged;

@@ -9,6 +9,9 @@ namespace Orchestrator.Manifests.Validation;
 /// <param name="AsUpstream">For a Kubernetes client: upstream's stricter rules for metadata hold.</param>
 public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = false)
 {
+    /// <summary>Collects what a check finds unsupported, and annotations that are meant for other ingress controllers.</summary>
+    public List<string>? Warnings { get; init; }
+
     public IReadOnlyList<(string Path, string Message)> CheckCreate(Resource created) =>
         created is Pod { Spec.EphemeralContainers.Count: > 0 }
             ? [.. Check(created), ("spec.ephemeralContainers", "Forbidden: can't be set on create; use kubectl debug")]
@@ -29,16 +32,19 @@ public readonly record struct ObjectRules(bool Namespaced, bool AsUpstream = fal
             .. Apply.OfClaim(updated, live),
             .. NewFinalizers(updated, live),
             .. AsUpstream ? UpdateRules.CheckUpstream(updated, live) : [],
-            .. broken.Count == 0 ? [] : broken.Except(Check(live)),
+            .. broken.Count == 0 ? [] : broken.Except(ObjectValidation.Check(live, Namespaced, AsUpstream).All),
         ];
     }
 
-    /// <summary>Of what is unsupported, and of annotations that are meant for other ingress controllers.</summary>
-    public IEnumerable<(string Path, string Message)> Warnings(Resource resource) =>
-        ObjectValidation.Check(resource, Namespaced, AsUpstream).Warnings.Concat(AnnotationWarnings.Of(resource));
-
-    IReadOnlyList<(string Path, string Message)> Check(Resource resource) =>
-        ObjectValidation.Check(resource, Namespaced, AsUpstream).All;
+    /// <summary>The rules that concern the object alone.</summary>
+    public IReadOnlyList<(string Path, string Message)> Check(Resource resource)
+    {
+        var findings = ObjectValidation.Check(resource, Namespaced, AsUpstream);
+        Warnings?.AddRange(
+            findings.Warnings.Concat(AnnotationWarnings.Of(resource)).Select(each => $"{each.Path}: {each.Message}")
+        );
+        return findings.All;
+    }
 
     static IEnumerable<(string, string)> NewFinalizers(Resource updated, Resource live) =>
         live.Metadata.DeletionTimestamp is not null

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
@@ -33,6 +34,8 @@ public static class PodUpdateRules
         bool asUpstream
     )
     {
+        if (subresource.Length == 0 && ReferenceEquals(after.Spec, live.Spec))
+            return [];
         var (findings, was) = (new Findings(), live.Spec);
         var rest = subresource switch
         {
@@ -40,12 +43,13 @@ public static class PodUpdateRules
             Resize => WithoutResize(findings, after.Spec, was),
             _ => WithoutMutable(findings, after.Spec, was, asUpstream),
         };
+        var type = FieldTable.Of(live).RecordAt("spec")!; // Pod declares it
         var isSame =
-            ModelJson.Same(rest, was)
+            RecordEquality.Same(rest, was, type, declaredOnly: false)
             || (
                 !asUpstream && MayLackFields(live)
                     ? rest.EphemeralContainers.Count == was.EphemeralContainers.Count
-                        && ModelJson.EncodeDeclared(rest).SequenceEqual(ModelJson.EncodeDeclared(was))
+                        && RecordEquality.Same(rest, was, type, declaredOnly: true)
                     : JsonNode.DeepEquals(Defaulted(rest), Defaulted(was))
             );
         findings.Require(

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Records;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -14,7 +15,7 @@ static class UpdateRules
 
     /// <summary>For every client.</summary>
     public static IEnumerable<(string Path, string Message)> Check(Resource after, Resource live) =>
-        (after, live) is (Job job, Job stored)
+        (after, live) is (Job job, Job stored) && !ReferenceEquals(job.Spec, stored.Spec)
             ? OfJob(job.Spec, stored).Select(field => ($"spec.{field}", Immutable))
             : [];
 
@@ -33,7 +34,9 @@ static class UpdateRules
                 ("spec.scopes", next.Spec.Scopes.ToHashSet().SetEquals(stored.Spec.Scopes)),
             ],
             (Job next, Job stored)
-                when MayLackFields(stored) && SameTemplate(next.Spec.Template, stored, declaredOnly: true) =>
+                when !IsUntouched(next.Spec.Template, stored)
+                    && MayLackFields(stored)
+                    && SameTemplate(next.Spec.Template, stored, declaredOnly: true) =>
             [
                 ("spec.template", SameTemplate(next.Spec.Template, stored, declaredOnly: false)),
             ],
@@ -51,7 +54,7 @@ static class UpdateRules
             (stored.Completions, spec.Completions) is (null, 1) && live.Metadata.Controller()?.Kind == CronJob.KindName;
         if (spec.Completions != stored.Completions && !isElastic && !isDefault)
             yield return "completions";
-        if (!SameTemplate(spec.Template, live, declaredOnly: MayLackFields(live)))
+        if (!IsUntouched(spec.Template, live) && !SameTemplate(spec.Template, live, declaredOnly: MayLackFields(live)))
             yield return "template";
 
         // The first release dropped these, so applying its manifests again sets them for the first time.
@@ -78,6 +81,11 @@ static class UpdateRules
             yield return field.Name;
     }
 
+    static bool IsUntouched(PodTemplate template, Job live) =>
+        RecordEquality.Same(template, live.Spec.Template, TemplateType(live), declaredOnly: false);
+
+    static FieldType TemplateType(Job job) => FieldTable.Of(job).RecordAt("spec")!.RecordAt("template")!; // Job declares them
+
     // A queue decides where a suspended job will run before it lets it start (KEP-2926).
     static bool SameTemplate(PodTemplate template, Job live, bool declaredOnly)
     {
@@ -87,10 +95,7 @@ static class UpdateRules
             (template, stored) = (WithoutPlacement(template), WithoutPlacement(stored));
         }
 
-        return JsonNode.DeepEquals(
-                JsonNode.Parse(ModelJson.EncodeDeclared(template)),
-                JsonNode.Parse(ModelJson.EncodeDeclared(stored))
-            )
+        return RecordEquality.Same(template, stored, TemplateType(live), declaredOnly: true)
             && (
                 declaredOnly
                 || JsonNode.DeepEquals(PodUpdateRules.Defaulted(template.Spec), PodUpdateRules.Defaulted(stored.Spec))
