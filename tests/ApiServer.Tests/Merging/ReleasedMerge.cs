@@ -33,7 +33,7 @@ static class ReleasedMerge
         JsonNode? after,
         JsonNode? live,
         JsonTypeInfo? schema,
-        MergeKeyAttribute? mergeKey
+        ListKey? mergeKey
     ) =>
         (after, live) switch
         {
@@ -74,7 +74,7 @@ static class ReleasedMerge
                 after[name],
                 live[name],
                 type is null ? null : ModelJson.SchemaOf(type),
-                property?.Attribute<MergeKeyAttribute>()
+                ListKey.Of(property)
             );
         }
     }
@@ -84,7 +84,7 @@ static class ReleasedMerge
         JsonArray after,
         JsonArray live,
         JsonTypeInfo schema,
-        MergeKeyAttribute mergeKey
+        ListKey mergeKey
     )
     {
         var merged = new JsonArray();
@@ -142,4 +142,19 @@ static class ReleasedMerge
     static T? Attribute<T>(this JsonPropertyInfo property)
         where T : Attribute =>
         property.AttributeProvider?.GetCustomAttributes(typeof(T), inherit: true).OfType<T>().FirstOrDefault();
+
+    sealed record ListKey(string Name, string? Second = null)
+    {
+        /// <summary>The released keys of workloads and Services.</summary>
+        public static ListKey? Of(JsonPropertyInfo? list) => list?.Name switch
+        {
+            "containers" or "initContainers" or "ephemeralContainers" or "env" or "volumes" or "schedulingGates" or "imagePullSecrets" or "sysctls" => new("name"),
+            "ports" => new(list.DeclaringType == typeof(Model.Pods.Container) ? "containerPort" : "port", "protocol"),
+            "volumeMounts" => new("mountPath"),
+            "topologySpreadConstraints" => new("topologyKey"),
+            "hostAliases" => new("ip"),
+            "ownerReferences" => new("uid"),
+            _ => null,
+        };
+    }
 }
