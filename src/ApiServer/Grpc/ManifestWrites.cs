@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Errors;
-using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Writers;

@@ -146,15 +146,26 @@ static class ReleasedMerge
     sealed record ListKey(string Name, string? Second = null)
     {
         /// <summary>The released keys of workloads and Services.</summary>
-        public static ListKey? Of(JsonPropertyInfo? list) => list?.Name switch
-        {
-            "containers" or "initContainers" or "ephemeralContainers" or "env" or "volumes" or "schedulingGates" or "imagePullSecrets" or "sysctls" => new("name"),
-            "ports" => new(list.DeclaringType == typeof(Model.Pods.Container) ? "containerPort" : "port", "protocol"),
-            "volumeMounts" => new("mountPath"),
-            "topologySpreadConstraints" => new("topologyKey"),
-            "hostAliases" => new("ip"),
-            "ownerReferences" => new("uid"),
-            _ => null,
-        };
+        public static ListKey? Of(JsonPropertyInfo? list) =>
+            list?.Name switch
+            {
+                "containers"
+                or "initContainers"
+                or "ephemeralContainers"
+                or "env"
+                or "volumes"
+                or "schedulingGates"
+                or "imagePullSecrets"
+                or "sysctls" => new("name"),
+                "ports" => new(
+                    list.DeclaringType == typeof(Model.Pods.Container) ? "containerPort" : "port",
+                    "protocol"
+                ),
+                "volumeMounts" => new("mountPath"),
+                "topologySpreadConstraints" => new("topologyKey"),
+                "hostAliases" => new("ip"),
+                "ownerReferences" => new("uid"),
+                _ => null,
+            };
     }
 }
