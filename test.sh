@@ -119,6 +119,8 @@ run_projects "${projects[@]}"
 for commit in "${upgrades[@]}"; do
   tree=$(tree_of "$commit")
   ORCH_EARLIER=$tree/artifacts/bin/orchd run_tests "upgrade-${tree##*/}" Cluster Run=upgrade
+  # The first release had no Kubernetes API to compare the codec with.
+  [ "$commit" != "${releases[-1]}" ] || ORCH_EARLIER=$tree/artifacts/bin/orchd run_tests released-codec ApiServer.Tests Run=upgrade
 done
 
 [ ! -s artifacts/leftovers.log ] || { echo "clusters that did not end cleanly:"; cat artifacts/leftovers.log; }

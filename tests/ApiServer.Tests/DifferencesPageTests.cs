@@ -1,12 +1,7 @@
 using System.Text;
-using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
-using Orchestrator.ApiServer.Documents;
-using Orchestrator.Manifests;
-using Orchestrator.Model.Meta;
-using Orchestrator.Model.Schema;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ApiServer.Tests;
