@@ -21,10 +21,12 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   load      scenarios that load a cluster of three hosts, with thresholds and a report of each in artifacts/load
             (root; --scenario NAME for one, --soak-minutes N, --hitless-minutes N)
   dashboard the first view in Chromium with 100 nodes and 5,000 pods   (root; ROUNDS=7)
-  kubernetes  one machine beside real Kubernetes 1.34: idle memory and CPU, Helm, replicas, the REST API   (root; ROUNDS=3)
+  kubernetes [--ours | --peer] [PART ...]
+            one machine beside real Kubernetes 1.34, with kubectl, client-go and Helm   (root; ROUNDS=1; ORCH_PROGRAMS=DIR for another build)
+            parts: writes-1, writes-16, clients, custom, idle, rollouts
   kubelet   that Kubernetes node with orun below containerd   (root)
   growth [PART ...]
-            ours alone: an idle agent, REST, delete -f, memory under pod churn, 1,000 hollow nodes   (root; agent, api, delete, churn, nodes)
+            ours alone: an idle agent, delete -f, memory under pod churn, 1,000 hollow nodes   (root; agent, delete, churn, nodes)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
@@ -37,6 +39,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
 TEXT
 }
 source eng/install.sh
+source eng/bench-peers.sh
 mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
 races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; }
@@ -66,12 +69,13 @@ dashboard() {
   dotnet run --project bench/Dashboard -c Release -- "$PWD/artifacts/bench/dashboard.json" "${ROUNDS:-7}"
 }
 whole_system() { # MODE NAME ARGUMENT...
-  need containerd runc containernetworking-plugins iptables nftables iproute2 busybox-static openssl curl util-linux; need_dotnet
-  need_test_programs; ./build.sh
+  need containerd runc containernetworking-plugins musl-tools iptables nftables iproute2 busybox-static openssl curl util-linux; need_dotnet
+  need_test_programs
+  [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
   dotnet run --project bench/Kubernetes -c Release -- "$1" "$PWD/artifacts/bench/$2.json" "${@:3}"
 }
-kubernetes() { whole_system compare kubernetes "${ROUNDS:-3}"; }
-kubelet() { whole_system orun kubelet; }
+kubernetes() { unpack_trixie; build_client_go; whole_system compare kubernetes "${ROUNDS:-1}" "$@"; }
+kubelet() { unpack_trixie; whole_system orun kubelet; }
 growth() { whole_system growth growth "$@"; }
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }
 scheduler() { need_dotnet; dotnet run --project bench/Placing -c Release -- "$PWD/artifacts/bench/scheduler.json"; }
@@ -91,7 +95,7 @@ case "${1:-all}" in
   volumes) volumes ;;
   load) shift; load "$@" ;;
   dashboard) dashboard ;;
-  kubernetes) kubernetes ;;
+  kubernetes) shift; kubernetes "$@" ;;
   kubelet) kubelet ;;
   growth) shift; growth "$@" ;;
   pure) pure ;;

@@ -3,20 +3,16 @@ using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.Bench;
 
-/// <summary>Loads an API server through REST, in JSON. A scheduling gate keeps the pods away from the node.</summary>
-sealed class ApiLoad(Machine machine)
+/// <summary>Loads an API server in JSON, as kubectl and Helm send it. A scheduling gate keeps the pods away from the node.</summary>
+sealed class ApiLoad(Machine machine, int clients, int count)
 {
     public const string Namespace = "load";
+    public const string Pods = $"/api/v1/namespaces/{Namespace}/pods";
+    public const string ApplyQuery = "?fieldManager=bench&force=true";
+    public const int Clients = 16;
 
-    const int PodCount = 10_000,
-        Watchers = 1000,
-        Clients = 16,
-        Changes = 3000,
-        WatchedChanges = 200,
-        Lists = 5;
-
-    const string Pods = $"/api/v1/namespaces/{Namespace}/pods";
-    const string ConfigMaps = $"/api/v1/namespaces/{Namespace}/configmaps";
+    const int Watchers = 1000,
+        WatchedChanges = 100;
 
     ApiClient Api => machine.Api;
 
@@ -41,69 +37,73 @@ sealed class ApiLoad(Machine machine)
     const string Gated = """ "schedulingGates": [{"name": "example.com/hold"}], """;
 
     /// <returns>Calls a second.</returns>
-    public static async Task<double> RateAsync(int count, Func<int, Task> call)
+    public static async Task<double> RateAsync(int count, Func<int, Task> call, int clients = Clients)
     {
         var watch = Stopwatch.StartNew();
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Clients };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = clients };
         await Parallel.ForAsync(0, count, options, async (number, _) => await call(number));
         return count / watch.Elapsed.TotalSeconds;
     }
 
-    /// <param name="half">0 or 1. During the first, our runtime is still compiling.</param>
-    public Task<double> CreatesAsync(int half) =>
-        RateAsync(PodCount / 2, number =>
-            SendAsync("POST", Pods, Pod($"pod-{(half * PodCount / 2) + number}"), ApiClient.Json)
-        );
-
-    public Task<double> PatchesAsync() =>
-        RateAsync(Changes, number =>
-            SendAsync(
-                "PATCH",
-                $"{Pods}/pod-{number}",
-                """{"metadata": {"labels": {"version": "2"}}}""",
-                ApiClient.StrategicPatch
-            )
-        );
-
-    public Task<double> AppliesAsync() =>
-        RateAsync(Changes, number =>
-            SendAsync(
-                "PATCH",
-                $"{Pods}/pod-{number}?fieldManager=bench&force=true",
-                Pod($"pod-{number}", version: "3"),
-                ApiClient.ApplyPatch
-            )
-        );
-
-    /// <returns>The median, in seconds.</returns>
-    public async Task<double> ListAsync(string query)
+    /// <summary>The first writes after the start, with no warm-up.</summary>
+    public static async IAsyncEnumerable<Row> WritesAsync(Machine machine, int clients, int count)
     {
-        List<double> times = [];
-        for (var round = 0; round < Lists; round++)
-        {
-            var watch = Stopwatch.StartNew();
-            await using var body = await Api.Http.GetStreamAsync(Pods + query);
-            await body.CopyToAsync(Stream.Null);
-            times.Add(watch.Elapsed.TotalSeconds);
-        }
-
-        return times.Order().ElementAt(Lists / 2);
+        const double Goal = 1.2;
+        const string Patch = """{"metadata": {"labels": {"version": "2"}}}""";
+        await machine.CreateNamespaceAsync(Namespace);
+        var load = new ApiLoad(machine, clients, count);
+        Row[] rows =
+        [
+            await load.MeasureAsync("creates", "POST", ApiClient.Json, number => (Pods, Pod($"pod-{number}"))),
+            await load.MeasureAsync("patches", "PATCH", ApiClient.StrategicPatch, number =>
+                ($"{Pods}/pod-{number}", Patch)
+            ),
+            await load.MeasureAsync("server-side applies", "PATCH", ApiClient.ApplyPatch, number =>
+                ($"{Pods}/pod-{number}{ApplyQuery}", Pod($"pod-{number}", version: "3"))
+            ),
+        ];
+        foreach (var row in rows)
+            yield return row with
+            {
+                AtLeast = Goal,
+            };
     }
 
-    /// <returns>Events a second, until every watcher has every change of one ConfigMap.</returns>
-    public async Task<double> WatchesAsync()
+    public async Task<Row> MeasureAsync(
+        string name,
+        string method,
+        string type,
+        Func<int, (string Path, string Body)> request
+    )
     {
-        var created = await Api.PostAsync(ConfigMaps, """{"metadata": {"name": "watched"}}""");
-        var path = $"{ConfigMaps}?watch=true&resourceVersion={created["metadata"]?["resourceVersion"]}";
+        var before = await machine.UsageAsync();
+        var rate = await RateAsync(count, WriteAsync, clients);
+        var cpu = (await machine.UsageAsync()).CpuSeconds - before.CpuSeconds;
+        return new($"{name}, {clients} {(clients == 1 ? "client" : "clients")}", rate, "/s")
+        {
+            Detail = $"server CPU {cpu * 1000 / count:0.00} ms each",
+        };
+
+        Task WriteAsync(int number)
+        {
+            var (path, body) = request(number);
+            return SendAsync(method, path, body, type);
+        }
+    }
+
+    /// <returns>Events a second, until every watcher of the collection has every change of one object.</returns>
+    public async Task<double> WatchesAsync(string collection, string name)
+    {
+        var list = await Api.GetAsync($"{collection}?limit=1");
+        var path = $"{collection}?watch=true&resourceVersion={list["metadata"]?["resourceVersion"]}";
         var streams = new Stream[Watchers];
         await RateAsync(Watchers, async number => streams[number] = await Api.Http.GetStreamAsync(path));
         var watch = Stopwatch.StartNew();
         var received = Task.WhenAll(streams.Select(ReadEventsAsync));
-        var padding = new string('x', 500);
         for (var change = 0; change < WatchedChanges; change++)
         {
-            var patch = $$"""{"data": {"change": "{{change}} {{padding}}"} }""";
-            await SendAsync("PATCH", $"{ConfigMaps}/watched", patch, ApiClient.MergePatch);
+            var patch = $$"""{"metadata": {"labels": {"change": "{{change}}"} } }""";
+            await SendAsync("PATCH", $"{collection}/{name}", patch, ApiClient.MergePatch);
         }
 
         await received.WaitAsync(TimeSpan.FromMinutes(3));

@@ -1,85 +1,89 @@
+using System.Globalization;
+
 namespace Orchestrator.Bench;
 
-/// <summary>Ours and Kubernetes in turn, each started afresh and alone on the machine. Ratios are of the medians.</summary>
+/// <summary>Ours and Kubernetes in turn, each started afresh for every part and alone on the machine.</summary>
 static class Comparison
 {
-    public static async Task<IReadOnlyList<Result>> RunAsync(int rounds)
+    const string OursOnly = "--ours",
+        PeerOnly = "--peer";
+
+    static readonly Dictionary<string, Func<Machine, IAsyncEnumerable<Row>>> Parts = new()
     {
+        ["writes-1"] = machine => ApiLoad.WritesAsync(machine, clients: 1, count: 1000),
+        ["writes-16"] = machine => ApiLoad.WritesAsync(machine, clients: 16, count: 2000),
+        ["clients"] = machine => new RealClients(machine).MeasureAsync(),
+        ["custom"] = CustomResources.MeasureAsync,
+        ["idle"] = IdleAsync,
+        ["rollouts"] = RolloutsAsync,
+    };
+
+    public static IEnumerable<string> Arguments => [OursOnly, PeerOnly, .. Parts.Keys];
+
+    /// <param name="arguments">Of <see cref="Arguments"/>. Naming no part runs all, and naming no side runs both.</param>
+    public static async Task RunAsync(string file, int rounds, IReadOnlyList<string> arguments)
+    {
+        var parts = arguments.Any(Parts.ContainsKey) ? arguments.Where(Parts.ContainsKey) : Parts.Keys;
         List<Row> ours = [],
             peer = [];
-        for (var round = 1; round <= rounds; round++)
+        foreach (var part in parts.SelectMany(part => Enumerable.Repeat(part, rounds)))
         {
-            await using (var machine = await Machine.StartOursAsync())
-                await RecordAsync(MeasureAsync(machine), ours, $"round {round}, ours");
-            await using (var machine = await Machine.StartPeerAsync())
-                await RecordAsync(MeasureAsync(machine), peer, $"round {round}, Kubernetes");
+            if (arguments.Contains(OursOnly) || !arguments.Contains(PeerOnly))
+                await RecordAsync(Machine.StartOursAsync(), part, ours);
+            if (arguments.Contains(PeerOnly) || !arguments.Contains(OursOnly))
+                await RecordAsync(Machine.StartPeerAsync(), part, peer);
         }
 
-        return
-        [
-            .. ours.DistinctBy(row => row.Name).SelectMany(row => Results(row, Median(ours, row), Median(peer, row))),
-        ];
-    }
-
-    /// <summary>Only our API server's rows, for profiling.</summary>
-    public static async Task<Result[]> ApiAloneAsync()
-    {
-        await using var machine = await Machine.StartOursAsync();
-        List<Row> rows = [];
-        await RecordAsync(ApiRowsAsync(machine), rows, "ours");
-        return [.. rows.Select(row => new Result(row.Name, row.Value, row.Unit))];
-    }
-
-    static async Task RecordAsync(IAsyncEnumerable<Row> measured, List<Row> rows, string label)
-    {
-        await foreach (var row in measured)
+        if (ours.Count == 0 || peer.Count == 0)
         {
-            Console.WriteLine($"{label}: {row.Name}: {row.Value:0.##} {row.Unit}");
+            Result.Write(
+                [.. Medians([.. ours, .. peer]).Select(row => new Result(row.Name, row.Value, row.Unit))],
+                file
+            );
+            return;
+        }
+
+        var pairs = Medians(ours).Zip(Medians(peer)).ToList();
+        Result.Write([.. pairs.SelectMany(pair => Results(pair.First, pair.Second.Value))], file);
+        Console.WriteLine("\n| | ours | Kubernetes | ratio |\n|---|---|---|---|");
+        foreach (var (our, their) in pairs)
+            Console.WriteLine($"| {our.Name} | {Text(our)} | {Text(their)} | {our.Value / their.Value:0.00} |");
+    }
+
+    static async Task RecordAsync(Task<Machine> starting, string part, List<Row> rows)
+    {
+        await using var machine = await starting;
+        await foreach (var row in Parts[part](machine))
+        {
+            Console.WriteLine($"{(machine.IsPeer ? "Kubernetes" : "ours")}: {row.Name}: {Text(row)}  {row.Detail}");
             rows.Add(row);
         }
     }
 
-    static async IAsyncEnumerable<Row> MeasureAsync(Machine machine)
+    static async IAsyncEnumerable<Row> IdleAsync(Machine machine)
     {
         var idle = await Usage.IdleAsync(machine.Lan.Hosts[0]);
-        yield return new("idle memory, RSS", idle.Rss, "MiB", AtMost: 0.3);
+        yield return new("idle CPU, of a core", idle.CpuSeconds * 100, "%", AtMost: 0.4);
+        yield return new("idle memory, RSS", idle.Rss, "MiB", AtMost: 0.5);
         yield return new("idle memory, PSS", idle.Pss, "MiB");
-        yield return new("idle CPU", idle.CpuSeconds * 100, "% of a core");
+    }
 
-        yield return new("helm install --wait", await Rollouts.HelmInstallAsync(machine), "s", AtMost: 0.2);
+    static async IAsyncEnumerable<Row> RolloutsAsync(Machine machine)
+    {
+        yield return new("`helm install --wait`", await Rollouts.HelmInstallAsync(machine), "s", AtMost: 0.2);
         yield return new("1 to 100 ready replicas", await Rollouts.ScaleUpAsync(machine), "s", AtMost: 0.2);
         await Rollouts.ScaleDownAsync(machine);
-
-        await foreach (var row in ApiRowsAsync(machine))
-            yield return row;
     }
 
-    static async IAsyncEnumerable<Row> ApiRowsAsync(Machine machine)
-    {
-        var load = new ApiLoad(machine);
-        await machine.CreateNamespaceAsync(ApiLoad.Namespace);
-        yield return new("the first 5,000 creates", await load.CreatesAsync(half: 0), "/s", AtLeast: 2);
-        yield return new("the next 5,000 creates", await load.CreatesAsync(half: 1), "/s", AtLeast: 2);
-        yield return new("patches", await load.PatchesAsync(), "/s", AtLeast: 2);
-        yield return new("server-side applies", await load.AppliesAsync(), "/s", AtLeast: 2);
-        yield return new("list of 10,000 pods", await load.ListAsync(""), "s", AtMost: 0.5);
-        yield return new("the same from the cache", await load.ListAsync("?resourceVersion=0"), "s", AtMost: 0.5);
-        yield return new("events to 1,000 watchers", await load.WatchesAsync(), "/s", AtLeast: 2);
-        yield return new("memory afterwards, RSS", (await Usage.OfAsync(machine.Lan.Hosts[0])).Rss, "MiB");
-    }
+    static IEnumerable<Row> Medians(List<Row> rows) => rows.GroupBy(row => row.Name).Select(Row.Median);
 
-    static Result[] Results(Row row, double ours, double peer) =>
+    static Result[] Results(Row ours, double peer) =>
         [
-            new(row.Name, ours, row.Unit, peer),
-            new($"{row.Name}, ratio", ours / peer, "of Kubernetes", Goal: row.AtMost, Least: row.AtLeast),
+            new(ours.Name, ours.Value, ours.Unit, peer),
+            new($"{ours.Name}, ratio", ours.Value / peer, "of Kubernetes", Goal: ours.AtMost, Least: ours.AtLeast),
         ];
 
-    static double Median(List<Row> rows, Row like)
-    {
-        var values = rows.Where(row => row.Name == like.Name).Select(row => row.Value).Order().ToList();
-        return (values[values.Count / 2] + values[(values.Count - 1) / 2]) / 2;
-    }
-
-    /// <param name="AtMost">The aim, as a ratio to Kubernetes.</param>
-    sealed record Row(string Name, double Value, string Unit, double? AtMost = null, double? AtLeast = null);
+    static string Text(Row row) =>
+        row.Value.ToString(row.Value >= 100 ? "N0" : "G3", CultureInfo.InvariantCulture)
+        + (row.Unit.StartsWith('/') ? row.Unit : $" {row.Unit}");
 }

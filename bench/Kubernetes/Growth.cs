@@ -12,7 +12,6 @@ static class Growth
     static readonly Dictionary<string, Func<Task<Result[]>>> Parts = new()
     {
         ["agent"] = IdleAgentAsync,
-        ["api"] = Comparison.ApiAloneAsync,
         ["delete"] = DeleteAsync,
         ["churn"] = ChurnAsync,
         ["nodes"] = NodesAsync,

@@ -15,6 +15,11 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
 
     public ApiClient Api => api;
 
+    public bool IsPeer => owner is PeerCluster;
+
+    /// <summary>One that eng/bench-peers.sh provides.</summary>
+    public static string DebianProgram(string name) => RepoRoot.Below("artifacts", "trixie", "usr", "bin", name);
+
     public static async Task<Machine> StartOursAsync()
     {
         var cluster = await TestCluster.StartAsync(hosts: 1);
@@ -24,7 +29,12 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
     /// <param name="runtime">The OCI runtime below containerd.</param>
     public static async Task<Machine> StartPeerAsync(string runtime = "runc")
     {
-        var peer = await PeerCluster.StartAsync(nodes: 1, runtime, [await TestImage.Hello.ArchiveAsync()]);
+        var peer = await PeerCluster.StartAsync(
+            nodes: 1,
+            runtime,
+            [await TestImage.Hello.ArchiveAsync()],
+            $"ETCD={DebianProgram("etcd")}"
+        );
         return await ConnectAsync(peer.Lan, peer, peer.KubeconfigAsync);
     }
 
@@ -42,15 +52,66 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
         }
     }
 
-    /// <summary>Runs kubectl or helm against the cluster.</summary>
+    /// <summary>Runs kubectl, helm or the program at a path against the cluster.</summary>
     public Task<ShellResult> RunAsync(string program, params IReadOnlyList<string> arguments) =>
         lan.Outer.RunAsync([
             "env",
             $"HOME={lan.Directory}",
             $"KUBECONFIG={kubeconfig}",
-            CondaPrograms.PathOf(program),
+            Path.IsPathRooted(program) ? program : CondaPrograms.PathOf(program),
             .. arguments,
         ]);
+
+    public Task<Usage> UsageAsync() => Usage.OfAsync(lan.Hosts[0]);
+
+    public async Task<Row> TimeAsync(string name, Func<Task> action)
+    {
+        var before = await UsageAsync();
+        var watch = Stopwatch.StartNew();
+        await action();
+        return new(name, watch.Elapsed.TotalSeconds, "s")
+        {
+            Detail = $"server CPU {(await UsageAsync()).CpuSeconds - before.CpuSeconds:0.00} s",
+        };
+    }
+
+    /// <summary>Kills and starts orchd, or kube-apiserver alone, whose etcd and controllers stay up.</summary>
+    public async Task RestartServerAsync()
+    {
+        var host = lan.Hosts[0];
+        if (owner is TestCluster ours)
+        {
+            await host.KillAsync();
+            ours.Start(host);
+            return;
+        }
+
+        var process = await Usage.ProcessIdAsync(host, "kube-apiserver");
+        Signals.Send(process, RunningProgram.Kill); // run.sh starts it again
+        await Eventually.HoldsAsync(() => !Directory.Exists($"/proc/{process}"), "kube-apiserver to exit");
+    }
+
+    /// <summary>Until the server reports ready and serves a consistent read.</summary>
+    public Task AwaitServingAsync()
+    {
+        return Eventually.HoldsAsync(
+            async () => await ServesAsync("/readyz") && await ServesAsync("/api/v1/namespaces/default"),
+            "the server to be ready",
+            lan.LogTails
+        );
+
+        async Task<bool> ServesAsync(string path)
+        {
+            try
+            {
+                return (await api.SendAsync("GET", path)).Code == 200;
+            }
+            catch (HttpRequestException)
+            {
+                return false; // not listening yet
+            }
+        }
+    }
 
     /// <summary>Creates a namespace, and waits for the service account that Kubernetes demands of its pods.</summary>
     public async Task CreateNamespaceAsync(string name)

@@ -4,8 +4,8 @@ using Orchestrator.Bench;
 
 switch (args)
 {
-    case ["compare", var file, var rounds]:
-        Result.Write(await Comparison.RunAsync(int.Parse(rounds, CultureInfo.InvariantCulture)), file);
+    case ["compare", var file, var rounds, .. var choices] when choices.All(Comparison.Arguments.Contains):
+        await Comparison.RunAsync(file, int.Parse(rounds, CultureInfo.InvariantCulture), choices);
         return 0;
     case ["orun", var file]:
         Result.Write(await OrunBelowKubelet.RunAsync(), file);
@@ -14,6 +14,8 @@ switch (args)
         Result.Write(await Growth.RunAsync(parts), file);
         return 0;
     default:
-        Console.Error.WriteLine("usage: compare FILE ROUNDS | orun FILE | growth FILE [PART ...]");
+        Console.Error.WriteLine(
+            $"usage: compare FILE ROUNDS [{string.Join('|', Comparison.Arguments)} ...] | orun FILE | growth FILE [PART ...]"
+        );
         return 2;
 }

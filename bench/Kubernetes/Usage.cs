@@ -43,6 +43,12 @@ sealed record Usage(double Rss, double Pss, double CpuSeconds)
         return after with { CpuSeconds = (after.CpuSeconds - before.CpuSeconds) / MeasuredSeconds };
     }
 
+    public static async Task<int> ProcessIdAsync(LanHost host, string program) =>
+        ProcessesIn(await host.Namespace.IdAsync())
+            .Where(process => Read($"{process}/comm").TrimEnd() == program)
+            .Select(process => int.Parse(Path.GetFileName(process), CultureInfo.InvariantCulture))
+            .Single();
+
     /// <returns>Their folders in /proc.</returns>
     static IEnumerable<string> ProcessesIn(string network) =>
         Directory

@@ -1,6 +1,6 @@
 namespace Orchestrator.Testing.Clusters;
 
-/// <summary>The programs under test, as <c>./build.sh</c> has built them.</summary>
+/// <summary>The programs under test, as <c>./build.sh</c> has built them, or those in the directory ORCH_PROGRAMS.</summary>
 public static class Programs
 {
     public static string Orch => Built("orch");
@@ -11,7 +11,9 @@ public static class Programs
 
     static string Built(string name)
     {
-        var path = RepoRoot.Below("artifacts", "bin", name);
+        var path = Environment.GetEnvironmentVariable("ORCH_PROGRAMS") is { Length: > 0 } directory
+            ? Path.GetFullPath(Path.Combine(directory, name))
+            : RepoRoot.Below("artifacts", "bin", name);
         return File.Exists(path) ? path : throw new FileNotFoundException($"there is no {path}; ./build.sh makes it");
     }
 }

@@ -4,6 +4,7 @@
 #   NODES            the addresses of all machines, which differ in their last number
 #   SERVER_DIR       the first machine's DIR, where it writes the kubeconfig
 #   COREDNS          optional: that program, to serve cluster.local
+#   ETCD             optional: that program, in place of conda-forge's
 #   APISERVER_FLAGS  optional: more flags for kube-apiserver
 set -euo pipefail
 [ $# -ge 5 ] && [ $$ = 1 ] || { echo "usage, as process 1: run.sh DIR ADDRESS CGROUP OCI-RUNTIME IMAGE-ARCHIVE..." >&2; exit 2; }
@@ -97,6 +98,9 @@ END
 
 launch() { "$@" >"${1##*/}.log" 2>&1 & }
 
+# Starts the program again after a SIGKILL, which is how a benchmark restarts it.
+supervise() { (until "$@"; do [ $? = 137 ] || exit 1; done) >"${1##*/}.log" 2>&1 & }
+
 await() {
   local deadline=$((SECONDS + 90))
   until "$@" &>/dev/null; do
@@ -114,8 +118,8 @@ musl-gcc -static -Os -o pause/pause "$here/pause.c"
 if [ "$address" = "$server" ]; then
   write_credentials
   read -ra flags <<<"${APISERVER_FLAGS:-}"
-  launch etcd --data-dir etcd
-  launch kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" \
+  launch "${ETCD:-etcd}" --data-dir etcd
+  supervise kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" \
     --service-cluster-ip-range 10.96.0.0/16 --tls-cert-file tls.crt --tls-private-key-file tls.key \
     --token-auth-file tokens.csv --authorization-mode RBAC --kubelet-preferred-address-types InternalIP \
     --service-account-issuer https://kubernetes.default.svc \
