@@ -54,8 +54,12 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
 
     /// <summary>Runs kubectl, helm or the program at a path against the cluster.</summary>
     public Task<ShellResult> RunAsync(string program, params IReadOnlyList<string> arguments) =>
+        RunAsync([], program, arguments);
+
+    public Task<ShellResult> RunAsync(string[] variables, string program, IReadOnlyList<string> arguments) =>
         lan.Outer.RunAsync([
             "env",
+            .. variables,
             $"HOME={lan.Directory}",
             $"KUBECONFIG={kubeconfig}",
             Path.IsPathRooted(program) ? program : CondaPrograms.PathOf(program),

@@ -12,7 +12,7 @@ static class PeerCache
         var row = await measure();
         var after = await CountAsync(peer);
         var (cached, stored) = (after.Cached - before.Cached, after.Stored - before.Stored);
-        var detail = $"{cached} consistent lists from the watch cache, {stored} pages from etcd";
+        var detail = $"{cached} consistent lists from the watch cache, {stored} pods read from etcd";
         return cached >= lists
             ? row with
             {
@@ -28,7 +28,7 @@ static class PeerCache
         var lines = (await peer.Api.Http.GetStringAsync("/metrics")).Split('\n');
         return (
             Sum("apiserver_watch_cache_consistent_read_total{", "pods\"", "fallback=\"false\"", "success=\"true\""),
-            Sum("apiserver_storage_list_total{", "pods\"")
+            Sum("apiserver_storage_list_fetched_objects_total{", "pods\"")
         );
 
         double Sum(params string[] parts) =>

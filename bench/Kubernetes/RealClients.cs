@@ -5,7 +5,8 @@ using System.Text.Json;
 namespace Orchestrator.Bench;
 
 /// <summary>kubectl and client-go, with 500 pods and then with 5,000.</summary>
-sealed class RealClients(Machine machine)
+/// <param name="variables">For kubectl, as NAME=VALUE.</param>
+sealed class RealClients(Machine machine, params string[] variables)
 {
     public const int Repeats = 5;
 
@@ -19,7 +20,7 @@ sealed class RealClients(Machine machine)
     {
         await machine.CreateNamespaceAsync(ApiLoad.Namespace);
         yield return await WriteAsync("`kubectl create`, the first 500 pods", Few, "1", "create", "--save-config");
-        yield return await WriteAsync("`kubectl apply`, 500 changed pods", Few, "2", "apply");
+        yield return await WriteAsync("`kubectl apply`, 50 changed pods", 50, "2", "apply");
         var version = 2;
         yield return await Row.MedianAsync(Repeats, () =>
             WriteAsync("`kubectl apply`, one changed pod", 1, $"{++version}", "apply")
@@ -36,7 +37,13 @@ sealed class RealClients(Machine machine)
         };
         yield return await WarmGetAsync(Many);
         yield return await Row.MedianAsync(Repeats, () =>
-            KubectlAsync("the same with `--disable-compression`", Many + 1, "get", "pods", "--disable-compression")
+            new RealClients(machine, "KUBECTL_COMMAND_HEADERS=false").KubectlAsync(
+                "the same with whole metadata and no compression",
+                Many + 1,
+                "get",
+                "pods",
+                "--disable-compression"
+            )
         );
         yield return await Row.MedianAsync(Repeats, TablePagesAsync);
         yield return await Row.MedianAsync(Repeats, () =>
@@ -52,7 +59,11 @@ sealed class RealClients(Machine machine)
     public Task<Row> KubectlAsync(string name, int lines, params string[] arguments) =>
         machine.TimeAsync(name, async () =>
         {
-            var result = await machine.RunAsync("kubectl", [$"--namespace={ApiLoad.Namespace}", .. arguments]);
+            var result = await machine.RunAsync(
+                variables,
+                "kubectl",
+                [$"--namespace={ApiLoad.Namespace}", .. arguments]
+            );
             if (result.Lines.Count != lines)
                 throw new InvalidDataException($"{result.Command} printed {result.Lines.Count} lines, not {lines}");
         });

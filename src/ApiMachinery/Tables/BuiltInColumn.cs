@@ -11,6 +11,9 @@ public sealed record BuiltInColumn(string Name, Func<TableSource, JsonNode?> Cel
 
     public bool IsWide { get; init; }
 
+    /// <summary>False if the record suffices. Objects are converted only for tables with a column that reads JSON.</summary>
+    public bool ReadsJson { get; init; } = true;
+
     public static IReadOnlyList<BuiltInColumn> Of(string kind) =>
         WorkloadTables.Of(kind)
         ?? NetworkTables.Of(kind)

@@ -1,3 +1,7 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Tables;
+
 namespace Orchestrator.ApiMachinery.Tables;
 
 /// <summary>The columns and cell formats that many kinds share.</summary>
@@ -7,8 +11,16 @@ static class Columns
     public const string Unset = "<unset>";
     public const string Unknown = "<unknown>";
 
-    public static readonly BuiltInColumn Name = Text("Name", "metadata.name") with { Format = "name" };
-    public static readonly BuiltInColumn Age = new("Age", row => row.Age("metadata.creationTimestamp"));
+    public static readonly BuiltInColumn Name = FromRecord<Resource>("Name", (record, _) => record.Name) with
+    {
+        Format = "name",
+    };
+    public static readonly BuiltInColumn Age = FromRecord<Resource>("Age", (record, now) =>
+        record.Metadata.CreationTimestamp is { } created ? Durations.Text(now - created) : Unknown
+    );
+
+    public static BuiltInColumn FromRecord<T>(string name, Func<T, DateTimeOffset, JsonNode?> cell)
+        where T : Resource => new(name, row => cell((T)row.Record, row.Now)) { ReadsJson = false };
 
     public static BuiltInColumn Text(string name, string path, string absent = "") =>
         new(name, row => row[path].Or(absent));

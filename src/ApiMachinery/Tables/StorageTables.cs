@@ -1,4 +1,5 @@
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model.Configuration;
 using static Orchestrator.ApiMachinery.Tables.Columns;
 
 namespace Orchestrator.ApiMachinery.Tables;
@@ -17,9 +18,6 @@ static class StorageTables
     static readonly BuiltInColumn Phase = new("Status", row =>
         row.Has("metadata.deletionTimestamp") ? "Terminating" : row["status.phase"]
     );
-    static readonly BuiltInColumn Data = new("Data", row =>
-        row.Entries("data").Concat(row.Entries("binaryData")).Count()
-    );
     static readonly BuiltInColumn Mode = Text("VolumeMode", "spec.volumeMode", Unset) with { IsWide = true };
 
     static readonly BuiltInColumn[] Classes =
@@ -33,8 +31,19 @@ static class StorageTables
     public static BuiltInColumn[]? Of(string kind) =>
         kind switch
         {
-            "ConfigMap" => [Name, Data, Age],
-            "Secret" => [Name, Text("Type", "type"), Data, Age],
+            "ConfigMap" =>
+            [
+                Name,
+                FromRecord<ConfigMap>("Data", (map, _) => map.Data.Count + map.BinaryData.Count),
+                Age,
+            ],
+            "Secret" =>
+            [
+                Name,
+                FromRecord<Secret>("Type", (secret, _) => secret.Type),
+                FromRecord<Secret>("Data", (secret, _) => secret.Data.Count),
+                Age,
+            ],
             "PersistentVolumeClaim" => Claim(),
             "PersistentVolume" => Volume(),
             "StorageClass" =>
@@ -42,6 +51,7 @@ static class StorageTables
                 Name with
                 {
                     Cell = row => ClassName(row),
+                    ReadsJson = true,
                 },
                 Text("Provisioner", "provisioner"),
                 Text("ReclaimPolicy", "reclaimPolicy"),

@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Tables;
 
 namespace Orchestrator.ApiMachinery.Tables;
 
 /// <summary>An object, or a part of one, that cells are read from by dotted paths. Absent values are Go's zero values.</summary>
-public readonly record struct TableSource(JsonNode? Json, DateTimeOffset Now)
+public readonly record struct TableSource(Resource Record, JsonNode? Json, DateTimeOffset Now)
 {
     internal string this[string path] => At(path).Json?.ToString() ?? "";
 
@@ -30,8 +31,8 @@ public readonly record struct TableSource(JsonNode? Json, DateTimeOffset Now)
 
     internal List<TableSource> Items(string path)
     {
-        var now = Now;
-        return [.. (At(path).Json as JsonArray ?? []).Select(each => new TableSource(each, now))];
+        var parent = this;
+        return [.. (At(path).Json as JsonArray ?? []).Select(each => parent with { Json = each })];
     }
 
     internal IEnumerable<string> Strings(string path) => Items(path).Select(each => $"{each.Json}");

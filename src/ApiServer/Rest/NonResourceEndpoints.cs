@@ -39,9 +39,10 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, 
             ),
             "/openapi/v2" => BytesAsync(response, OpenApi().V2Json()),
             "/openapi/v3" => BytesAsync(response, OpenApi().V3Index()),
-            _ when path.StartsWith(OpenApiV3, StringComparison.Ordinal) => BytesAsync(
-                response,
-                OpenApi().V3(path[OpenApiV3.Length..]) ?? throw RequestPaths.NoSuchPath()
+            _ when path.StartsWith(OpenApiV3, StringComparison.Ordinal) => GroupSchemasAsync(
+                http,
+                OpenApi(),
+                path[OpenApiV3.Length..]
             ),
             _ => DiscoveryAsync(response, path, accept, registry),
         };
@@ -51,6 +52,15 @@ sealed class NonResourceEndpoints(ClusterStore store, ApiServerOptions options, 
 
     internal OpenApiDocuments OpenApiOf(ResourceRegistry registry) =>
         _openApi.GetValue(registry, each => new OpenApiDocuments(each));
+
+    // kubectl needs the document for every create and apply, and keeps it on disk if it may.
+    static Task GroupSchemasAsync(HttpContext http, OpenApiDocuments documents, string groupVersion)
+    {
+        var document = documents.V3(groupVersion) ?? throw RequestPaths.NoSuchPath();
+        if (http.Request.Query["hash"] == documents.HashOf(document))
+            http.Response.Headers.CacheControl = "private, max-age=31536000, immutable";
+        return BytesAsync(http.Response, document);
+    }
 
     JsonObject Version() =>
         new()

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
@@ -5,6 +6,7 @@ using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -23,6 +25,13 @@ sealed class ObjectView
     readonly string _metaVersion;
     readonly TableView? _table;
     readonly VersionConverter _converter;
+    readonly string _includeObject = "";
+
+    /// <summary>
+    /// Whether rows leave out annotations and managed fields. <c>kubectl get</c> prints neither in a table, but would spend
+    /// most of its time decoding them.
+    /// </summary>
+    readonly bool _trimsMetadata;
 
     /// <exception cref="ApiException">406.</exception>
     public ObjectView(RestRequest request, TimeProvider clock, VersionConverter converter)
@@ -45,7 +54,11 @@ sealed class ObjectView
         _table = _as == TableKind ? new TableView(request.Codec) : null;
         _converter = converter;
         request.Http.Response.Warn(request.Kind.Custom?.Warnings ?? []);
-        if (_as == TableKind && request.Query("includeObject") is not ("" or "None" or "Metadata" or "Object"))
+        if (_table is null)
+            return;
+        _includeObject = request.Query("includeObject");
+        _trimsMetadata = _includeObject.Length == 0 && request.Http.Request.Headers["Kubectl-Command"] == "kubectl get";
+        if (_includeObject is not ("" or "None" or "Metadata" or "Object"))
             throw ApiException.BadRequest("includeObject must be None, Metadata or Object");
     }
 
@@ -68,26 +81,42 @@ sealed class ObjectView
         );
     }
 
-    public byte[] Encode(Resource resource, ResourceVersion? version = null) =>
-        _as switch
+    public byte[] Encode(Resource resource, ResourceVersion? version = null)
+    {
+        if (IsWhole)
+            return Whole(resource, version);
+        var bytes = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions);
+        if (_table is null)
+            WriteMetadata(writer, resource, version);
+        else
         {
-            _ when _table is not null => EncodedObjects.Encode(
-                TableOf(version ?? ResourceVersion.Of(resource), Row(_table, resource, version))
-            ),
-            MetadataKind => EncodedObjects.Encode(MetadataOf(_request.Codec.Present(resource, version))),
-            _ => EncodedObjects.Of(_request.Codec, resource, version, _clock.GetUtcNow()),
-        };
+            WriteListStart(
+                writer,
+                new JsonObject { ["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString() }
+            );
+            WriteRow(writer, _table, resource, version);
+            writer.WriteEndArray();
+            writer.WriteEndObject();
+        }
+
+        writer.Flush();
+        return bytes.WrittenSpan.ToArray();
+    }
 
     /// <summary>An object that carries nothing but a position.</summary>
-    public JsonObject Bookmark(ResourceVersion version) =>
-        _as == TableKind
-            ? TableOf(version)
-            : new JsonObject
-            {
-                ["kind"] = IsWhole ? _request.Kind.Kind : MetadataKind,
-                ["apiVersion"] = IsWhole ? _request.Kind.ApiVersion : _metaVersion,
-                ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
-            };
+    public JsonObject Bookmark(ResourceVersion version)
+    {
+        var bookmark = new JsonObject
+        {
+            ["kind"] = IsWhole ? _request.Kind.Kind : _as,
+            ["apiVersion"] = IsWhole ? _request.Kind.ApiVersion : _metaVersion,
+            ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
+        };
+        if (_table is not null)
+            (bookmark["columnDefinitions"], bookmark["rows"]) = (_table.Definitions(), new JsonArray());
+        return bookmark;
+    }
 
     public async Task WriteListAsync(JsonObject metadata, IEnumerable<Resource> items)
     {
@@ -97,6 +126,25 @@ sealed class ObjectView
         var response = _request.Http.Response;
         response.BeginJson();
         await using var writer = new Utf8JsonWriter(response.BodyWriter, Responses.JsonOptions);
+        WriteListStart(writer, metadata);
+        long flushed = 0;
+        foreach (var resource in items)
+        {
+            WriteItem(writer, resource);
+            if (writer.BytesCommitted + writer.BytesPending - flushed < FlushBytes)
+                continue;
+            await writer.FlushAsync(_request.Token);
+            await response.BodyWriter.FlushAsync(_request.Token);
+            flushed = writer.BytesCommitted;
+            await Task.Yield();
+        }
+
+        writer.WriteEndArray();
+        writer.WriteEndObject();
+    }
+
+    void WriteListStart(Utf8JsonWriter writer, JsonObject metadata)
+    {
         writer.WriteStartObject();
         writer.WriteString(
             "kind",
@@ -114,59 +162,68 @@ sealed class ObjectView
         }
 
         writer.WriteStartArray(_as == TableKind ? "rows" : "items");
-        long flushed = 0;
-        foreach (var resource in items)
-        {
-            writer.WriteRawValue(Item(resource), skipInputValidation: true);
-            if (writer.BytesCommitted + writer.BytesPending - flushed < FlushBytes)
-                continue;
-            await writer.FlushAsync(_request.Token);
-            await response.BodyWriter.FlushAsync(_request.Token);
-            flushed = writer.BytesCommitted;
-            await Task.Yield();
-        }
+    }
 
-        writer.WriteEndArray();
+    void WriteItem(Utf8JsonWriter writer, Resource resource)
+    {
+        if (_table is not null)
+            WriteRow(writer, _table, resource, null);
+        else if (!IsWhole)
+            WriteMetadata(writer, resource, null);
+        else
+        {
+            var json = Whole(resource, null);
+            writer.WriteRawValue(
+                _request.Kind.IsBuiltIn ? EncodedObjects.WithoutType(json) : json,
+                skipInputValidation: true
+            );
+        }
+    }
+
+    byte[] Whole(Resource resource, ResourceVersion? version) =>
+        EncodedObjects.Of(_request.Codec, resource, version, _clock.GetUtcNow());
+
+    void WriteRow(Utf8JsonWriter writer, TableView table, Resource resource, ResourceVersion? version)
+    {
+        // The bytes are shared with other readers, and nodes are made only along the paths that cells read.
+        var json = table.ReadsJson ? Whole(resource, version) : null;
+        var document = json is null ? null : JsonNode.Parse(json)?.AsObject();
+        writer.WriteStartObject();
+        table.WriteCells(writer, resource, document, _clock.GetUtcNow());
+        writer.WritePropertyName("object"u8);
+        if (_includeObject == "None")
+            writer.WriteNullValue();
+        else if (_includeObject == "Object")
+            writer.WriteRawValue(json ?? Whole(resource, version), skipInputValidation: true);
+        else
+            WriteMetadata(writer, resource, version, document?["metadata"]?.AsObject());
         writer.WriteEndObject();
     }
 
-    byte[] Item(Resource resource)
+    /// <param name="converted">The metadata, if the object has been converted already.</param>
+    void WriteMetadata(Utf8JsonWriter writer, Resource resource, ResourceVersion? version, JsonObject? converted = null)
     {
-        var json = _table is not null ? EncodedObjects.Encode(Row(_table, resource, null)) : Encode(resource);
-        return IsWhole && _request.Kind.IsBuiltIn ? EncodedObjects.WithoutType(json) : json;
+        writer.WriteStartObject();
+        writer.WriteString("kind"u8, MetadataKind);
+        writer.WriteString("apiVersion"u8, _metaVersion);
+        writer.WritePropertyName("metadata"u8);
+        if (converted is null)
+            _request.Codec.WriteMetadata(writer, _trimsMetadata ? Trimmed(resource) : resource, version);
+        else
+            (_trimsMetadata ? Trimmed(converted) : converted).WriteTo(writer);
+        writer.WriteEndObject();
     }
 
-    JsonObject MetadataOf(JsonObject document)
-    {
-        document.Remove("metadata", out var metadata);
-        return new JsonObject
+    static Resource Trimmed(Resource resource) =>
+        resource with
         {
-            ["kind"] = MetadataKind,
-            ["apiVersion"] = _metaVersion,
-            ["metadata"] = metadata,
-        };
-    }
-
-    JsonObject TableOf(ResourceVersion version, params JsonNode[] rows) =>
-        new()
-        {
-            ["kind"] = TableKind,
-            ["apiVersion"] = _metaVersion,
-            ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString() },
-            ["columnDefinitions"] = _table?.Definitions(),
-            ["rows"] = new JsonArray(rows),
+            Metadata = resource.Metadata with { Annotations = Empty.Map, ManagedFields = [] },
         };
 
-    JsonObject Row(TableView table, Resource resource, ResourceVersion? version)
+    static JsonObject Trimmed(JsonObject metadata)
     {
-        var document = _request.Codec.Present(resource, version);
-        var row = table.Row(resource, document, _clock.GetUtcNow());
-        row["object"] = _request.Query("includeObject") switch
-        {
-            "None" => null,
-            "Object" => document,
-            _ => MetadataOf(document),
-        };
-        return row;
+        metadata.Remove("annotations");
+        metadata.Remove("managedFields");
+        return metadata;
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Tables;
@@ -28,17 +29,35 @@ sealed class TableView(ObjectCodec codec)
                 ?? Own.Select(DefinitionOf),
         ]);
 
-    /// <param name="document">The resource as the codec presents it.</param>
-    public JsonObject Row(Resource resource, JsonObject document, DateTimeOffset now)
+    public bool ReadsJson => _builtIn?.Any(each => each.ReadsJson) ?? _custom is not null;
+
+    /// <summary>Writes the cells and conditions of a row.</summary>
+    /// <param name="document">The resource as the codec presents it; null unless <see cref="ReadsJson"/>.</param>
+    public void WriteCells(Utf8JsonWriter writer, Resource resource, JsonObject? document, DateTimeOffset now)
     {
-        var source = new TableSource(_builtIn is null ? null : codec.ToStorageVersion(document), now);
-        var cells = _custom?.Select(each => each.Cell(document, now))
+        var source = new TableSource(
+            resource,
+            _builtIn is null || document is null ? null : codec.ToStorageVersion(document),
+            now
+        );
+        var cells = _custom?.Select(each => each.Cell(document!, now)) // these read JSON
             ?? _builtIn?.Select(each => each.Cell(source))
             ?? Own.Select(each => (JsonNode?)each.Cell(resource, now));
-        var row = new JsonObject { ["cells"] = new JsonArray([.. cells]) };
-        if (resource is Pod && PodTable.RowConditions(source) is { } conditions)
-            row["conditions"] = conditions;
-        return row;
+        writer.WriteStartArray("cells"u8);
+        foreach (var cell in cells)
+        {
+            if (cell is null)
+                writer.WriteNullValue();
+            else
+                cell.WriteTo(writer);
+        }
+
+        writer.WriteEndArray();
+        if (resource is Pod pod && PodTable.RowConditions(pod) is { } conditions)
+        {
+            writer.WritePropertyName("conditions"u8);
+            conditions.WriteTo(writer);
+        }
     }
 
     static JsonObject DefinitionOf(Column column) =>
