@@ -1,4 +1,4 @@
-using System.Buffers;
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
@@ -6,7 +6,6 @@ using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Writers;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Values;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -81,28 +80,10 @@ sealed class ObjectView
         );
     }
 
-    public byte[] Encode(Resource resource, ResourceVersion? version = null)
-    {
-        if (IsWhole)
-            return Whole(resource, version);
-        var bytes = new ArrayBufferWriter<byte>();
-        using var writer = new Utf8JsonWriter(bytes, Responses.JsonOptions);
-        if (_table is null)
-            WriteMetadata(writer, resource, version);
-        else
-        {
-            WriteListStart(
-                writer,
-                new JsonObject { ["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString() }
-            );
-            WriteRow(writer, _table, resource, version);
-            writer.WriteEndArray();
-            writer.WriteEndObject();
-        }
-
-        writer.Flush();
-        return bytes.WrittenSpan.ToArray();
-    }
+    public byte[] Encode(Resource resource, ResourceVersion? version = null) =>
+        IsWhole ? Whole(resource, version)
+        : _table is null ? EncodedObjects.Encode(writer => WriteMetadata(writer, resource, version))
+        : EncodedObjects.Encode(writer => WriteTable(writer, _table, resource, version));
 
     /// <summary>An object that carries nothing but a position.</summary>
     public JsonObject Bookmark(ResourceVersion version)
@@ -183,6 +164,14 @@ sealed class ObjectView
     byte[] Whole(Resource resource, ResourceVersion? version) =>
         EncodedObjects.Of(_request.Codec, resource, version, _clock.GetUtcNow());
 
+    void WriteTable(Utf8JsonWriter writer, TableView table, Resource resource, ResourceVersion? version)
+    {
+        WriteListStart(writer, new() { ["resourceVersion"] = (version ?? ResourceVersion.Of(resource)).ToString() });
+        WriteRow(writer, table, resource, version);
+        writer.WriteEndArray();
+        writer.WriteEndObject();
+    }
+
     void WriteRow(Utf8JsonWriter writer, TableView table, Resource resource, ResourceVersion? version)
     {
         // The bytes are shared with other readers, and nodes are made only along the paths that cells read.
@@ -217,7 +206,11 @@ sealed class ObjectView
     static Resource Trimmed(Resource resource) =>
         resource with
         {
-            Metadata = resource.Metadata with { Annotations = Empty.Map, ManagedFields = [] },
+            Metadata = resource.Metadata with
+            {
+                Annotations = ReadOnlyDictionary<string, string>.Empty,
+                ManagedFields = [],
+            },
         };
 
     static JsonObject Trimmed(JsonObject metadata)
