@@ -39,12 +39,16 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
     /// <summary>Only the value of its <c>metadata</c>.</summary>
     public void WriteMetadata(Utf8JsonWriter writer, Resource resource, ResourceVersion? version = null)
     {
-        // A conversion may change labels and annotations.
-        if (IsStorageVersion(resource))
+        // These kinds derive labels or annotations from the rest of the object, and a conversion may change them.
+        if (
+            IsStorageVersion(resource)
+            && served.Kind is "Job" or "Namespace" or "ReplicationController" or "StatefulSet"
+        )
             RecordWriter.WriteMetadata(writer, Open(resource, version));
         else if (
             served.Custom is { } custom
-            && (resource.ApiVersion == custom.ApiVersion || !custom.Definition.ConvertsByWebhook)
+                ? resource.ApiVersion == custom.ApiVersion || !custom.Definition.ConvertsByWebhook
+                : IsStorageVersion(resource)
         )
             RecordWriter.Write(writer, Stamp(RecordWriter.Open(resource.Metadata), resource, version));
         else
