@@ -27,6 +27,33 @@ public sealed class ObjectViewTests
         }
     }
 
+    [Fact]
+    public async Task Metadata_alone_is_derived_and_hidden_as_in_the_whole_object()
+    {
+        const string Sets = "/apis/apps/v1/namespaces/default/statefulsets";
+        await using var server = await TestApiServer.StartAsync();
+        await server.Api.PostAsync(
+            Sets,
+            Samples.Deployment("db").Replace("Deployment", "StatefulSet", StringComparison.Ordinal)
+        );
+        await server.OrchApplyAsync(
+            """{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"}}""",
+            """
+            {"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"once","namespace":"default"},
+             "spec":{"template":{"spec":{"restartPolicy":"Never","containers":[{"name":"main","image":"web:1"}]}}}}
+            """
+        );
+
+        foreach (
+            var path in (string[])
+                [$"{Sets}/db", "/api/v1/namespaces/shop", "/apis/batch/v1/namespaces/default/jobs/once"]
+        )
+        {
+            var partial = (await server.Api.SendAsync("GET", path, accept: Metadata)).Succeeded();
+            AssertSame((await server.Api.GetAsync(path))["metadata"], partial["metadata"]);
+        }
+    }
+
     [CondaFact("kubectl")]
     public async Task Kubectl_get_receives_annotations_and_managed_fields_only_when_it_can_use_them()
     {
