@@ -130,8 +130,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log) { Cri = cri };
-        Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, lease, time, log);
-        HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, time, log);
+        Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, services.Changes, lease, time, log);
+        HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, services.Changes, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, claimUsage), pressure, lease, fences,

@@ -28,13 +28,15 @@ sealed class PodSockets : IDisposable
     readonly int[] _publicPorts;
     readonly TimeProvider _time;
     readonly ITimer _timer;
+    readonly Lock _arming = new();
+    bool _isArmed;
     volatile Tuple<IPAddress[], long>? _own;
 
     public PodSockets(RouteConfigProvider routes, IngressOptions options, TimeProvider time)
     {
         (_routes, _time) = (routes, time);
         _publicPorts = [80, 443, options.Endpoint.Port, options.TlsEndpoint?.Port ?? 443];
-        _timer = time.CreateTimer(_ => Check(), null, Interval, Interval);
+        _timer = time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>To an address of the table.</summary>
@@ -46,6 +48,7 @@ sealed class PodSockets : IDisposable
             TcpKeepAlive.AskPod(socket);
             await socket.ConnectAsync(pod, cancel);
             _open[socket] = new Watch(pod.ToString(), _routes.Addresses.Contains(pod.ToString()));
+            UpdateTimer();
             return socket;
         }
         catch
@@ -141,6 +144,21 @@ sealed class PodSockets : IDisposable
             {
                 _open.TryRemove(socket, out _);
             }
+        }
+
+        UpdateTimer();
+    }
+
+    // It runs only while there are connections.
+    void UpdateTimer()
+    {
+        lock (_arming)
+        {
+            if (_isArmed != _open.IsEmpty)
+                return;
+            _isArmed = !_isArmed;
+            var period = _isArmed ? Interval : Timeout.InfiniteTimeSpan;
+            _timer.Change(period, period);
         }
     }
 

@@ -29,13 +29,14 @@ sealed partial class LogLinks(NodeAgentOptions options, TimeProvider time, ILogg
     public async Task RunAsync(Func<IEnumerable<(Pod Pod, PodFacts Facts)>> pods, CancellationToken cancel)
     {
         HashSet<ContainerLog> linked = [];
+        using PeriodicTimer timer = new(CheckInterval, time);
         for (var check = 0L; _mount is not null; check++)
         {
             var wanted = pods().SelectMany(each => LogsOf(each.Pod, each.Facts)).ToHashSet();
             if (check % ChecksPerResync == 0 || !wanted.SetEquals(linked))
                 Attempt(() => Sync(_mount, wanted));
             linked = wanted;
-            await Task.Delay(CheckInterval, time, cancel);
+            await timer.WaitForNextTickAsync(cancel);
         }
 
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancel);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -19,6 +20,7 @@ sealed class AddressPool(string directory)
 
     readonly string _directory = PrivateDirectory.Make(directory);
     readonly Lock _lock = new();
+    readonly ChangeSignal _rested = new();
 
     // What the files say: only this agent writes them.
     readonly Dictionary<IPAddress, string> _held = Read(PrivateDirectory.Make(directory));
@@ -110,6 +112,7 @@ sealed class AddressPool(string directory)
             {
                 DurableFile.Replace(Path.Combine(_directory, address.ToString()), System.Text.Encoding.UTF8.GetBytes(RestMark + owner));
                 _held[address] = RestMark + owner;
+                _rested.Notify();
             }
         }
     }
@@ -127,6 +130,9 @@ sealed class AddressPool(string directory)
         lock (_lock)
             return [.. _held.Values.Where(by => by.StartsWith(RestMark)).Select(by => by[1..])];
     }
+
+    /// <summary>Waits until <see cref="Resting"/> is not empty.</summary>
+    public Task AnyRestingAsync(CancellationToken cancel) => _rested.UntilAsync(() => Resting().Count > 0, cancel);
 
     /// <summary>Frees what a pod holds or held. Nothing held is fine.</summary>
     public void Release(string owner)
@@ -161,6 +167,7 @@ sealed class AddressPool(string directory)
             if (errno != Errno.Eexist)
                 throw new SyscallException("link", errno, path);
             _held[address] = File.ReadAllText(path);
+            _rested.Notify();
             return false;
         }
 

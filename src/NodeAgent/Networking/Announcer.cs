@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Orchestrator.NodeAgent.Networking.Netlink;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -11,7 +12,7 @@ namespace Orchestrator.NodeAgent.Networking;
 /// Each address is lent to the interface for what is left of the lease, so that it goes even when this agent can't take it away.
 /// </summary>
 /// <param name="objects">Those of which the packet filter knows: before that, the address would lead to the node's own ports.</param>
-sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, string node, Func<NetworkObjects> objects, NodeLease lease, TimeProvider time, ILogger log)
+sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, string node, Func<NetworkObjects> objects, ChangeSignal changes, NodeLease lease, TimeProvider time, ILogger log)
 {
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -24,6 +25,7 @@ sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, str
     {
         while (!cancel.IsCancellationRequested)
         {
+            var changed = changes.Next;
             var left = lease.Remaining;
             HashSet<IPAddress> wanted = left > TimeSpan.Zero ? [.. Wanted()] : [];
             if (wanted.Count > 0 || _told.Count > 0)
@@ -39,6 +41,9 @@ sealed partial class Announcer(NetworkNamespace home, IPAddress nodeAddress, str
             }
 
             await Task.Delay(Pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The lease is no signal, so an address that waits for it keeps the loop running.
+            if (_told.Count == 0 && !Wanted().Any()) await changed.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

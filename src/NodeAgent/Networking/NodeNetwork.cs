@@ -210,6 +210,9 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// <summary>The pods whose addresses rest.</summary>
     public IReadOnlyList<string> Resting() => addresses.Resting();
 
+    /// <inheritdoc cref="AddressPool.AnyRestingAsync"/>
+    public Task AnyRestingAsync(CancellationToken cancel) => addresses.AnyRestingAsync(cancel);
+
     /// <summary>Lets the address of a pod that is gone be given to another one.</summary>
     public void Release(string podUid) => addresses.Release(podUid);
 

@@ -6,6 +6,7 @@ using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
+using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeAgent.Networking;
 
@@ -40,6 +41,9 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
     /// <summary>The same as <see cref="Objects"/>; null while nobody has ever told any.</summary>
     public NetworkObjects? Told => _told ? Objects : null;
 
+    /// <summary>Of <see cref="Objects"/> and <see cref="InForce"/>.</summary>
+    public ChangeSignal Changes { get; } = new();
+
     /// <summary>Takes up what is on disk.</summary>
     public async Task RestoreAsync(CancellationToken cancel)
     {
@@ -47,10 +51,10 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
         {
             HashSet<ServiceName> touched = [];
             var objects = journal.LoadServices().Aggregate(NetworkObjects.Empty, (known, each) => known.With(each, touched));
-            Volatile.Write(ref _objects, objects);
+            Publish(ref _objects, objects);
             _told = journal.HasServices;
             await ProgramAsync(touched, cancel);
-            Volatile.Write(ref _inForce, objects);
+            Publish(ref _inForce, objects);
         }
         catch (Exception e) when (e is IOException or System.Text.Json.JsonException or TimeoutException)
         {
@@ -99,14 +103,20 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
             foreach (var gone in change.Removed) next = next.Without(gone.Kind, gone.Namespace, gone.Name, touched);
             // The rest of it is coming; or more is here already, and the packet filter takes all of it at once.
             if (change.Revision == 0 || reading is { IsCompletedSuccessfully: true, Result: true }) continue;
-            Volatile.Write(ref _objects, next);
+            Publish(ref _objects, next);
             Volatile.Write(ref _revision, change.Revision);
             _told = true;
             await ProgramAsync(touched, cancel, change.Revision);
-            Volatile.Write(ref _inForce, next);
+            Publish(ref _inForce, next);
             touched.Clear();
             await call.RequestStream.WriteAsync(new NetworkApplied { Node = node, Revision = change.Revision }, cancel);
         }
+    }
+
+    void Publish(ref NetworkObjects target, NetworkObjects value)
+    {
+        Volatile.Write(ref target, value);
+        Changes.Notify();
     }
 
     /// <summary>Pods that begin from now on wait for the policies of this revision.</summary>
@@ -181,6 +191,7 @@ sealed partial class ServiceFollower(string node, ServiceMaps maps, PolicyFilter
         while (!cancel.IsCancellationRequested)
         {
             await Task.Delay(pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Changes.UntilAsync(() => !ReferenceEquals(Objects, kept), cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var now = Objects;
             if (ReferenceEquals(now, kept)) continue;
             try

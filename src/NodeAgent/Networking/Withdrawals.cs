@@ -62,6 +62,7 @@ sealed partial class Withdrawals(NodeNetwork network, TimeProvider time, ILogger
 
             foreach (var done in asking.Where(each => each.Value.IsCompleted).Select(each => each.Key).ToList()) asking.Remove(done);
             await Task.Delay(Pause, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await network.AnyRestingAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Task.WhenAll(asking.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

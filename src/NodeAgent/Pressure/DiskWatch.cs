@@ -45,6 +45,7 @@ sealed partial class DiskWatch(
     /// <summary>Keeps the baseline current and the journal's reserve filled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
+        using PeriodicTimer timer = new(Interval, time);
         while (!cancel.IsCancellationRequested)
         {
             var started = time.GetTimestamp();
@@ -60,8 +61,8 @@ sealed partial class DiskWatch(
             }
 
             var rest = time.GetElapsedTime(started) * RestFactor;
-            await Task.Delay(rest > Interval ? rest : Interval, time, cancel)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = rest > Interval ? Task.Delay(rest, time, cancel) : timer.WaitForNextTickAsync(cancel).AsTask();
+            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -2,6 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Services;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Tests.Machine;
 using Orchestrator.Testing;
 
@@ -16,7 +17,15 @@ public sealed class HealthCheckTests
         using Host host = new(directory, "node");
         var objects = NetworkObjects.Empty;
         using CancellationTokenSource ending = new();
-        HealthCheckServer server = new(host.Namespace, "n1", () => objects, TimeProvider.System, new TestLog());
+        ChangeSignal changes = new();
+        HealthCheckServer server = new(
+            host.Namespace,
+            "n1",
+            () => objects,
+            changes,
+            TimeProvider.System,
+            new TestLog()
+        );
         var running = server.RunAsync(ending.Token);
         var web = ServiceMapsTests.Web();
         var local = web.Spec with { Type = ServiceType.LoadBalancer, ExternalTrafficPolicy = TrafficPolicy.Local };
@@ -31,7 +40,11 @@ public sealed class HealthCheckTests
         await ending.CancelAsync();
         await running;
 
-        void Put(Resource resource) => objects = objects.With(resource, new HashSet<ServiceName>());
+        void Put(Resource resource)
+        {
+            objects = objects.With(resource, new HashSet<ServiceName>());
+            changes.Notify();
+        }
 
         Task UntilAsync(string response) =>
             Eventually.HoldsAsync(

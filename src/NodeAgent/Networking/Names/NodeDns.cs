@@ -45,6 +45,7 @@ public static class NodeDns
                 continue;
             }
 
+            using PeriodicTimer timer = new(Poll, time);
             using var moved = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             var serving = server.RunAsync(network.OwnRange, network.AllPods, moved.Token);
             while (
@@ -52,9 +53,7 @@ public static class NodeDns
                 && records.Read()?.Network is { } now
                 && (now.OwnRange, now.AllPods) == (network.OwnRange, network.AllPods)
             )
-                await serving
-                    .WaitAsync(Poll, time, CancellationToken.None)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.WhenAny(serving, timer.WaitForNextTickAsync(CancellationToken.None).AsTask());
             await moved.CancelAsync();
             await serving;
         }

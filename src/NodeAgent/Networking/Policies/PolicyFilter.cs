@@ -84,9 +84,10 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     /// <summary>Follows the pods' labels, by which policies select them: they may be changed while a pod runs. And sees to it that the rules stand.</summary>
     public async Task RunAsync(Func<IEnumerable<Pod>> present, CancellationToken cancel)
     {
+        using PeriodicTimer timer = new(LookAgain, time);
         while (!cancel.IsCancellationRequested)
         {
-            await Task.Delay(LookAgain, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)timer.WaitForNextTickAsync(cancel).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 await ChangeAsync(() => present().Aggregate(false, (changed, pod) => Follow(pod) || changed), cancel);

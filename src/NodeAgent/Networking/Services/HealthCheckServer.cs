@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.NodeAgent.Networking.Services;
@@ -14,6 +15,7 @@ sealed partial class HealthCheckServer(
     NetworkNamespace home,
     string node,
     Func<NetworkObjects> services,
+    ChangeSignal changes,
     TimeProvider time,
     ILogger log
 )
@@ -29,11 +31,13 @@ sealed partial class HealthCheckServer(
 
     public async Task RunAsync(CancellationToken cancel)
     {
-        for (NetworkObjects? seen = null; !cancel.IsCancellationRequested; )
+        while (!cancel.IsCancellationRequested)
         {
-            if (services() is var now && (!ReferenceEquals(now, seen) || _failed.Count > 0))
-                await ListenAsync(seen = now, cancel);
+            var changed = changes.Next;
+            await ListenAsync(services(), cancel);
             await Task.Delay(Interval, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_failed.Count == 0)
+                await changed.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await ListenAsync(NetworkObjects.Empty, cancel);

@@ -33,6 +33,12 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, DevicePlugins devi
     /// <param name="registered">Called when a driver has registered.</param>
     public async Task RunAsync(Action registered, CancellationToken cancel)
     {
+        if (!kubelet.IsInUse)
+        {
+            _isKnown = true;
+            await kubelet.InUse.WaitAsync(cancel);
+        }
+
         using PeriodicTimer timer = new(ScanEvery, time);
         try
         {
@@ -82,7 +88,7 @@ sealed partial class PluginRegistry(KubeletDirectory kubelet, DevicePlugins devi
     {
         try
         {
-            return kubelet.IsInUse && Directory.Exists(kubelet.Registry)
+            return Directory.Exists(kubelet.Registry)
                 ? new DirectoryInfo(kubelet.Registry)
                     .EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 2 })
                     .ToDictionary(file => file.FullName, file => file.LastWriteTimeUtc)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
@@ -55,6 +56,7 @@ sealed record MountRecord(string PodUid, IReadOnlyList<string> Names, MountKind 
 sealed class MountRecords
 {
     readonly ConcurrentDictionary<string, MountRecord> _records = [];
+    readonly ChangeSignal _added = new();
     readonly string _directory;
 
     public MountRecords(string dataDirectory)
@@ -88,7 +90,14 @@ sealed class MountRecords
         All.FirstOrDefault(record => record.PodUid == uid && record.Names.Contains(volume));
 
     /// <summary>Counts the volume as in use, at once and without waiting for the disk.</summary>
-    public void Reserve(MountRecord record) => _records[record.Id] = record;
+    public void Reserve(MountRecord record)
+    {
+        _records[record.Id] = record;
+        _added.Notify();
+    }
+
+    /// <summary>Waits until there is a record.</summary>
+    public Task AnyAsync(CancellationToken cancel) => _added.UntilAsync(() => !_records.IsEmpty, cancel);
 
     public void Save(MountRecord record)
     {

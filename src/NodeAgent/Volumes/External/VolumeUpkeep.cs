@@ -65,11 +65,13 @@ sealed partial class VolumeUpkeep(
     {
         foreach (var problem in volumes.Records.Unreadable)
             LogUnreadable(log, problem);
-        using PeriodicTimer timer = new(Period, time);
         try
         {
-            while (await timer.WaitForNextTickAsync(cancel))
+            while (true)
             {
+                if (_work.Count == 0)
+                    await volumes.Records.AnyAsync(cancel);
+                await Task.Delay(Period, time, cancel);
                 var all = volumes.Records.All.ToDictionary(record => record.Id);
                 foreach (
                     var id in _work
