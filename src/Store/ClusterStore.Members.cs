@@ -11,6 +11,9 @@ namespace Orchestrator.Store;
 /// </summary>
 public sealed partial class ClusterStore
 {
+    /// <summary>Whether this server is the only voter.</summary>
+    public bool IsSoleMember => _log.IsSoleMember;
+
     /// <summary>A server that is made a member may have to be sent everything first.</summary>
     static readonly TimeSpan MembershipTimeout = TimeSpan.FromMinutes(5);
 

@@ -17,7 +17,8 @@ public sealed partial class ClusterStore
     /// <summary>Whether files here may still hold Secrets in plaintext, under a replaced key, or purged.</summary>
     public bool HasObsoleteFiles => HasObsoleteLog || LocalSnapshots?.Obsolete(Current).Any() == true;
 
-    bool HasObsoleteLog => _log is RaftStateLog raft && raft.Entries.ErasedIndex < _cluster.ObsoleteIndex;
+    /// <summary>The part of <see cref="HasObsoleteFiles"/> that is known without reading the disk.</summary>
+    public bool HasObsoleteLog => _log is RaftStateLog raft && raft.Entries.ErasedIndex < _cluster.ObsoleteIndex;
 
     /// <inheritdoc cref="StoreOptions.SaveKeys"/>
     public void SaveKeys(IEnumerable<EncryptionKey> keys) => _options.SaveKeys(keys);

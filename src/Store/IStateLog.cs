@@ -14,6 +14,9 @@ public interface IStateLog : IAsyncDisposable
     /// <summary>The members of the cluster as this one knows them, in the order of their addresses.</summary>
     IReadOnlyList<IPEndPoint> Members { get; }
 
+    /// <summary>Whether <see cref="Members"/> has only this one.</summary>
+    bool IsSoleMember => Members is [var only] && only.Equals(Self);
+
     /// <summary>The leader as far as this member knows; null while there is none. It may be out of date.</summary>
     IPEndPoint? Leader { get; }
 

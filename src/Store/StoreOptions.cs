@@ -21,6 +21,9 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     /// </summary>
     public TimeSpan ElectionTimeoutLower { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Times the heartbeats of a leader that started as the only member.</summary>
+    internal TimeProvider HeartbeatClock { get; init; } = TimeProvider.System;
+
     /// <summary>See <see cref="ElectionTimeoutLower"/>.</summary>
     public TimeSpan ElectionTimeoutUpper { get; init; } = TimeSpan.FromMilliseconds(400);
 

@@ -61,6 +61,7 @@ public sealed partial class RaftStateLog
         ThrowIfFailed();
         if (!Equals(Leader, Self)) throw new NotLeaderException(Leader);
         if (refused is not null) throw new MembershipException(refused);
+        _growing.TrySetResult();
         try
         {
             Failpoints.Reach(Failpoint.MembersChanging);

@@ -15,9 +15,6 @@ public sealed partial class RaftStateLog : IStateLog
     /// <summary>The released prefix of SourceContext in JSON logs, which users filter by.</summary>
     const string LogCategory = "Orchestrator.ControlPlane.Store.Raft.";
 
-    /// <summary>A heartbeat goes out after this share of the lower election timeout without other traffic.</summary>
-    const double HeartbeatShare = 0.3;
-
     /// <summary>An election has this share of its shortest timeout for its votes, and the rest to begin and to end.</summary>
     const double SlowVoteShare = 0.75;
 
@@ -50,12 +47,17 @@ public sealed partial class RaftStateLog : IStateLog
         _options = options;
         _lock = held;
         _proposals = new Proposals();
+        _startedAlone = MemberFile.Read(MembersPath(options)).Count == 1; // before the replay may write the file
         _memberFile = new MemberFile(MembersPath(options));
         _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger(LogCategory + nameof(RaftMachine)));
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
-        _cluster = new RaftCluster(Configuration(options, _memberFile, logs)) { AuditTrail = PersistentState.Of(_log) };
+        _cluster = new RaftCluster(Configuration(options, _memberFile, _startedAlone, logs)) { AuditTrail = PersistentState.Of(_log) };
         _log.IsAlone = () => _cluster.Members.Count == 1;
+        _cluster.MemberAdded += (_, added) =>
+        {
+            if (!Self.Equals(added.Member.EndPoint)) _growing.TrySetResult();
+        };
         _cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is { IsRemote: false }) Interlocked.Exchange(ref _ledTerm, Term);
@@ -69,6 +71,9 @@ public sealed partial class RaftStateLog : IStateLog
     /// <inheritdoc/>
     public IReadOnlyList<IPEndPoint> Members =>
         [.. _cluster.Members.Select(member => (IPEndPoint)member.EndPoint).OrderBy(each => each.ToString(), StringComparer.Ordinal)];
+
+    /// <inheritdoc/>
+    public bool IsSoleMember => _cluster.Members is { Count: 1 } members && !members.First().IsRemote;
 
     /// <inheritdoc/>
     public IPEndPoint? Leader => (IPEndPoint?)_cluster.Leader?.EndPoint;
@@ -129,6 +134,7 @@ public sealed partial class RaftStateLog : IStateLog
             await log.WaitForAppliedAsync(log._log.Committed, token); // first: it may change who the members are
             await log._cluster.StartAsync(token);
             log._watching = log.WatchForFailureAsync();
+            if (log._startedAlone) log._heartbeats = log.SendHeartbeatsAsync(log._closing.Token);
             return log;
         }
         catch (Exception failure)
@@ -264,7 +270,7 @@ public sealed partial class RaftStateLog : IStateLog
         await _closing.CancelAsync();
         await _cluster.StopAsync(CancellationToken.None);
         await _cluster.DisposeAsync();
-        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_watching, _heartbeats).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _log.DisposeAsync();
         _memberFile.Dispose();
         _closing.Dispose();
@@ -272,7 +278,7 @@ public sealed partial class RaftStateLog : IStateLog
         _lock.Dispose();
     }
 
-    static RaftCluster.CustomTransportConfiguration Configuration(StoreOptions options, MemberFile members, ILoggerFactory logs)
+    static RaftCluster.CustomTransportConfiguration Configuration(StoreOptions options, MemberFile members, bool isAlone, ILoggerFactory logs)
     {
         var transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls);
         return new RaftCluster.CustomTransportConfiguration(options.RaftEndpoint, transport, transport)
@@ -281,7 +287,7 @@ public sealed partial class RaftStateLog : IStateLog
             ColdStart = false, // the member file names everyone from the start, even for one member alone
             LowerElectionTimeout = (int)options.ElectionTimeoutLower.TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutUpper.TotalMilliseconds,
-            HeartbeatThreshold = HeartbeatShare,
+            HeartbeatThreshold = isAlone ? SoleHeartbeatShare : HeartbeatShare,
             MaxReplicationLag = WaitingRounds.Most,
             RequestTimeout = TransferTimeout, // the transport breaks off long before what is not a snapshot
             ConnectTimeout = options.VoteTimeout,
