@@ -97,6 +97,7 @@ public sealed class DoorTests(JoiningServer cluster)
     [Fact]
     public async Task The_ports_between_servers_keep_nobody_but_servers()
     {
+        await OpenSessionsPortAsync();
         var callers = await CallersAsync();
         foreach (var port in (int[])[6441, 6442])
         {
@@ -109,6 +110,7 @@ public sealed class DoorTests(JoiningServer cluster)
     [Fact]
     public async Task Nothing_else_listens_for_other_machines()
     {
+        await OpenSessionsPortAsync();
         var ports = await PortsAsync(cluster.Server);
         Assert.Equal(["6440", "6441", "6442"], ports);
         Assert.Empty(await PortsAsync(cluster.Member));
@@ -151,4 +153,15 @@ public sealed class DoorTests(JoiningServer cluster)
     }
 
     static string Pem(LanHost host) => Path.Combine(host.DataDirectory, "pki", "node.pem");
+
+    // A sole server opens it when another one is added, and keeps it open.
+    async Task OpenSessionsPortAsync()
+    {
+        if (IsOpen()) return;
+        (await cluster.OrchAsync("cluster", "add", "spare", cluster.Newcomer.Address)).Succeeded();
+        await Testing.Eventually.HoldsAsync(IsOpen, "the sessions port", cluster.Lan.LogTails);
+        (await cluster.OrchAsync("cluster", "remove", "spare")).Succeeded();
+
+        bool IsOpen() => cluster.Server.LogText().Contains("silo is listening", StringComparison.Ordinal);
+    }
 }

@@ -49,13 +49,15 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     /// <summary>An ingress that stayed with a server that is cut off would go on sending to pods that are gone. Another server may have what is new; if none has, the last table stays in force.</summary>
     async Task WhileHeardAsync(CancellationToken token)
     {
-        while (await HearsAsync(token)) await Task.Delay(BetweenLooks, clock, token);
+        using PeriodicTimer timer = new(BetweenLooks, clock);
+        while (store.IsSoleMember || await HearsAsync(token)) await timer.WaitForNextTickAsync(token); // a sole member is its own quorum
         throw Deaf();
     }
 
     async Task<bool> HearsAsync(CancellationToken token)
     {
         var stands = majority.StandsAsync(token);
+        if (stands.IsCompleted) return await stands;
         return await Task.WhenAny(stands, Task.Delay(LookTimeout, clock, token)) == stands && await stands;
     }
 

@@ -42,6 +42,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         var (began, looked) = (Now, Now);
         using var timer = new PeriodicTimer(Period, clock);
         Dictionary<string, Watched> nodes = new(StringComparer.Ordinal);
+        HashSet<string> servers = [];
+        ClusterState? known = null;
         try
         {
             do
@@ -49,7 +51,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
                 // This server stood still, and all leases with it: it begins like a new leader.
                 if (Now - looked > Settling) began = Now;
                 var state = store.Current;
-                var servers = ServerInfo.All(state).Select(server => server.Name).ToHashSet(StringComparer.Ordinal);
+                if (!ReferenceEquals(state, known)) servers = ServerInfo.All(known = state).Select(server => server.Name).ToHashSet(StringComparer.Ordinal);
                 foreach (var (name, _) in nodes.Where(each => each.Value.Judging.IsCompleted && state.Find<Node>(Node.KindName, "", each.Key) is null)) nodes.Remove(name);
                 List<Watched> silent = [];
                 foreach (var node in state.All<Node>(Node.KindName))

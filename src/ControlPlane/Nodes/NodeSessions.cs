@@ -4,29 +4,33 @@ using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
-/// <summary>The node sessions on all servers, through their grains. While the silo is down nothing is concluded about any node.</summary>
+/// <summary>The node sessions on all servers, through their grains, or those of the only server. While the silo is down nothing is concluded about any node.</summary>
 sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneOptions options)
 {
     /// <summary>How long a grain may take to answer: well below a lease, so that a hung server costs a beat and not the node.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether leases can be renewed through this server.</summary>
-    public bool CanRenew => silo.Grains is not null;
+    public bool CanRenew => silo.Local is not null || silo.Grains is not null;
 
     /// <summary>Whether a node's machine is that of a server, too, and the other servers have declared that one dead.</summary>
     public bool IsOnDeadServer(string node) => silo.IsDead(node);
 
-    public async Task OpenAsync(string node, long epoch, CancellationToken token) =>
-        await AskAsync(node, async session =>
+    public async Task OpenAsync(string node, long epoch, CancellationToken token)
+    {
+        if (silo.Local is { } local) local.Open(node, epoch, options.ApiAddress.ToString());
+        else await AskAsync(node, async session =>
         {
             await session.Open(epoch, options.ApiAddress.ToString());
             return true;
         }, token);
+    }
 
     public async Task<BeatAnswer> BeatAsync(string node, long epoch, CancellationToken token)
     {
         if (!await majority.StandsAsync(token)) return BeatAnswer.Unavailable;
-        var renewed = await AskAsync(node, async session => (bool?)await session.Beat(epoch, options.ApiAddress.ToString()), token);
+        var renewed = silo.Local?.Renew(node, epoch, options.ApiAddress.ToString())
+            ?? await AskAsync(node, async session => (bool?)await session.Beat(epoch, options.ApiAddress.ToString()), token);
         return renewed switch
         {
             true => BeatAnswer.Renewed,
@@ -38,16 +42,19 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
     /// <summary>What the node's session says of its lease; null when it can't be asked.</summary>
     public async Task<LeaseObservation?> ObserveAsync(string node, CancellationToken token)
     {
-        var lease = await AskAsync(node, async session => (SessionLease?)await session.Observe(), token);
+        var lease = await LeaseOfAsync(node, token);
         return lease is { } known ? new LeaseObservation(known.Epoch, known.Expired, Silent: known.Silent) : null;
     }
 
     /// <summary>The API address of the server that holds the node's stream; null when nobody does, or it can't be asked.</summary>
     public async Task<Uri?> HolderAsync(string node, CancellationToken token)
     {
-        var lease = await AskAsync(node, async session => (SessionLease?)await session.Observe(), token);
+        var lease = await LeaseOfAsync(node, token);
         return lease?.Holder is { } holder ? new Uri(holder) : null;
     }
+
+    Task<SessionLease?> LeaseOfAsync(string node, CancellationToken token) =>
+        silo.Local is { } local ? Task.FromResult(local.Observe(node)) : AskAsync(node, async session => (SessionLease?)await session.Observe(), token);
 
     async Task<T?> AskAsync<T>(string node, Func<INodeSession, Task<T>> ask, CancellationToken token)
     {

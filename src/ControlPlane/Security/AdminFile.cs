@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Model.Meta;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Security;
@@ -17,23 +19,32 @@ sealed partial class AdminFile(ClusterStore store, ClusterAuthority authority, C
 
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Kept, because parsing a key every second is costly for an idle server.</summary>
+    /// <summary>For what the store does not signal: a deleted file, and the certificate's age.</summary>
+    static readonly TimeSpan Resync = TimeSpan.FromSeconds(10);
+
+    /// <summary>Kept, because parsing a key is costly.</summary>
     ((string, string, string) Pem, Credential Credential)? _parsed;
+
+    TimeSpan MaxWait => options.CertificateLife / 20 < Resync ? options.CertificateLife / 20 : Resync;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (options.AdminFile is not { } path) return;
         var told = false;
+        long? goodAt = null;
         try
         {
             for (; ; await Task.Delay(Pause, clock, stoppingToken))
             {
+                if (goodAt is { } since) await store.ChangeAsync(since, static change => change.Key.Kind == Record.KindName, MaxWait, clock, stoppingToken);
+                goodAt = null;
+                var revision = store.Current.Revision;
                 if (authority.Known is not { } record) continue;
                 var servers = Servers();
                 try
                 {
                     if (!IsGood(path, record, servers)) Write(path, record, servers);
-                    told = false;
+                    (told, goodAt) = (false, revision);
                 }
                 catch (Exception full) when (full is IOException or UnauthorizedAccessException)
                 {

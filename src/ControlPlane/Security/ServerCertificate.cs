@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Services;
 using Orchestrator.Store;
@@ -18,6 +19,10 @@ public sealed partial class ServerCertificate(
     ILogger<ServerCertificate> log
 )
 {
+    /// <summary>For a renewed certificate to which <see cref="WithNames"/> failed to add the SANs.</summary>
+    static readonly TimeSpan Resync = TimeSpan.FromSeconds(30);
+
+    long _revision;
     Credential? _checked;
     string? _loggedProblem;
 
@@ -30,6 +35,7 @@ public sealed partial class ServerCertificate(
     /// </summary>
     public void Update()
     {
+        _revision = Store?.Current.Revision ?? 0;
         if (
             Store is not null
             && KubernetesService.Find(Store.Current.Find)?.Spec.ClusterIp is { } address
@@ -55,6 +61,12 @@ public sealed partial class ServerCertificate(
             Report(failure);
         }
     }
+
+    /// <summary>Waits until <see cref="Update"/> may have work; not at all if the last one left some.</summary>
+    public Task WaitForChangeAsync(TimeProvider clock, CancellationToken token) =>
+        Store is null || files.Current != _checked
+            ? Task.CompletedTask
+            : Store.ChangeAsync(_revision, static change => change.Key.Kind == Service.KindName, Resync, clock, token);
 
     /// <summary>A renewed certificate with the SANs, so that no client meets it without. Unchanged if that fails.</summary>
     public string WithNames(string certificatePem)

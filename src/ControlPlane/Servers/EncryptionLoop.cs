@@ -1,9 +1,11 @@
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Store;
 
@@ -25,6 +27,9 @@ sealed partial class EncryptionLoop(
 
     static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
+    /// <summary>For local snapshots, which appear without a change of the store.</summary>
+    static readonly TimeSpan Resync = TimeSpan.FromSeconds(30);
+
     // The same for every retry, so that failures don't fill the key files.
     EncryptionKey? _firstKey;
 
@@ -34,18 +39,31 @@ sealed partial class EncryptionLoop(
     /// <summary>The API starts after this, so a new cluster has its key before its first Secret.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        if (CanEnable && store.Members is [var only] && only.Equals(store.Self))
+        if (CanEnable && store.IsSoleMember)
             await TryEnableAsync(cancellationToken);
         await base.StartAsync(cancellationToken);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        for (var pause = Interval; ; await Task.Delay(pause, clock, stoppingToken))
+        for (var pause = Interval; ; )
         {
+            var revision = store.Current.Revision;
             var succeeded =
                 store.IsLeader && CanEnable ? await TryEnableAsync(stoppingToken) : await TryEraseAsync(stoppingToken);
             pause = succeeded ? Interval : TimeSpan.FromTicks(long.Min(2 * pause.Ticks, MaxBackoff.Ticks));
+            await Task.Delay(pause, clock, stoppingToken);
+
+            // Keys, purges and servers' features are records; a Secret may have been proposed under the old key.
+            // A follower that could enable keeps checking who leads.
+            if (succeeded && !CanEnable && !store.HasObsoleteLog)
+                await store.ChangeAsync(
+                    revision,
+                    static change => change.Key.Kind is Record.KindName or Secret.KindName,
+                    Resync,
+                    clock,
+                    stoppingToken
+                );
         }
     }
 

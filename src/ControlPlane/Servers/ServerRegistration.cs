@@ -36,6 +36,7 @@ sealed partial class ServerRegistration(
     {
         var alone = 0;
         var led = false;
+        using PeriodicTimer timer = new(Pause, clock);
         while (!stoppingToken.IsCancellationRequested)
         {
             try
@@ -56,7 +57,8 @@ sealed partial class ServerRegistration(
                     return;
                 }
 
-                await Task.Delay(Pause, clock, stoppingToken);
+                if (alone == 0) await timer.WaitForNextTickAsync(stoppingToken);
+                else await Task.Delay(Pause, clock, stoppingToken);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {

@@ -70,7 +70,7 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
             new() { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory }
         );
         builder.Services.AddSerilog(log);
-        builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton(AlignedTime.Instance);
         builder.Services.AddSingleton<IHostLifetime, OrchdHost.SignalsAreHeardElsewhere>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = DrainTimeout);
         builder.Services.AddPrometheusMetrics();

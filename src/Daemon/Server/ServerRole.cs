@@ -22,6 +22,8 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
 
     public bool HasLeader => Opened.Store.Leader is not null;
 
+    public bool IsSoleMember => Opened.Store.IsSoleMember;
+
     public Task<Exception> Failed => Opened.Store.Failed;
 
     Parts Opened => _opened ?? throw new InvalidOperationException("the store is not open yet");
@@ -61,6 +63,9 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         ClusterAuthority.TryRenew(files, settings.CertificateLife, now);
 
     public void UpdateNames() => _certificate?.Update();
+
+    public Task WaitForNamesAsync(TimeProvider clock, CancellationToken token) =>
+        _certificate?.WaitForChangeAsync(clock, token) ?? Task.CompletedTask;
 
     public string? WithNames(string certificate) => _certificate?.WithNames(certificate);
 

@@ -43,7 +43,7 @@ static class EdgeHost
             ? NodeDns.RunAsync(
                 settings.RunDirectory,
                 listeners.Open,
-                TimeProvider.System,
+                AlignedTime.Instance,
                 logs.CreateLogger(nameof(NodeDns)),
                 stopping.Token
             )
@@ -51,6 +51,7 @@ static class EdgeHost
         await using var ingress = settings.Ingress is null ? null : await startIngress(settings, listeners, log);
         listeners.CloseInheritedExcept([]);
         beforeReady?.Invoke();
+        await using var collector = IdleCollector.Start(AlignedTime.Instance, () => true);
 
         TaskCompletionSource terminated = new(TaskCreationOptions.RunContinuationsAsynchronously),
             replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -127,8 +128,9 @@ static class EdgeHost
     static async Task SocketRemovedAsync(string dataDirectory, Serilog.ILogger log)
     {
         var path = ControlSocket.PathIn(dataDirectory);
+        using PeriodicTimer timer = new(SocketCheckInterval, AlignedTime.Instance);
         while (File.Exists(path))
-            await Task.Delay(SocketCheckInterval);
+            await timer.WaitForNextTickAsync();
         log.Warning("The edge process stops because {Path} was removed", path);
     }
 }

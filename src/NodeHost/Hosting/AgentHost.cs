@@ -5,7 +5,7 @@ namespace Orchestrator.NodeHost.Hosting;
 /// <summary>Runs the node agent beside whatever else this process does. It may be started ahead of the rest; its end leaves the containers running.</summary>
 sealed class AgentHost(NodeAgentOptions options, ILoggerFactory logs) : BackgroundService
 {
-    readonly NodeAgentService _agent = new(options, logs.CreateLogger<NodeAgentService>());
+    readonly NodeAgentService _agent = new(options, logs.CreateLogger<NodeAgentService>(), AlignedTime.Instance);
 
     /// <inheritdoc cref="NodeAgentService.FailedLoops"/>
     public IReadOnlyList<string> FailedLoops => _agent.FailedLoops;

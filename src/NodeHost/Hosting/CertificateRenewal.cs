@@ -28,7 +28,7 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
     /// <summary>Of a silent connection, and again as long for the answer: a server that is gone has no news.</summary>
     static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>A check compares two references, unless the certificate is new or still lacks its SANs.</summary>
+    /// <summary>The least time between two checks, and so between retries.</summary>
     static readonly TimeSpan SanCheckInterval = TimeSpan.FromMilliseconds(500);
 
     // Each machine at a moment of its own.
@@ -73,6 +73,7 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
             }
 
             await Task.Delay(SanCheckInterval, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await serverCertificate.WaitForNamesAsync(clock, stopping);
         }
     }
 
@@ -81,7 +82,9 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
         await _replacing.WaitAsync(stopping);
         try
         {
-            if (serverCertificate?.TryRenew(membership.Files, clock.GetUtcNow()) == true) log.Warning("This server issued itself a new certificate: its own was not valid at the current time");
+            if (serverCertificate?.TryRenew(membership.Files, clock.GetUtcNow()) != true) return;
+            log.Warning("This server issued itself a new certificate: its own was not valid at the current time");
+            serverCertificate.UpdateNames();
         }
         catch (IOException full)
         {

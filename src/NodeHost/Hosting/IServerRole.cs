@@ -10,6 +10,8 @@ interface IServerRole : IServerCredentials, IDisposable
 {
     bool HasLeader { get; }
 
+    bool IsSoleMember { get; }
+
     /// <summary>Completes if the Raft log fails.</summary>
     Task<Exception> Failed { get; }
 
@@ -37,6 +39,9 @@ interface IServerCredentials
 
     /// <summary>Reissues the current certificate if it lacks a SAN.</summary>
     void UpdateNames();
+
+    /// <summary>Waits until <see cref="UpdateNames"/> may have work.</summary>
+    Task WaitForNamesAsync(TimeProvider clock, CancellationToken token);
 
     /// <summary>A renewed certificate with this server's SANs; null to use it as it is.</summary>
     string? WithNames(string certificate);

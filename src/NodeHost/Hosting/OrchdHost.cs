@@ -17,10 +17,10 @@ static class OrchdHost
     {
         using var guard = new StarvationGuard();
         var shutdown = new HostShutdown(settings);
-        return await shutdown.LimitStopAsync(Task.Run(() => RunAsync(settings, createServer, shutdown, token), CancellationToken.None), token);
+        return await shutdown.LimitStopAsync(Task.Run(() => RunAsync(settings, createServer, shutdown, guard, token), CancellationToken.None), token);
     }
 
-    static async Task<int> RunAsync(NodeSettings settings, ServerFactory? createServer, HostShutdown shutdown, CancellationToken token)
+    static async Task<int> RunAsync(NodeSettings settings, ServerFactory? createServer, HostShutdown shutdown, StarvationGuard guard, CancellationToken token)
     {
         if (settings.Agent) Machine.CheckForContainers();
         Machine.CheckDirectory(settings.DataDirectory);
@@ -42,6 +42,8 @@ static class OrchdHost
         await edge.Started.WaitAsync(token);
         await app.StartAsync(token);
         edge.DaemonStarted();
+        guard.HasElections = () => server is { IsSoleMember: false };
+        await using var collector = IdleCollector.Start(AlignedTime.Instance, () => !guard.HasElections());
         log.Information("{Name} is up", settings.Name);
         if (membership.Founded && server is not null) await server.PrintJoinCommandsAsync(app.Services, token);
         var failed = server?.Failed ?? new TaskCompletionSource<Exception>().Task; // without a store nothing of it can fail
@@ -77,10 +79,11 @@ static class OrchdHost
 
     static WebApplication Build(NodeSettings settings, Membership membership, IServerRole? server, AgentHost? agent, LoopSupervisor loops, Serilog.ILogger log)
     {
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
-        builder.Configuration.Sources.Clear();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "orchd", ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.Services.AddRoutingCore();
         builder.Services.AddSerilog(log);
-        builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton(AlignedTime.Instance);
         builder.Services.AddSingleton<IHostLifetime, SignalsAreHeardElsewhere>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
         builder.Services.AddPrometheusMetrics();

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text;
 using OpenTelemetry.Metrics;
 using Orchestrator.NodeHost.Edge;
@@ -10,6 +11,9 @@ static class PrometheusMetrics
     /// <summary>Well below a scraper's usual 10 s, so that a hung edge process does not cost the daemon's metrics.</summary>
     static readonly TimeSpan EdgeTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>For instruments whose labels have a few fixed values. The default preallocates 2,000 series each.</summary>
+    const int FewSeries = 64;
+
     public static void AddPrometheusMetrics(this IServiceCollection services) =>
         services
             .AddOpenTelemetry()
@@ -21,7 +25,7 @@ static class PrometheusMetrics
                         "Microsoft.AspNetCore.Server.Kestrel",
                         "System.Runtime"
                     )
-                    .AddView("http.server.active_requests", MetricStreamConfiguration.Drop) // paid for twice by every call, and it counts mostly streams that never end
+                    .AddView(ViewOf)
                     .AddPrometheusExporter()
             );
 
@@ -36,6 +40,16 @@ static class PrometheusMetrics
             },
             optionsName: null
         );
+
+    static MetricStreamConfiguration? ViewOf(Instrument instrument) =>
+        instrument switch
+        {
+            // Paid for twice by every call, and it counts mostly streams that never end.
+            { Name: "http.server.active_requests" } => MetricStreamConfiguration.Drop,
+            { Name: "dotnet.exceptions" } => null,
+            { Meter.Name: "System.Runtime" or "Orchestrator.Store" } => new() { CardinalityLimit = FewSeries },
+            _ => null,
+        };
 
     static async Task WithEdgeAsync(HttpContext context, RequestDelegate exporter, string dataDirectory)
     {

@@ -19,8 +19,11 @@ sealed class StarvationGuard : IDisposable
     /// <summary>A quarter of the shortest election timeout.</summary>
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>While the pool is idle and only leases are at stake, which last seconds.</summary>
+    static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(250);
+
     readonly Thread _thread;
-    volatile bool _isDisposed;
+    readonly ManualResetEvent _disposed = new(false);
 
     public StarvationGuard()
     {
@@ -28,10 +31,13 @@ sealed class StarvationGuard : IDisposable
         _thread.Start();
     }
 
+    public Func<bool> HasElections { get; set; } = () => true;
+
     public void Dispose()
     {
-        _isDisposed = true;
+        _disposed.Set();
         _thread.Join();
+        _disposed.Dispose();
     }
 
     void Watch()
@@ -39,7 +45,8 @@ sealed class StarvationGuard : IDisposable
         ThreadPool.GetMinThreads(out var usual, out var completions);
         ThreadPool.GetMaxThreads(out var limit, out _);
         var backlogLeft = 0;
-        for (var minimum = usual; !_isDisposed; Thread.Sleep(Interval))
+        var pause = Interval;
+        for (var minimum = usual; !_disposed.WaitOne(pause); )
         {
             ThreadPool.GetAvailableThreads(out var available, out _);
             var busy = limit - available;
@@ -53,6 +60,7 @@ sealed class StarvationGuard : IDisposable
                 wanted = Math.Max(wanted, BacklogThreads);
             if (wanted != minimum && ThreadPool.SetMinThreads(wanted, completions))
                 minimum = wanted;
+            pause = busy == 0 && minimum == usual && !HasElections() ? IdleInterval : Interval;
         }
 
         ThreadPool.SetMinThreads(usual, completions);

@@ -35,6 +35,7 @@ public sealed class AddMemberTests
             NullLogger<MaintenanceService>.Instance,
             null!,
             null!,
+            null!,
             null!
         ); // no server is called
         var call = new DirectCall();

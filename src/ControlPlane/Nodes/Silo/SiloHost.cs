@@ -2,7 +2,9 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.State;
 using Orchestrator.Store;
 using Orleans.Configuration;
 
@@ -10,9 +12,9 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>
 /// This server's Orleans silo, in a host of its own inside the process: when it fails or is declared dead by the others, it is built anew, and neither
-/// the Raft member nor the API notices.
+/// the Raft member nor the API notices. A cluster's only server starts none until another is added: it is most of what an idle server costs.
 /// </summary>
-sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs) : BackgroundService
+sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IHostApplicationLifetime life, ILoggerFactory logs) : BackgroundService
 {
     /// <summary>Grains whose places a silo remembers; there is one for each node. Orleans makes room for a million at once, twice: 18 MB that each full collection goes through.</summary>
     const int KnownGrains = 10_000;
@@ -26,6 +28,14 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     readonly ILogger _log = logs.CreateLogger<SiloHost>();
     volatile IGrainFactory? _grains;
     volatile IClusterMembershipService? _members;
+    volatile LocalLeases? _local;
+    readonly TaskCompletionSource _shared = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The leases of a server that started alone. Null for good once its silo has been up.</summary>
+    public LocalLeases? Local => _local;
+
+    /// <summary>Completes when <see cref="Local"/> is out of use. No other server may vote before, or it would see other leases.</summary>
+    public Task Shared => _shared.Task;
 
     /// <summary>Null while the silo is not up.</summary>
     public IGrainFactory? Grains => _grains;
@@ -35,6 +45,49 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         _members?.CurrentSnapshot.Members.Values.Where(member => member.Name == server).ToList() is [_, ..] silos && silos.TrueForAll(silo => silo.Status == SiloStatus.Dead);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        if (IsAlone(store.Current))
+        {
+            // No lease runs before the API listens.
+            using var started = CancellationTokenSource.CreateLinkedTokenSource(life.ApplicationStarted, stoppingToken);
+            await Task.Delay(Timeout.InfiniteTimeSpan, started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _local = new(options.NodeLease, clock);
+            for (var state = store.Current; IsAlone(state); state = store.Current)
+                await store.ChangeAsync(state.Revision, static change => ServerInfo.Is(change.Key), stoppingToken);
+        }
+        else _shared.SetResult();
+
+        await KeepRunningAsync(stoppingToken);
+    }
+
+    public override void Dispose()
+    {
+        _local?.Dispose();
+        base.Dispose();
+    }
+
+    // A server is recorded before it is promoted.
+    bool IsAlone(ClusterState state) =>
+        store.IsSoleMember && ServerInfo.All(state).All(server => server.Name == options.ServerName);
+
+    /// <summary>Like any move of a grain, this can only lengthen a lease. The next heartbeat corrects what changes meanwhile.</summary>
+    async Task SwitchToAsync(IGrainFactory grains, CancellationToken token)
+    {
+        var local = _local;
+        List<Task> copies = [];
+        foreach (var (node, lease) in local?.All() ?? [])
+        {
+            if (lease is { Expired: false, Holder: { } holder }) copies.Add(grains.GetGrain<INodeSession>(node).Open(lease.Epoch, holder));
+        }
+
+        await Task.WhenAll(copies).WaitAsync(token);
+        _grains = grains; // first, so that readers always find one of the two
+        _local = null;
+        local?.Dispose();
+        _shared.TrySetResult();
+    }
+
+    async Task KeepRunningAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
@@ -65,7 +118,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         {
             await JoinAsync(host, fatal.Token);
             _members = host.Services.GetRequiredService<IClusterMembershipService>();
-            _grains = host.Services.GetRequiredService<IGrainFactory>();
+            await SwitchToAsync(host.Services.GetRequiredService<IGrainFactory>(), fatal.Token);
             Started(endpoint.Address.ToString());
             await Task.Delay(Timeout.InfiniteTimeSpan, fatal.Token);
         }

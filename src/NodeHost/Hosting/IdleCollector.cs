@@ -1,0 +1,53 @@
+namespace Orchestrator.NodeHost.Hosting;
+
+/// <summary>
+/// Returns free heap to the kernel once the process is idle. The runtime does so only during collections, and an idle
+/// process triggers none, so it would keep the garbage and pooled buffers of its start or last burst.
+/// </summary>
+sealed class IdleCollector
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Allocated in one interval. Heartbeats stay below it.</summary>
+    const long IdleBytes = 4 << 20;
+
+    /// <summary>Allocated since the last collection. Less is not worth one.</summary>
+    const long MinGarbageBytes = 4 << 20;
+
+    /// <summary>The collection stops all threads, for a time that grows with the heap.</summary>
+    const long MaxHeapBytes = 64 << 20;
+
+    /// <summary>Between two collections: two minutes.</summary>
+    const int MinIntervals = 12;
+
+    long _atCheck;
+    long _atCollection;
+    long _intervals = MinIntervals;
+
+    /// <param name="mayPause">False while a pause could cost an election.</param>
+    public static ITimer Start(TimeProvider time, Func<bool> mayPause)
+    {
+        IdleCollector collector = new();
+        return time.CreateTimer(_ => Check(), null, Interval, Interval);
+
+        void Check()
+        {
+            if (mayPause() && collector.IsDue(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false)))
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
+
+    /// <summary>Called once per interval.</summary>
+    /// <param name="allocatedBytes">Since the process started.</param>
+    public bool IsDue(long allocatedBytes, long heapBytes)
+    {
+        var isIdle = allocatedBytes - _atCheck < IdleBytes;
+        _atCheck = allocatedBytes;
+        _intervals++;
+        var isWorthIt = _intervals >= MinIntervals && allocatedBytes - _atCollection >= MinGarbageBytes;
+        if (!isIdle || !isWorthIt || heapBytes > MaxHeapBytes)
+            return false;
+        (_atCollection, _intervals) = (allocatedBytes, 0);
+        return true;
+    }
+}

@@ -1,0 +1,44 @@
+using Orchestrator.Daemon.Edge;
+using Orchestrator.NodeHost.Hosting;
+
+namespace Orchestrator.Compatibility;
+
+public sealed class IdleHostTests
+{
+    [Theory]
+    [InlineData(250, 250, 120)]
+    [InlineData(500, 500, 120)]
+    [InlineData(5000, 5000, 4120)]
+    [InlineData(100, 100, 100)]
+    [InlineData(1000, -1, 1000)]
+    [InlineData(0, 1000, 0)]
+    [InlineData(-1, -1, -1)]
+    public void Only_periodic_timers_are_aligned(int due, int period, int expected) =>
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(expected),
+            AlignedTime.FirstTick(TimeSpan.FromMilliseconds(due), TimeSpan.FromMilliseconds(period), 7880)
+        );
+
+    [Theory]
+    [InlineData(30, 0, 20, new[] { 2 })]
+    [InlineData(30, 1, 20, new[] { 2, 14, 26 })]
+    [InlineData(30, 5, 20, new int[0])]
+    [InlineData(30, 0, 65, new int[0])]
+    public void Only_a_small_idle_heap_is_collected(long startMiB, long intervalMiB, long heapMiB, int[] expected)
+    {
+        IdleCollector collector = new();
+        var due = Enumerable
+            .Range(1, 30)
+            .Where(check => collector.IsDue((startMiB + (check * intervalMiB)) << 20, heapMiB << 20));
+        Assert.Equal(expected, due.ToArray());
+    }
+
+    [Fact]
+    public void The_edge_process_preloads_what_the_ingress_refers_to() =>
+        Assert.Empty(
+            typeof(Ingress.IngressOptions)
+                .Assembly.GetReferencedAssemblies()
+                .Select(name => name.Name)
+                .Intersect(AssemblyPreload.Unused)
+        );
+}
