@@ -57,7 +57,7 @@ public static class ModelJson
     public static byte[] EncodeDeclared<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)Declared.GetTypeInfo(typeof(T)));
 
     /// <summary>True when two values say the same, whatever objects they are made of.</summary>
-    public static bool Same<T>(T left, T right) => Encode(left).AsSpan().SequenceEqual(Encode(right));
+    public static bool Same<T>(T left, T right) => (!typeof(T).IsValueType && (object?)left == (object?)right) || Encode(left).AsSpan().SequenceEqual(Encode(right));
 
     static JsonTypeInfo<T> InfoOf<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 

@@ -15,6 +15,21 @@ public static class StoredJson
     public static JsonObject Of(Resource resource) =>
         SourceForm.Restore(resource, Of(resource, FieldTable.Of(resource))!.AsObject()); // a record is an object
 
+    /// <summary>The same, but the top-level fields in <paramref name="except"/> may be missing.</summary>
+    public static JsonObject Of(Resource resource, FieldType record, List<string> except)
+    {
+        if (except.Count == 0 || resource.OtherFields is not null || SourceForm.SpecOf(resource) is not null)
+            return Of(resource);
+        var json = new JsonObject();
+        foreach (var field in record.Fields)
+        {
+            if (!except.Contains(field.Name))
+                json[field.Name] = Of(field.ValueIn(resource), field.Type);
+        }
+
+        return json;
+    }
+
     internal static JsonNode? Of(object? value, FieldType type) =>
         value switch
         {

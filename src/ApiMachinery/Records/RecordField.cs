@@ -21,12 +21,14 @@ public sealed class RecordField
             !property.PropertyType.IsValueType
             && property.AssociatedParameter
                 is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: false };
+        if (Upstream is { PatchMergeKey: { } upstreamKey }) // kubectl confuses the TCP and the UDP port of one number
+            MergeKeys = Upstream.Schema.ListMapKeys.Contains("protocol") ? [upstreamKey, "protocol"] : [upstreamKey];
         foreach (var attribute in property.AttributeProvider?.GetCustomAttributes(inherit: true) ?? [])
         {
             if (attribute is DefaultAttribute declared)
                 (Default, DefaultUnless) = (JsonElement.Parse(declared.Json), declared.Unless);
             if (attribute is MergeKeyAttribute key)
-                MergeKeys = key.Second is null ? [key.Name] : [key.Name, key.Second];
+                MergeKeys = [key.Name];
             IsImmutable |= attribute is ImmutableAttribute;
             IsCopied |= attribute is CopiedAttribute;
             IsSystemWritten |= attribute is SystemWrittenAttribute;

@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.Conversion;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
@@ -102,7 +103,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             kept.Add("spec");
         if (record.Find("status") is not null && JsonNode.DeepEquals(wanted["status"], before["status"]))
             kept.Add("status");
-        var json = KeepUnchanged(wanted, before, StoredJson.Of(stored), _stored.Schema, kept);
+        var json = KeepUnchanged(wanted, before, StoredJson.Of(stored, record, kept), _stored.Schema, kept);
         DefaultTolerations.Remove(json, implied);
         ProtectionFinalizers.Remove(json, stored);
         var typed = Read(json, wanted, record);
@@ -140,6 +141,8 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
             throw Invalid(wanted, [(reserved, "this field name is reserved; rename the field")]);
         string[] unwritten = ["metadata", .. kept, .. Parts.Where(part => wanted[part] is null)];
         var shown = RecordWriter.ToJson(WithDerivedFields(typed), unwritten);
+        if (NamesIn(shown, wanted, unwritten).All(name => JsonValues.Equal(shown[name], wanted[name])))
+            return typed;
         var stored = JsonNode.Parse(ModelJson.Encode(typed))!.AsObject(); // a record is an object
         return ExactValues.Note(stored, shown, wanted, record, unwritten)
             ? (Resource)stored.Deserialize(record.Stored)!
@@ -153,6 +156,12 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         UpstreamDefaults.Apply(decoded, kind.Schema);
         return decoded;
     }
+
+    static IEnumerable<string> NamesIn(
+        IDictionary<string, JsonNode?> one,
+        IDictionary<string, JsonNode?> other,
+        IEnumerable<string> except
+    ) => one.Keys.Concat(other.Keys).Except(except);
 
     bool IsStorageVersion(Resource resource) =>
         served.Custom is null && (ReferenceEquals(served, _stored) || resource.ApiVersion == served.ApiVersion);
@@ -214,7 +223,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
     )
     {
         var merged = new JsonObject();
-        foreach (var name in stored.Concat(wanted).Select(field => field.Key).Except(except))
+        foreach (var name in NamesIn(stored, wanted, except))
         {
             var value = (wanted[name], shown[name], stored[name], schema.Fields.GetValueOrDefault(name)?.Schema) switch
             {

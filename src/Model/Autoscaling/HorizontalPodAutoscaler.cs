@@ -104,7 +104,6 @@ public sealed record HorizontalPodAutoscalerStatus : Extensible
     /// <summary>What the metrics were when the number was last decided on, in the order of the spec.</summary>
     public IReadOnlyList<MetricStatus> CurrentMetrics { get; init => field = value ?? []; } = [];
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }
 

@@ -37,6 +37,5 @@ public sealed record NamespaceStatus : Extensible
 {
     public string? Phase { get; init; }
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

@@ -37,7 +37,6 @@ public sealed record ObjectMeta : Extensible
     [SystemWritten]
     public long? DeletionGracePeriodSeconds { get; init; }
 
-    [MergeKey("uid")]
     public IReadOnlyList<OwnerReference> OwnerReferences { get; init => field = value ?? []; } = [];
 
     /// <summary>For an object without a name: the server adds a random suffix to this.</summary>

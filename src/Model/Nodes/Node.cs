@@ -64,7 +64,6 @@ public sealed record NodeStatus : Extensible
     /// <summary>What of it pods may reserve.</summary>
     public IReadOnlyDictionary<string, Quantity> Allocatable { get; init => field = value ?? ResourceNames.None; } = ResourceNames.None;
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 
     public IReadOnlyList<NodeAddress> Addresses { get; init => field = value ?? []; } = [];

@@ -59,6 +59,5 @@ public sealed record PodDisruptionBudgetStatus : Extensible
 
     public int? ExpectedPods { get; init; }
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

@@ -1,13 +1,10 @@
 namespace Orchestrator.Model.Schema;
 
-/// <summary>Names the field that identifies an element of a list, so that a merge matches elements by it (a Kubernetes patchMergeKey).</summary>
+/// <summary>Names the field that identifies an element of a list, where upstream's schema has no patchMergeKey for it.</summary>
 [AttributeUsage(AttributeTargets.Property)]
-public sealed class MergeKeyAttribute(string name, string? second = null) : Attribute
+public sealed class MergeKeyAttribute(string name) : Attribute
 {
     public string Name => name;
-
-    /// <summary>A field that tells elements apart that have the first in common, as TCP and UDP may have a port.</summary>
-    public string? Second => second;
 }
 
 /// <summary>The value a field gets when a manifest leaves it out, as JSON text.</summary>

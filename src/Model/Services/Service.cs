@@ -53,7 +53,6 @@ public sealed record ServiceSpec : Extensible
 
     public IReadOnlyDictionary<string, string> Selector { get; init => field = value ?? Empty.Map; } = Empty.Map;
 
-    [MergeKey("port", "protocol")]
     public IReadOnlyList<ServicePort> Ports { get; init => field = value ?? []; } = [];
 
     /// <summary>Whether a client stays with the pod it was given first.</summary>
@@ -212,7 +211,6 @@ public sealed record ServiceStatus : Extensible
     /// </summary>
     public IReadOnlyList<ExternalPort> ExternalPorts { get; init => field = value ?? []; } = [];
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 
     [JsonIgnore]

@@ -76,6 +76,5 @@ public sealed record DaemonSetStatus : Extensible
 
     public long? ObservedGeneration { get; init; }
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

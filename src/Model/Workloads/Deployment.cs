@@ -78,6 +78,5 @@ public sealed record DeploymentStatus : Extensible
 
     public long? ObservedGeneration { get; init; }
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

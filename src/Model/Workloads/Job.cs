@@ -245,6 +245,5 @@ public sealed record JobStatus : Extensible
     /// <summary>The uids of pods whose end is counted already, and that are kept to be looked at. Not upstream's: it has finalizers to the same end.</summary>
     public IReadOnlyList<string> CountedPods { get; init => field = value ?? []; } = [];
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }

@@ -132,6 +132,5 @@ public sealed record StatefulSetStatus : Extensible
 
     public long? ObservedGeneration { get; init; }
 
-    [MergeKey("type")]
     public IReadOnlyList<Condition> Conditions { get; init => field = value ?? []; } = [];
 }
