@@ -4,7 +4,7 @@ using LibraryNotLeader = DotNext.Net.Cluster.Consensus.Raft.NotLeaderException;
 namespace Orchestrator.Store.Raft;
 
 /// <summary>
-/// A member that starts alone has nobody to send heartbeats to, so it gives the library the longest period that it
+/// A member that starts alone has nobody to send heartbeats to, so it gives DotNext the longest period that it
 /// accepts. That can't be changed later: once others join, the rounds are started from here at the usual rate.
 /// </summary>
 public sealed partial class RaftStateLog
