@@ -62,8 +62,13 @@ public sealed class CodecTests
             {
                 _ when !seen.Add(type) => [],
                 (_, null or SchemaType.Any) or (FieldShape.Json, _) => [],
-                (FieldShape.Record, SchemaType.Struct) => type.Fields.SelectMany(each => Mismatches(each.Type, $"{path}.{each.Name}")),
-                (FieldShape.List, SchemaType.Array) or (FieldShape.Map, SchemaType.Map) => Mismatches(type.Element, path),
+                (FieldShape.Record, SchemaType.Struct) => type.Fields.SelectMany(each =>
+                    Mismatches(each.Type, $"{path}.{each.Name}")
+                ),
+                (FieldShape.List, SchemaType.Array) or (FieldShape.Map, SchemaType.Map) => Mismatches(
+                    type.Element,
+                    path
+                ),
                 (FieldShape.Text or FieldShape.Enumeration, SchemaType.Text or SchemaType.Bytes) => [],
                 (FieldShape.Integer32 or FieldShape.Integer64, SchemaType.Integer32 or SchemaType.Integer64) => [],
                 var (own, upstream) => $"{own}" == $"{upstream}" ? [] : [$"{path}: {own}, upstream {upstream}"],

@@ -45,7 +45,9 @@ public sealed class ReleasedCodecTests
                 var (objects, where) = (new StorableObjects(seed), $"{kind.Kind}, seed {seed}");
                 var document = objects.Next(kind);
                 if (kind.Kind == "Pod" && document["spec"]?["schedulingGates"] is not null)
-                    document["status"]!["conditions"] = JsonNode.Parse("""[{"type":"PodScheduled","status":"False"}]"""); // or one is derived
+                    document["status"]!["conditions"] = JsonNode.Parse(
+                        """[{"type":"PodScheduled","status":"False"}]"""
+                    ); // or one is derived
                 var stored = Released.Store(document);
                 if (!IsStored($"{where}, create", stored, Current.Store(document)))
                     continue;
