@@ -58,7 +58,10 @@ public static class ThreeWayPatch
         ElementKeys keys
     )
     {
-        var isDeleted = live.Where(each => keys.Find(manifest, each) is null)
+        // Elements without a key, such as a chart's empty pull secret, are matched by count, or each apply would add them again.
+        var replaced = live.Where(HasNoKey).Take(int.Max(manifest.Count(HasNoKey), last?.Count(HasNoKey) ?? 0));
+        var isDeleted = live.Except(replaced)
+            .Where(each => keys.Find(manifest, each) is null)
             .ToLookup(each => keys.Find(last, each) is not null);
         if (IsAddressable(manifest) && IsAddressable(live))
         {
@@ -71,6 +74,8 @@ public static class ThreeWayPatch
             patch[rule.Name] = Literal(
                 new JsonArray([.. Elements(Apply), .. isDeleted[false].Select(each => each?.DeepClone())])
             );
+
+        bool HasNoKey(JsonNode? element) => keys.KeyOf(element) is null or "\"\""; // an empty one is not stored
 
         // Keys may repeat or be absent, as with two spread constraints on one topology. Such a list is set whole.
         bool IsAddressable(JsonArray list) => list.All(each => keys.Find(list, each) == each && !HasDirective(each));

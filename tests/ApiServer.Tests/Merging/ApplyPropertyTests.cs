@@ -34,7 +34,7 @@ public sealed class ApplyPropertyTests
           "template":{"metadata":{"labels":{"app":"web","z?":"1|2","a?":"1","m?":"1"} },
            "spec":{"containers":[{"name":"a",{{Container}} },{"name":"b|c",{{Container}} }],
             "nodeSelector?":{"z?":"1","a?":"1"},"serviceAccountName?":"one|two","enableServiceLinks?":false,
-            "tolerations?":[{"key":"a","operator?":"Exists"},{"key":"b"}],"imagePullSecrets?":[{"name":"a|b|"}],
+            "tolerations?":[{"key":"a","operator?":"Exists"},{"key":"b"}],"imagePullSecrets?":[{"name":"a|b"}],
             "volumes?":[{"name":"v","configMap":{"name":"a|b","optional?":false} },{"name":"w","nfs":{"server":"a|b","path":"/"} }],
             "topologySpreadConstraints?":[
              {"topologyKey":"zone","maxSkew":1,"whenUnsatisfiable":"DoNotSchedule","nodeTaintsPolicy?":"Honor"},
@@ -83,6 +83,27 @@ public sealed class ApplyPropertyTests
         }
 
         Assert.True(patched > 5 && unchanged > 5, $"{patched} patches, {unchanged} applies without a change");
+    }
+
+    /// <summary>The release added such an element again at each apply, and so restarted the pods.</summary>
+    [Fact]
+    public void An_element_without_a_key_is_applied_once_and_can_be_removed()
+    {
+        var manifest = With("""{"name":""},{"name":"a"}""");
+        var live = Assert.IsType<ToCreate>(Apply.Decide(manifest, null)).Resource;
+        Assert.IsType<Unchanged>(Apply.Decide(manifest, live));
+
+        var updated = Assert.IsType<ToUpdate>(Apply.Decide(With("""{"name":"a"}"""), live)).Resource;
+        Assert.Equal("a", Assert.Single(((Model.Pods.Pod)updated).Spec.ImagePullSecrets).Name);
+
+        static ManifestObject With(string secrets)
+        {
+            var text = $$"""
+                {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web"},
+                 "spec":{"containers":[{"name":"a","image":"a"}],"imagePullSecrets":[{{secrets}}]} }
+                """;
+            return Assert.Single(ManifestReader.Read([new("pod.json", text)]).Objects);
+        }
     }
 
     [Fact]
