@@ -114,7 +114,7 @@ public sealed class IdleServerTests : IDisposable
 
         await WriteAsync(store, new Create(Second.ToRecord()));
         await Eventually.HoldsAsync(
-            () => File.ReadAllText(path).Contains("127.0.0.2:2", StringComparison.Ordinal),
+            () => File.Exists(path) && File.ReadAllText(path).Contains("127.0.0.2:2", StringComparison.Ordinal),
             "the new server"
         );
 
