@@ -62,10 +62,14 @@ static class Comparison
 
     static async IAsyncEnumerable<Row> IdleAsync(Machine machine)
     {
-        var idle = await Usage.IdleAsync(machine.Lan.Hosts[0]);
-        yield return new("idle CPU, of a core", idle.CpuSeconds * 100, "%", AtMost: 0.4);
-        yield return new("idle memory, RSS", idle.Rss, "MiB", AtMost: 0.5);
-        yield return new("idle memory, PSS", idle.Pss, "MiB");
+        // In the first minutes the JIT is still optimizing the periodic loops.
+        foreach (var (settleSeconds, when) in new[] { (45, "after 45 s"), (165, "after 4 minutes") })
+        {
+            var idle = await Usage.IdleAsync(machine.Lan.Hosts[0], settleSeconds);
+            yield return new($"idle CPU {when}, of a core", idle.CpuSeconds * 100, "%", AtMost: 0.4);
+            yield return new($"idle RSS {when}", idle.Rss, "MiB", AtMost: 0.5);
+            yield return new($"idle PSS {when}", idle.Pss, "MiB");
+        }
     }
 
     static async IAsyncEnumerable<Row> RolloutsAsync(Machine machine)

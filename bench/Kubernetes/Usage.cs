@@ -32,11 +32,10 @@ sealed record Usage(double Rss, double Pss, double CpuSeconds)
     }
 
     /// <summary>The memory after a pause for the start to finish, and the CPU time of one second, on average.</summary>
-    public static async Task<Usage> IdleAsync(LanHost host)
+    public static async Task<Usage> IdleAsync(LanHost host, int settleSeconds = 45)
     {
-        const int SettleSeconds = 45,
-            MeasuredSeconds = 30;
-        await Task.Delay(TimeSpan.FromSeconds(SettleSeconds));
+        const int MeasuredSeconds = 30;
+        await Task.Delay(TimeSpan.FromSeconds(settleSeconds));
         var before = await OfAsync(host);
         await Task.Delay(TimeSpan.FromSeconds(MeasuredSeconds));
         var after = await OfAsync(host);
