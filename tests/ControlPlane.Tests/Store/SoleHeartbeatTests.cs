@@ -10,7 +10,7 @@ public sealed class SoleHeartbeatTests
     {
         using TempDirectory temp = new();
         FakeTimeProvider clock = new();
-        var never = TimeSpan.FromHours(1); // so the library sends no heartbeat of its own
+        var never = TimeSpan.FromHours(1); // so DotNext sends no heartbeat of its own
         var options = RaftMember.Alone(temp["first"]) with
         {
             ElectionTimeoutLower = never,

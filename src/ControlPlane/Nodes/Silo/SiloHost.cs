@@ -12,7 +12,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>
 /// This server's Orleans silo, in a host of its own inside the process: when it fails or is declared dead by the others, it is built anew, and neither
-/// the Raft member nor the API notices. A cluster's only server starts none until another is added: it is most of what an idle server costs.
+/// the Raft member nor the API notices. A cluster's only server starts none until another is added: it is costly for an idle server.
 /// </summary>
 sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IHostApplicationLifetime life, ILoggerFactory logs) : BackgroundService
 {
@@ -31,7 +31,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     volatile LocalLeases? _local;
     readonly TaskCompletionSource _shared = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The leases of a server that started alone. Null for good once its silo has been up.</summary>
+    /// <summary>The leases of a server that started alone. Permanently null once its silo has started.</summary>
     public LocalLeases? Local => _local;
 
     /// <summary>Completes when <see cref="Local"/> is out of use. No other server may vote before, or it would see other leases.</summary>
