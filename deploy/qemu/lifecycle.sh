@@ -8,8 +8,8 @@ cluster() { # VERB OPTION...
 
 cluster_up() { # PACKAGES
   {
-    # On an emulated processor an agent takes most of a minute to restart, and must not count as lost meanwhile.
-    printf 'name: vms\nhosts:\n- {ssh: vm1, address: 10.79.0.1, roles: [server, agent, ingress], options: {node-lease: 180}}\n'
+    # On an emulated processor an agent restarts slowly, and must not count as lost meanwhile.
+    printf 'name: vms\nhosts:\n- {ssh: vm1, address: 10.79.0.1, roles: [server, agent, ingress], options: {node-lease: 30}}\n'
     for n in "${machines[@]:1}"; do echo "- {ssh: vm$n, address: 10.79.0.$n, roles: [agent]}"; done
   } >"$started/cluster.yaml"
   cluster up --packages "$1"

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 case ${1:-} in '' | lifecycle | storage) ;; *) echo "usage: $0 [lifecycle | storage]" >&2 && exit 2 ;; esac
 source eng/install.sh
 source eng/sources.sh
-need qemu-system-x86 iproute2 openssh-client busybox-static dpkg-dev
+need qemu-system-x86 iproute2 openssh-client busybox-static dpkg-dev faketime
 ./build.sh package
 packages=artifacts/packages
 if [ "${1:-}" != storage ]; then

@@ -4,6 +4,9 @@ vm=artifacts/vm
 space=orchvm$$
 started=$(mktemp -d)
 source deploy/qemu/tuning.sh
+# Time dilation: emulation is about 50 times slower than hardware, so heartbeats and probes alone would saturate a server.
+# The guests' clocks run slower by this factor, from a common origin.
+dilation=${VM_DILATION:-8} origin=$EPOCHSECONDS
 
 network_up() {
   {
@@ -28,16 +31,18 @@ everything_down() { # and, where something was not seen, what the machines thems
       on "$n" 'journalctl -q --no-pager -n 40 -u orchd-server -u orchd-agent' >&2 || true
     done
   fi
-  for file in "$started"/*.pid; do [ -e "$file" ] && kill -9 "$(cat "$file")" 2>/dev/null; done
+  for file in "$started"/*.pid; do [ ! -e "$file" ] || cut_power "$(basename "$file" .pid)"; done
   ip netns delete "$space" 2>/dev/null
   rm -rf "$started"
   return $failed
 }
 
 boot() { # NUMBER: with the disk it has, or a new one
-  local n=$1
+  local n=$1 clock
+  clock=$(awk -v elapsed=$((EPOCHSECONDS - origin)) -v by="$dilation" 'BEGIN { printf "-%d x%f", elapsed - elapsed / by, 1 / by }')
   [ -e "$started/$n.img" ] || cp --sparse=always "$vm/root.img" "$started/$n.img"
-  ip netns exec "$space" qemu-system-x86_64 -accel tcg -cpu Westmere -smp 1 -m 1280 -display none -serial "file:$started/$n.log" \
+  ip netns exec "$space" env LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME="$clock" FAKETIME_DONT_FAKE_MONOTONIC=0 \
+    qemu-system-x86_64 -accel tcg -cpu Westmere -smp 1 -m 1280 -display none -serial "file:$started/$n.log" \
     -kernel "$vm"/vmlinuz-* -initrd "$vm/initrd" -append "root=/dev/vda rw console=ttyS0 quiet $tuning vm.number=$n" \
     -drive "file=$started/$n.img,format=raw,if=virtio,cache=unsafe" \
     -netdev "user,id=u,restrict=on,hostfwd=tcp:127.0.0.1:$((2200 + n))-:22" -device "virtio-net-pci,netdev=u,mac=52:54:00:aa:00:0$n" \
@@ -48,8 +53,10 @@ boot() { # NUMBER: with the disk it has, or a new one
 }
 
 cut_power() { # NUMBER
-  kill -9 "$(cat "$started/$1.pid")"
-  rm "$started/$1.pid"
+  local pid
+  pid=$(cat "$started/$1.pid")
+  [ ! -e "/proc/$pid" ] || kill -9 "$pid"
+  rm -f "$started/$1.pid" /dev/shm/{faketime_shm,sem.faketime_sem}_"$pid"
 }
 
 on() { # NUMBER COMMAND...
@@ -58,8 +65,8 @@ on() { # NUMBER COMMAND...
   ip netns exec "$space" ssh -q -F "$started/ssh_config" -o ConnectTimeout=20 -o ServerAliveInterval=10 "vm$n" "$@"
 }
 
-hold() { # SECONDS WHAT COMMAND...: waits until the command succeeds
-  local until=$((SECONDS + $1)) what=$2
+hold() { # SECONDS WHAT COMMAND...: waits, in the guests' time, until the command succeeds
+  local until=$((SECONDS + $1 * dilation)) what=$2
   shift 2
   while ! "$@" >"$started/last" 2>&1; do
     if [ $SECONDS -ge $until ]; then
