@@ -58,26 +58,14 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
             .Where(pod => !pod.IsTerminal() && pod.Metadata.Controller()?.Kind != DaemonSet.KindName);
 
     static bool HasLocalData(ClusterFacts cluster, Pod pod) =>
-        ClaimsOf(cluster, pod).Any(claim => claim.NodeName() is not null)
-        || pod.Spec.Volumes.Any(volume =>
-            volume.HostPath is not null
-            && pod.Spec.AllContainers()
-                .SelectMany(each => each.VolumeMounts)
-                .Any(mount => mount.Name == volume.Name && !mount.ReadOnly)
-        );
+        ClaimsOf(cluster, pod).Any(claim => claim.NodeName() is not null) || pod.Spec.HasWritableHostPath();
 
     static IEnumerable<PersistentVolumeClaim> ClaimsOf(ClusterFacts cluster, Pod pod) =>
         pod.Spec.Claims(pod.Namespace).Select(cluster.State.Find).OfType<PersistentVolumeClaim>();
 
     static bool Fits(ClusterFacts cluster, Pod pod, Node node) =>
         (!node.Spec.Unschedulable || node.Metadata.Annotations.ContainsKey(CordonAnnotation))
-        && pod.Spec.NodeSelector.All(label => node.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value)
-        && pod.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms.Any(
-            term => term.Matches(node.Name, node.Metadata.Labels)
-        ) != false
-        && node.Spec.Taints.All(taint =>
-            taint.Effect == TaintEffect.PreferNoSchedule || pod.Spec.Tolerations.Any(each => each.Tolerates(taint))
-        )
+        && pod.Spec.MatchesNode(node)
         && ClaimsOf(cluster, pod)
             .All(claim =>
                 cluster

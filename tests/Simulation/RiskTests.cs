@@ -76,6 +76,21 @@ public sealed class RiskTests
         Assert.All(Assess(), machine => Assert.Empty(machine.Risks));
     }
 
+    [Theory]
+    [InlineData("false", "replicas can't share its volume")]
+    [InlineData("true", "orch scale")]
+    public void A_second_replica_is_not_advised_if_it_would_write_to_another_directory(string readOnly, string fix)
+    {
+        var web = Web with
+        {
+            PodSpec = "volumes: [{name: data, hostPath: {path: /srv}}]",
+            Container = $"volumeMounts: [{{name: data, mountPath: /data, readOnly: {readOnly}}}]",
+        };
+        RunOnFirstNode([$"{web}", .. Site("web")]);
+        var risk = Assert.Single(RisksOf("n1"), each => each.Category == Category.Site);
+        Assert.StartsWith(fix, risk.Fix, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_recreate_deployment_waits_for_its_eviction_and_a_bare_pod_is_lost()
     {

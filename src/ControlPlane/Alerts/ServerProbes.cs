@@ -14,7 +14,7 @@ sealed record ServerProbe(string Name, bool IsVoter, ServerStatus? Status, bool 
 }
 
 /// <summary>Asks each server for its status, as <c>orch status</c> does.</summary>
-sealed class ServerProbes(ClusterStore store, PeerClients peers, TimeProvider clock)
+sealed class ServerProbes(ClusterStore store, PeerClients peers)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -40,15 +40,9 @@ sealed class ServerProbes(ClusterStore store, PeerClients peers, TimeProvider cl
 
     async Task<ServerProbe> ProbeAsync(ServerInfo server, CancellationToken token)
     {
-        Maintenance.MaintenanceClient client = new(peers.Channel(new Uri(server.Api)));
         try
         {
-            var deadline = clock.GetUtcNow().UtcDateTime + Timeout;
-            return new(
-                server.Name,
-                server.Votes(store),
-                await client.StatusAsync(new(), deadline: deadline, cancellationToken: token)
-            );
+            return new(server.Name, server.Votes(store), await peers.StatusAsync(server, token));
         }
         catch (RpcException failure)
         {

@@ -21,12 +21,16 @@ public sealed class PeerClients(CredentialFiles credentials) : IDisposable
 
     public GrpcChannel Channel(Uri address) => _channels.GetOrAdd(address, Open);
 
+    /// <exception cref="RpcException">The server did not respond in time, or rejected the call.</exception>
+    internal async Task<ServerStatus> StatusAsync(ServerInfo server, CancellationToken token) =>
+        await new Maintenance.MaintenanceClient(Channel(new Uri(server.Api))).StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + AliveTimeout, cancellationToken: token);
+
     internal async Task<bool> RespondsAsync(ServerInfo? server, CancellationToken token)
     {
         if (server is null) return false;
         try
         {
-            await new Maintenance.MaintenanceClient(Channel(new Uri(server.Api))).StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + AliveTimeout, cancellationToken: token);
+            await StatusAsync(server, token);
             return true;
         }
         catch (RpcException) when (!token.IsCancellationRequested)

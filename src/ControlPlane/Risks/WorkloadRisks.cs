@@ -119,6 +119,8 @@ sealed class WorkloadRisks(
             : state.All<Node>(Node.KindName).Count(each => !isDown(each.Name)) == 1
                 ? "add a node, and run a replica there"
             : pods.Any(HasLocalVolume) ? "run a replica with its own volume on another node, or use network storage"
+            : pods.Any(pod => PodMobility.HasSingleWriterVolume(state, pod))
+                ? "replicas can't share its volume: give each its own and replicate the data, or use ReadWriteMany storage"
             : workload.Kind == Pod.KindName ? "run it as a Deployment with two replicas"
             : workload.Kind != Deployment.KindName || pods.Count > 1 && pods[0].Spec.NodeSelector.Count > 0
                 ? "run a replica on another node"

@@ -6,7 +6,7 @@ public sealed record AlertSettings(IReadOnlyList<Receiver> Receivers, IReadOnlyL
 {
     public IEnumerable<Receiver> AlertReceivers => Receivers.Where(each => each.Format != AlertFormats.Heartbeat);
 
-    /// <summary>One working receiver is enough, because it is told about the others.</summary>
+    /// <summary>One working receiver is enough, because it is notified about the others.</summary>
     public bool CanAlert => !AlertReceivers.Any() || AlertReceivers.Any(each => each.Failure is null);
 
     public bool IsSilenced(AlertKey key, DateTimeOffset now) =>

@@ -7,7 +7,7 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Reconcile.Nodes;
 
 /// <summary>What ties a pod to its node. Free capacity, readiness and cordons pass, so they do not count.</summary>
-static class PodMobility
+public static class PodMobility
 {
     /// <summary>Why no other node can run the pod while its own may still do so; null if one can.</summary>
     /// <param name="ignoresAccessModes">For a pod whose fence frees its volumes.</param>
@@ -33,7 +33,7 @@ static class PodMobility
             .All<Node>(Node.KindName)
             .Any(node =>
                 node.Name != pod.Spec.NodeName
-                && Admits(node, pod.Spec)
+                && pod.Spec.MatchesNode(node)
                 && (!node.UsesCri() || CriSupport.Obstacle(pod, pod.Status.MovableVolumes) is null)
                 && volumes.TrueForAll(each => each.IsOn(node))
             )
@@ -49,12 +49,7 @@ static class PodMobility
     public static bool HasSingleWriterVolume(ClusterState state, Pod pod) =>
         ClaimsOf(state, pod)
             .Any(claim => !AllowsSeveralNodes(claim) || ExternalStorage.VolumeOf(claim, state.Find) is null)
-        || pod.Spec.Volumes.Any(volume =>
-            volume.HostPath is not null
-            && pod.Spec.AllContainers()
-                .SelectMany(each => each.VolumeMounts)
-                .Any(mount => mount.Name == volume.Name && !mount.ReadOnly)
-        );
+        || pod.Spec.HasWritableHostPath();
 
     static bool AllowsSeveralNodes(PersistentVolumeClaim claim) =>
         claim.Spec.AccessModes is [AccessMode.ReadOnlyMany]
@@ -63,13 +58,4 @@ static class PodMobility
     // Without ephemeral volumes, of which each pod gets its own.
     static IEnumerable<PersistentVolumeClaim> ClaimsOf(ClusterState state, Pod pod) =>
         pod.Claims().Select(state.Find).OfType<PersistentVolumeClaim>().Where(claim => !claim.IsControlledBy(pod));
-
-    static bool Admits(Node node, PodSpec spec) =>
-        spec.NodeSelector.All(pair => node.Metadata.Labels.GetValueOrDefault(pair.Key) == pair.Value)
-        && spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms.Any(term =>
-            term.Matches(node.Name, node.Metadata.Labels)
-        ) != false
-        && node.Spec.Taints.All(taint =>
-            taint.Effect == TaintEffect.PreferNoSchedule || spec.Tolerations.Any(each => each.Tolerates(taint))
-        );
 }
