@@ -92,7 +92,7 @@ case $command in
   check) check "$@" ;;
   install | rollback) # ROLE, of a member
     lock
-    sha256sum --quiet -c SHA256SUMS
+    sha256sum --quiet -c SHA256SUMS >&2
     [ "$command" = install ] || check_earlier_version
     logged "$1" sh provision.sh --packages . --install-only
     [ -z "$1" ] || logged "$1" systemctl start "orchd-$1.service"

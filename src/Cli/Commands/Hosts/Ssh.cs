@@ -69,17 +69,22 @@ sealed class Ssh(string? configFile, CancellationToken token)
         var result = (await output).Split(OutputMark + "\n", 2).ElementAtOrDefault(1);
         if (process.ExitCode == 0 && result is not null)
             return result;
-        var lines = $"{result}\n{await error}".Split(
-            '\n',
-            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
-        );
-        var reason = string.Join(
-            "\n  ",
-            lines.TakeLast(ErrorLines).DefaultIfEmpty(sendFailure ?? $"ssh exited with {process.ExitCode}")
-        );
+        var reason = ReasonOf(arguments.First(), result, await error)
+            ?? sendFailure
+            ?? $"ssh exited with {process.ExitCode}";
         throw result is not null && process.ExitCode == 255
             ? new SshDisconnectedException(reason)
             : new CliException(reason + (result is null ? Hint(reason, destination) : ""));
+    }
+
+    /// <summary>Only checks report on standard output. That of other commands may hold the configuration or a key.</summary>
+    public static string? ReasonOf(string command, string? output, string error)
+    {
+        var lines = (command == "check" ? $"{output}\n{error}" : error).Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+        );
+        return lines.Length == 0 ? null : string.Join("\n  ", lines.TakeLast(ErrorLines));
     }
 
     /// <summary>A TCP connection from the host to an endpoint.</summary>
