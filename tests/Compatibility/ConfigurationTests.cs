@@ -44,4 +44,20 @@ public sealed class ConfigurationTests
 
         release.AssertNoProblems("configuration keys are gone.", problems);
     }
+
+    [Theory]
+    [InlineData("name:\u00A0s1\n", "1: has a non-breaking space")]
+    [InlineData("name: s1\nport:\u00A07000\nagent: true\n", "2: has a non-breaking space")]
+    [InlineData("label:\n\u00A0\u00A0zone: a\n", "2: has a non-breaking space")]
+    [InlineData("name: s1\ndata-dir: /srv\u00A0\n", "2: data-dir has a non-breaking space")]
+    [InlineData("# note:\u00A0harmless\nnmae: s1\n", "2: unknown setting nmae")]
+    public void A_non_breaking_space_is_named_if_it_is_the_cause(string text, string problem)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, text);
+        var (_, problems) = Configuration.Check(CommandTree.Create(), file, new Dictionary<string, string>());
+        File.Delete(file);
+
+        Assert.StartsWith($"{file}:{problem}", Assert.Single(problems), StringComparison.Ordinal);
+    }
 }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.CommandLine;
 using Orchestrator.Manifests.Checking;
+using Orchestrator.Manifests.Text;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Hosting;
 using YamlDotNet.Core;
@@ -37,6 +38,7 @@ static class Configuration
         var file = FileOf(parsed, environment);
         var (settings, mistakes) = file is null ? ([], []) : Read(file, Known(root));
         if (mistakes.Count > 0) throw new StartException(string.Join("\norchd: ", mistakes));
+        foreach (var padded in PaddedValues(file, settings)) Console.Error.WriteLine($"orchd: {padded}");
         if (command.Name is "agent" or "ingress") TellIdleRoles(command.Name, file, settings);
         List<string> all = [.. words];
         foreach (var option in open)
@@ -53,7 +55,7 @@ static class Configuration
     {
         var known = Known(root);
         var (settings, mistakes) = Read(file, known);
-        var problems = mistakes.Select(mistake => mistake.ToString()).ToList();
+        var problems = mistakes.Concat(PaddedValues(file, settings)).Select(mistake => mistake.ToString()).ToList();
         foreach (var setting in settings)
         {
             foreach (var error in Of(root, setting.Option).Parse([$"{setting.Option}={setting.Value}"]).Errors)
@@ -67,6 +69,12 @@ static class Configuration
 
         return (settings.Count, problems);
     }
+
+    // Only a warning at the start: an existing data directory may have such a name.
+    static IEnumerable<Mistake> PaddedValues(string? file, List<(string Option, string Value, long Line)> settings) =>
+        from setting in settings
+        from cause in PastedText.Clean(new(file ?? "", setting.Value)).Causes
+        select new Mistake(cause.Place.File, setting.Line, $"{setting.Option[2..]} {cause.Message}");
 
     // One file may be for several commands, so most settings that one of them does not have are no mistake. A role that is never taken on would be missed, though.
     static void TellIdleRoles(string own, string? file, List<(string Option, string Value, long Line)> settings)
@@ -90,13 +98,31 @@ static class Configuration
 
     static (List<(string Option, string Value, long Line)> Settings, List<Mistake> Mistakes) Read(string file, IReadOnlyList<string> known)
     {
+        try
+        {
+            var text = File.ReadAllText(file);
+            var read = Parse(file, text, known);
+            if (read.Mistakes.Count == 0) return read;
+
+            // Pasted characters are harmless in a comment or value, so they are named only if removing them helps.
+            var (clean, causes) = PastedText.Clean(new(file, text));
+            var remaining = Parse(file, clean, known).Mistakes;
+            return remaining.SequenceEqual(read.Mistakes) ? read : ([], [.. causes.Select(cause => new Mistake(file, cause.Place.Line, cause.Message)), .. remaining]);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            throw new StartException($"{file} can't be read: {refused.Message}");
+        }
+    }
+
+    static (List<(string Option, string Value, long Line)> Settings, List<Mistake> Mistakes) Parse(string file, string text, IReadOnlyList<string> known)
+    {
         List<(string, string, long)> settings = [];
         List<Mistake> mistakes = [];
         try
         {
-            using var text = new StreamReader(file);
             var yaml = new YamlStream();
-            yaml.Load(text);
+            yaml.Load(new StringReader(text));
             if (yaml.Documents.Count == 0) return (settings, mistakes);
             if (yaml.Documents[0].RootNode is not YamlMappingNode pairs) return (settings, [new Mistake(file, 1, "expected one `name: value` per line")]);
             foreach (var (key, value) in pairs.Children)
@@ -110,10 +136,6 @@ static class Configuration
         catch (YamlException broken)
         {
             mistakes.Add(new Mistake(file, broken.Start.Line, broken.Message));
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            throw new StartException($"{file} can't be read: {refused.Message}");
         }
 
         return (settings, mistakes);

@@ -7,7 +7,7 @@ namespace Orchestrator.Manifests.Text;
 /// What comes along when a manifest is copied from a web page or a chat. It is hard to see, and the errors that it
 /// causes point elsewhere.
 /// </summary>
-static partial class PastedText
+public static partial class PastedText
 {
     /// <summary>The text without Markdown fences and unusual spaces, and a problem for each line that had one.</summary>
     public static (string Text, List<Problem> Causes) Clean(ManifestFile file)
