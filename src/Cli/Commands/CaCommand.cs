@@ -50,20 +50,24 @@ static class CaCommand
                 return 0;
             }
 
-            status = await FollowAsync(cluster, status, token);
+            // The context is renewed at each stage, so that it keeps working meanwhile, and if this command is interrupted.
+            await shared.RenewAsync(parsed, cluster, token);
+            status = await FollowAsync(cluster, status, "introducing", token);
+            using var renewed = await shared.RenewAsync(parsed, cluster, token) ? shared.Connect(parsed) : null;
+            status = await FollowAsync(renewed ?? cluster, status, "replacing", token);
             Console.WriteLine($"the cluster's CA is now {Short(status.Signing)}; the previous one is no longer trusted");
-            if (await shared.RenewAsync(parsed, cluster, token)) Console.WriteLine($"renewed the certificate in {ConfigFile.Path}");
-            Console.WriteLine("earlier join tokens, kubeconfigs and copies of admin.json are invalid: copy admin.json again, run `orch user add` for each user, and restart pods that call the API");
+            if (await shared.RenewAsync(parsed, renewed ?? cluster, token)) Console.WriteLine($"renewed the certificate in {ConfigFile.Path}");
+            Console.WriteLine("earlier join tokens, kubeconfigs and copies of admin.json are invalid: copy admin.json again, run `orch user add` for each user, and restart pods that call the API and do not reload ca.crt");
             return 0;
         });
         return command;
     }
 
-    static async Task<AuthorityStatus> FollowAsync(ClusterConnection cluster, AuthorityStatus status, CancellationToken token)
+    static async Task<AuthorityStatus> FollowAsync(ClusterConnection cluster, AuthorityStatus status, string stage, CancellationToken token)
     {
         var (told, since) = ("", Environment.TickCount64);
         var named = false;
-        while (status.Stage != "settled")
+        while (status.Stage == stage)
         {
             if (Stage(status) is var now && now != told)
             {
@@ -74,6 +78,7 @@ static class CaCommand
             if (!named && Environment.TickCount64 - since > Patience.TotalMilliseconds)
             {
                 named = true;
+                if (status.Members.All(member => Done(status, member))) Console.WriteLine("waiting for pods that call the API to reload their credentials");
                 foreach (var member in status.Members.Where(member => !Done(status, member)))
                     Console.WriteLine($"waiting for {member.Role} {member.Name} to come online; if it is permanently gone, run {(member.Role == "server" ? "`orch cluster remove" : "`orch node rm")} {member.Name}`, which gives up its volumes");
             }

@@ -1,3 +1,7 @@
+using Orchestrator.ApiServer.Access;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+
 namespace Orchestrator.ControlPlane.Security;
 
 /// <summary>Where the change from one CA to another is.</summary>
@@ -33,6 +37,16 @@ static class Rotation
             _ => null,
         };
     }
+
+    /// <summary>
+    /// How long pods that call the API get before a stage begins: for the new ca.crt to reach their files, and then to reload their tokens, which client-go and
+    /// Patroni do once a minute. A rejected token would cost them their leader election.
+    /// </summary>
+    public static TimeSpan DelayBefore(RotationStage stage, ClusterState state) =>
+        state.All<Pod>(Pod.KindName).Any(pod => CallsApi(state, pod)) ? TimeSpan.FromSeconds(stage == RotationStage.Settled ? 90 : 10) : TimeSpan.Zero;
+
+    static bool CallsApi(ClusterState state, Pod pod) => !pod.IsTerminal() && pod.Spec.Tokens().Any()
+        && (pod.Spec.ServiceAccountName() != PodIdentity.DefaultAccount || Authorization.IsBound(state, pod.Namespace, PodIdentity.DefaultAccount));
 
     /// <summary>Whether these are the roots that are to be trusted.</summary>
     public static bool Trusts(AuthorityRecord record, string trusted) => trusted == record.RootDigests;

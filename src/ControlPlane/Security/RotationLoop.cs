@@ -18,7 +18,13 @@ sealed partial class RotationLoop(ClusterStore store, TimeProvider clock, ILogge
         while (true)
         {
             var state = store.Current;
-            if (Next(state) is { } next && !await StepAsync(state, next, writer, token)) continue;
+            if (Next(state) is { } due)
+            {
+                await Task.Delay(Rotation.DelayBefore(due.Stage, state), clock, token);
+                state = store.Current;
+                if (Next(state) is not { } next || next.Stage != due.Stage || !await StepAsync(state, next, writer, token)) continue;
+            }
+
             await store.ChangeAsync(state.Revision, static change => change.Key == AuthorityRecord.Key || MemberRecord.Is(change.Key), token);
         }
     }

@@ -1,5 +1,7 @@
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Manifests;
+using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 
@@ -40,6 +42,32 @@ public sealed class RotationTests
         var settled = Rotation.Next(replacing, [Member("s1", replacing), Member("n1", replacing)])!; // both have one
         Assert.Equal(replacing.SignerDigest, Assert.Single(settled.Roots).Digest);
         Assert.Null(Rotation.Next(settled, [Member("s1", replacing)]));
+    }
+
+    [Theory]
+    [InlineData("patroni", "other", true)]
+    [InlineData("default", "default", true)]
+    [InlineData("default", "other", false)]
+    public void Old_tokens_outlast_a_reload_period_if_a_pod_may_call_the_api(string account, string bound, bool waits)
+    {
+        var read = ManifestReader.Read([new ManifestFile("test.yaml", $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: p}
+            spec:
+              serviceAccountName: {{account}}
+              containers: [{name: c, image: i}]
+              volumes: [{name: token, projected: {sources: [{serviceAccountToken: {path: token} }]} }]
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            metadata: {name: b}
+            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
+            subjects: [{kind: ServiceAccount, name: {{bound}} }]
+            """)]);
+        Assert.Empty(read.Problems);
+        var state = ClusterState.Of(read.Objects.Select(each => each.Resource));
+        Assert.Equal(waits, Rotation.DelayBefore(RotationStage.Settled, state) > TimeSpan.FromMinutes(1));
     }
 
     [Fact]
