@@ -174,7 +174,10 @@ sealed class SegmentedLog : IDisposable
             {
                 _segments.Clear();
                 _segments.Add(next);
-                _flushed = _last = index;
+                // Last and Flushed are read without a lock, and Flushed must never be seen ahead.
+                Volatile.Write(ref _flushed, long.Min(_flushed, index));
+                Volatile.Write(ref _last, index);
+                Volatile.Write(ref _flushed, index);
             }
         }
     }
@@ -223,8 +226,8 @@ sealed class SegmentedLog : IDisposable
         {
             var cut = (int)long.Min(_last - last, _records.Count);
             _records.RemoveRange(_records.Count - cut, cut);
-            _last -= cut;
-            _flushed = long.Min(_flushed, _last);
+            Volatile.Write(ref _flushed, long.Min(_flushed, _last - cut));
+            Volatile.Write(ref _last, _last - cut);
             behind = _segments.FindAll(segment => segment.First > keep?.First);
             _segments.RemoveRange(_segments.Count - behind.Count, behind.Count);
         }
