@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Orchestrator.Testing;
 
@@ -11,7 +12,7 @@ public sealed class Orun
 
     static readonly Lazy<string> Published = new(Publish);
 
-    public static string Program => Published.Value;
+    public static string Program => Environment.GetEnvironmentVariable("ORUN_PROGRAM") ?? Published.Value;
 
     public static Outcome Run(string file, params string[] arguments) => Run(file, arguments, null);
 
@@ -55,7 +56,7 @@ public sealed class Orun
             .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal))
             .Max(File.GetLastWriteTimeUtc);
         if (File.Exists(program) && File.GetLastWriteTimeUtc(program) >= newest) return program;
-        var made = Run("dotnet", ["publish", source, "-c", "Release", "-r", "linux-x64", "-o", RepoRoot.Path + "/artifacts/bin", "-v", "q", "--nologo"], null);
+        var made = Run("dotnet", ["publish", source, "-c", "Release", "-r", RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64", "-o", RepoRoot.Path + "/artifacts/bin", "-v", "q", "--nologo"], null);
         if (made.ExitCode != 0) throw new InvalidOperationException("orun can't be published: " + made.Output + made.Errors);
         // Unchanged output keeps its old time, which must not mean "older than the sources" for ever.
         File.SetLastWriteTimeUtc(program, DateTime.UtcNow);

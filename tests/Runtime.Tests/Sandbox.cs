@@ -124,7 +124,7 @@ public sealed class Sandbox : IDisposable
     public int Pid(string id = "c") => (int)Do("state", id).Succeeds().Json["pid"]!; // as above
 
     public IEnumerable<string> CgroupDirectories() =>
-        System.IO.Directory.EnumerateDirectories("/sys/fs/cgroup").Select(hierarchy => $"{hierarchy}/{Name}").Where(System.IO.Directory.Exists);
+        System.IO.Directory.EnumerateDirectories("/sys/fs/cgroup").Append("/sys/fs/cgroup").Select(hierarchy => $"{hierarchy}/{Name}").Where(System.IO.Directory.Exists);
 
     /// <summary>Waits for a condition; fails with its description after the deadline.</summary>
     public static void Until(string what, Func<bool> condition)

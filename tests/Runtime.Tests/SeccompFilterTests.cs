@@ -1,6 +1,5 @@
 using System.Text;
 using CsCheck;
-using Orchestrator.Runtime.Seccomp;
 using Orchestrator.Runtime.Spec;
 
 namespace Orchestrator.Runtime.Tests;
@@ -8,10 +7,12 @@ namespace Orchestrator.Runtime.Tests;
 /// <summary>Profiles as programs, run by a machine of our own: which call ends how.</summary>
 public sealed class SeccompFilterTests
 {
-    const uint X64 = 0xC000003E, I386 = 0x40000003, Arm64 = 0xC00000B7, X32Bit = 0x40000000;
+    const uint X64 = 0xC000003E, I386 = 0x40000003, Arm64 = 0xC00000B7, Arm = 0x40000028, X32Bit = 0x40000000;
     const uint Allow = 0x7FFF0000, Kill = 0x80000000, Enosys = 0x50026, Eperm = 0x50001;
 
-    static byte[] Filter(string seccomp) => FilterCompiler.Compile(Read(seccomp), _ => { });
+    static byte[] Filter(string seccomp) => Arch.X64.SeccompFilter.Compile(Read(seccomp), _ => { });
+
+    static byte[] Arm64Filter(string seccomp) => Arch.Arm64.SeccompFilter.Compile(Read(seccomp), _ => { });
 
     static SeccompSpec Read(string seccomp) =>
         ConfigReader.Read(Encoding.UTF8.GetBytes($$$"""{"ociVersion":"1.3.0","root":{"path":"r"},"linux":{"seccomp":{{{seccomp}}}}}"""), []).Linux.Seccomp!; // just written
@@ -74,6 +75,21 @@ public sealed class SeccompFilterTests
         Assert.Equal(Allow, FilterMachine.Run(filter, X64, 0));
         Assert.Equal(Enosys, FilterMachine.Run(filter, X64, X32Bit));
         Assert.Equal(Kill, FilterMachine.Run(filter, I386, 0));
+        Assert.Equal(Kill, FilterMachine.Run(Arm64Filter("""{"defaultAction":"SCMP_ACT_ALLOW"}"""), Arm, 0));
+    }
+
+    [Fact]
+    public void An_arm64_filter_has_the_numbers_of_arm64_and_of_32_bit_arm()
+    {
+        // mkdirat: 34 on arm64, 323 on Arm. Only Arm has mkdir, 39, and set_tls, which every program there calls.
+        var filter = Arm64Filter("""
+            {"defaultAction":"SCMP_ACT_ERRNO","architectures":["SCMP_ARCH_X86_64","SCMP_ARCH_ARM"],
+             "syscalls":[{"names":["mkdir","mkdirat","set_tls"],"action":"SCMP_ACT_ALLOW"}]}
+            """);
+        foreach (var (architecture, number, expected) in (ReadOnlySpan<(uint, uint, uint)>)
+            [(Arm64, 34, Allow), (Arm64, 33, Eperm), (Arm64, 39, Enosys), (Arm, 39, Allow), (Arm, 34, Eperm), (Arm, 323, Allow),
+             (Arm, 435, Enosys), (Arm, 0xF0005, Allow), (X64, 83, Kill)])
+            Assert.Equal((number, expected), (number, FilterMachine.Run(filter, architecture, number)));
     }
 
     [Fact]

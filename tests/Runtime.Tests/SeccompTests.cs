@@ -16,7 +16,7 @@ public sealed class SeccompTests
     {
         var sandbox = new Sandbox("mkdir", "/tmp/made").Writable();
         sandbox.Linux["seccomp"] = JsonNode.Parse($$"""
-            {"defaultAction":"SCMP_ACT_ALLOW","flags":{{flags}},"architectures":["SCMP_ARCH_X86_64","SCMP_ARCH_X86"],"syscalls":[{"names":["mkdir","mkdirat"],{{rule}}}]}
+            {"defaultAction":"SCMP_ACT_ALLOW","flags":{{flags}},"architectures":["SCMP_ARCH_X86_64","SCMP_ARCH_X86","SCMP_ARCH_AARCH64","SCMP_ARCH_ARM"],"syscalls":[{"names":["mkdir","mkdirat"],{{rule}}}]}
             """);
         return sandbox;
     }
@@ -60,8 +60,8 @@ public sealed class SeccompTests
     {
         using var sandbox = With("\"action\":\"SCMP_ACT_ERRNO\",\"errnoRet\":28");
         OldCallFactAttribute.Build(sandbox.Rootfs + "/bin/old");
-        Assert.Equal(28, sandbox.Args("old").RunContainer().ExitCode); // mkdir of i386
-        sandbox.Linux["seccomp"]!["architectures"] = new JsonArray("SCMP_ARCH_X86_64");
+        Assert.Equal(28, sandbox.Args("old").RunContainer().ExitCode); // mkdir of i386 or 32-bit Arm
+        sandbox.Linux["seccomp"]!["architectures"] = new JsonArray("SCMP_ARCH_X86_64", "SCMP_ARCH_AARCH64");
         Assert.Equal(KilledBySigsys, sandbox.RunContainer().ExitCode);
     }
 
@@ -103,14 +103,13 @@ public sealed class SeccompTests
     // Takes the listener, answers its first call with an error, and returns what came with it (seccomp_unotify(2)).
     static unsafe JsonNode Answer(Socket socket, int errno)
     {
-        const Call recvmsg = (Call)47;
         uint receive = 0xC0502100, send = 0xC0182101;
         using var connection = socket.Accept();
         var text = stackalloc byte[4096];
         var control = stackalloc byte[24];
         var vector = stackalloc nint[2] { (nint)text, 4096 };
         var message = stackalloc nint[7] { 0, 0, (nint)vector, 1, (nint)control, 24, 0 };
-        var length = (int)Kernel.Do("agent", recvmsg, connection.Handle, (nint)message, 0);
+        var length = (int)Kernel.Do("agent", Call.recvmsg, connection.Handle, (nint)message, 0);
         var listener = *(int*)(control + 16);
         var call = new byte[80];
         fixed (byte* bytes = call) Kernel.Do("agent", Call.ioctl, listener, (nint)receive, (nint)bytes);

@@ -71,7 +71,7 @@ public sealed class SpawnStressTests
     static readonly Lazy<nint> SpawnCode = new(() =>
     {
         var library = Path.Combine(AppContext.BaseDirectory, "libspawn.so");
-        Orun.Run("/usr/bin/gcc", "-shared", "-o", library, RepoRoot.Below("src", "Runtime", "Launch", "spawn.x64.S")).Succeeds();
+        Orun.Run("/usr/bin/gcc", "-shared", "-o", library, RepoRoot.Below("src", "Runtime", "Arch", $"{RuntimeInformation.ProcessArchitecture}", "spawn.S")).Succeeds();
         var handle = NativeLibrary.Load(library);
         NativeLibrary.SetDllImportResolver(typeof(Kernel).Assembly, (name, _, _) => name == "spawn" ? handle : 0);
         return handle;

@@ -36,7 +36,7 @@ sealed class LayerDirectories
         {
             if (modified is not { } time)
                 continue;
-            using var directory = Open(tree, path);
+            using var directory = Open(tree, path, Libc.ODirectory);
             if (directory is not null)
                 SetTime(directory, path, time);
         }
@@ -48,7 +48,7 @@ sealed class LayerDirectories
         using var source = Open(below, path, Libc.OPath);
         if (source is null)
             return false;
-        using var directory = FileKinds.IsDirectory(source) ? Open(tree, path) : null;
+        using var directory = FileKinds.IsDirectory(source) ? Open(tree, path, Libc.ODirectory) : null;
         if (directory is null)
             return true;
         var (owner, group, mode) = FileKinds.Permissions(source);
@@ -59,7 +59,7 @@ sealed class LayerDirectories
     }
 
     /// <summary>Null if the path leads through a link or a file: then it names another directory, or none.</summary>
-    static SafeFileHandle? Open(RootedTree tree, string path, int flags = Libc.ORdonly | Libc.ODirectory)
+    static SafeFileHandle? Open(RootedTree tree, string path, int flags)
     {
         try
         {

@@ -19,10 +19,10 @@ static partial class Libc
     public const int OCreat = 0x40;
     public const int OExcl = 0x80;
     public const int ONonblock = 0x800;
-    public const int ODirectory = 0x10000;
-    public const int ONofollow = 0x20000;
     public const int OCloexec = 0x80000;
     public const int OPath = 0x200000;
+    public static readonly int ODirectory = OpenFlags(RuntimeInformation.ProcessArchitecture).Directory;
+    public static readonly int ONofollow = OpenFlags(RuntimeInformation.ProcessArchitecture).Nofollow;
 
     public const int CloneFs = 0x200;
     public const int CloneNewns = 0x00020000;
@@ -55,6 +55,14 @@ static partial class Libc
     public const ulong ResolveNoMagiclinks = 0x02;
     public const ulong ResolveNoSymlinks = 0x04;
     public const ulong ResolveInRoot = 0x10;
+
+    /// <summary>There is no default: the kernel would take another architecture's O_NOFOLLOW for a different flag, and follow links.</summary>
+    internal static (int Directory, int Nofollow) OpenFlags(Architecture architecture) => architecture switch
+    {
+        Architecture.X64 => (Runtime.Arch.X64.Abi.ODirectory, Runtime.Arch.X64.Abi.ONofollow),
+        Architecture.Arm64 => (Runtime.Arch.Arm64.Abi.ODirectory, Runtime.Arch.Arm64.Abi.ONofollow),
+        _ => throw new PlatformNotSupportedException($"the agent runs on x86-64 and arm64, not on {architecture}"),
+    };
 
     /// <summary>What statvfs(3) fills in on 64-bit machines, with the room that C libraries keep behind it.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 128)]

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Orchestrator.NodeHost.Edge;
 
-/// <summary>The system calls that .NET has no API for, with the constants of Linux on x86-64.</summary>
+/// <summary>The system calls that .NET has no API for, with constants that x86-64 and arm64 share.</summary>
 static partial class Libc
 {
     public const int SigKill = 9,

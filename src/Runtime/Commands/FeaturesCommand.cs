@@ -30,7 +30,7 @@ static class FeaturesCommand
                "actions":["SCMP_ACT_ALLOW","SCMP_ACT_ERRNO","SCMP_ACT_KILL","SCMP_ACT_KILL_PROCESS","SCMP_ACT_KILL_THREAD","SCMP_ACT_LOG",
                 "SCMP_ACT_NOTIFY","SCMP_ACT_TRACE","SCMP_ACT_TRAP"],
                "operators":["SCMP_CMP_EQ","SCMP_CMP_GE","SCMP_CMP_GT","SCMP_CMP_LE","SCMP_CMP_LT","SCMP_CMP_MASKED_EQ","SCMP_CMP_NE"],
-               "archs":["SCMP_ARCH_X32","SCMP_ARCH_X86","SCMP_ARCH_X86_64"],
+               "archs":[{{{{List(SeccompFilter.Architectures)}}}}],
                "knownFlags":[{{{{List(known)}}}}],
                "supportedFlags":[{{{{List(supported)}}}}]},
               "apparmor":{"enabled":true},"selinux":{"enabled":false},"intelRdt":{"enabled":false},"netDevices":{"enabled":false},

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Orchestrator.Runtime.Commands;
 
-/// <summary>Signals by name or number (signal(7), x86-64).</summary>
+/// <summary>Signals by name or number (signal(7)).</summary>
 static class Signals
 {
     public const int Kill = 9, Terminate = 15, Child = 17;

@@ -58,7 +58,7 @@ static class HostProbe
         [.. Environment.GetEnvironmentVariables().Cast<System.Collections.DictionaryEntry>().Select(entry => $"{entry.Key}={entry.Value}")];
 
     /// <summary>
-    /// Makes sure that this program runs from a read-only mount (see spawn.x64.S), so that no container can write to it through
+    /// Makes sure that this program runs from a read-only mount (see entry.S), so that no container can write to it through
     /// /proc/PID/exe (CVE-2019-5736), and that no other process may look into it.
     /// </summary>
     public static void ProtectOwnProgram()

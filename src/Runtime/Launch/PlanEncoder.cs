@@ -3,7 +3,7 @@ using Orchestrator.Runtime.Plan;
 
 namespace Orchestrator.Runtime.Launch;
 
-/// <summary>Turns a plan into the 80-byte operations that the spawn code walks (their layout: spawn.x64.S).</summary>
+/// <summary>Turns a plan into the 80-byte operations that the spawn code walks (their layout: Arch/X64/spawn.S).</summary>
 sealed unsafe class PlanEncoder(Arena arena)
 {
     const int OpBytes = 80, ArgumentCount = 6;

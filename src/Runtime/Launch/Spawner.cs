@@ -9,7 +9,7 @@ namespace Orchestrator.Runtime.Launch;
 /// </summary>
 /// <remarks>
 /// Why this is sound: the child shares this program's memory (CLONE_VM, so no page table is copied), but runs only the machine code of
-/// spawn.x64.S on registers and on memory of its own arena. It calls no libc, touches no managed object, takes no lock and has no signal
+/// spawn.S on registers and on memory of its own arena. It calls no libc, touches no managed object, takes no lock and has no signal
 /// handlers (CLONE_CLEAR_SIGHAND), so it does not matter what the runtime's threads or its collector do at the moment of the clone
 /// or later. A child that joins a time namespace, and that of a program which lives on, gets a copy of the memory instead; all else is
 /// the same. Nothing the child reads is moved or freed before its exec: the arena is native memory.

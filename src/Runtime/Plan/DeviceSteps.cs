@@ -13,7 +13,6 @@ static class DeviceSteps
     const uint Fifo = 0x1000; // S_IFIFO
     const uint Everyone = 0x1B6; // 0666
     const long TypeBits = 0xF000; // S_IFMT
-    const int ModeOffset = 24, DeviceOffset = 40; // struct stat of x86-64
 
     static readonly DeviceSpec[] Defaults =
     [
@@ -51,11 +50,11 @@ static class DeviceSteps
     {
         var what = $"bind the host's device {device.Path}";
         ops.Add(what, Call.open_tree, At.FDCWD, device.Path, At.CLONE | At.CLOEXEC | At.SYMLINK_NOFOLLOW).Into(Slots.Tree);
-        var stat = new Scratch("stat", new byte[Kernel.StatBytes]);
+        var stat = new Scratch("stat", new byte[Abi.StatBytes]);
         ops.Add(what, Call.fstat, Slots.Tree, stat);
-        ops.Add($"{what}: it is something else", Call.expect, new Arg.Inside(stat, ModeOffset), TypeBits, (long)device.Type, (int)Errno.ENODEV);
+        ops.Add($"{what}: it is something else", Call.expect, new Arg.Inside(stat, Abi.StatMode), TypeBits, (long)device.Type, (int)Errno.ENODEV);
         ops.Add($"{what}: it is another device", Call.expect,
-            new Arg.Inside(stat, DeviceOffset), -1, MakeDevice(device.Major, device.Minor), (int)Errno.ENODEV);
+            new Arg.Inside(stat, Abi.StatDevice), -1, MakeDevice(device.Major, device.Minor), (int)Errno.ENODEV);
         PathSteps.ResolveOrMake(ops, what, device.Path, directory: false);
         RootSteps.Attach(ops, what);
         ops.Add(what, Call.close, Slots.Tree);
@@ -74,12 +73,12 @@ static class DeviceSteps
         ops.Add(what, Call.mknodat, parent, name, Arg.Octal(device.Type | device.Mode), Arg.Named(number, $"{device.Major}:{device.Minor}"))
             .ThenTo(made).Tolerate(Errno.EEXIST);
         // The image brings a file of that name: it must be the very device, not a link or a file that looks like it.
-        var stat = new Scratch("stat", new byte[Kernel.StatBytes]);
+        var stat = new Scratch("stat", new byte[Abi.StatBytes]);
         ops.Add(what, Call.newfstatat, parent, name, stat, At.SYMLINK_NOFOLLOW);
         ops.Add($"{what}: the image has something else there", Call.expect,
-            new Arg.Inside(stat, ModeOffset), TypeBits, (long)device.Type, (int)Errno.EEXIST);
+            new Arg.Inside(stat, Abi.StatMode), TypeBits, (long)device.Type, (int)Errno.EEXIST);
         ops.Add($"{what}: the image has another device there", Call.expect,
-            new Arg.Inside(stat, DeviceOffset), -1, number, (int)Errno.EEXIST);
+            new Arg.Inside(stat, Abi.StatDevice), -1, number, (int)Errno.EEXIST);
         ops.Place(made);
         if (device.Uid != 0 || device.Gid != 0)
             ops.Add(what, Call.fchownat, parent, name, (long)device.Uid, (long)device.Gid, At.SYMLINK_NOFOLLOW);

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Orchestrator.Runtime.Seccomp;
 using Orchestrator.Runtime.Spec;
 using Orchestrator.Runtime.Syscalls;
 
@@ -85,7 +84,7 @@ static class IdentitySteps
         const string what = "linux.seccomp";
         const int milestoneBytes = 8, numberOffset = 4;
         var flags = seccomp.Flags | (seccomp.Notifies ? NewListener : 0);
-        var load = ops.Add(what, Call.seccomp, SetFilterMode, (long)flags, new Arg.Filter(FilterCompiler.Compile(seccomp, ops.Warn)));
+        var load = ops.Add(what, Call.seccomp, SetFilterMode, (long)flags, new Arg.Filter(SeccompFilter.Compile(seccomp, ops.Warn)));
         if (!seccomp.Notifies) return;
         // The launcher takes the listener out of this process, which is held until it has. The kernel made it close-on-exec.
         load.Into(Slots.Scrap);

@@ -16,15 +16,14 @@ static class PathMaskSteps
     {
         foreach (var path in linux.ReadonlyPaths) ReadOnly(ops, path);
         if (linux.MaskedPaths.Count == 0) return;
-        const int modeOffset = 24, deviceOffset = 40;
         const long typeBits = 0xF000, character = 0x2000; // S_IFMT, S_IFCHR
-        var stat = new Scratch("stat", new byte[Kernel.StatBytes]);
+        var stat = new Scratch("stat", new byte[Abi.StatBytes]);
         ops.Add("open the host's /dev/null", Call.openat, At.FDCWD, "/dev/null", O.PATH | O.NOFOLLOW | O.CLOEXEC).Into(Slots.HostNull);
         ops.Add("open the host's /dev/null", Call.fstat, Slots.HostNull, stat);
         ops.Add("the host's /dev/null is not the null device", Call.expect,
-            new Arg.Inside(stat, deviceOffset), -1, NullDevice, (int)Errno.ENODEV);
+            new Arg.Inside(stat, Abi.StatDevice), -1, NullDevice, (int)Errno.ENODEV);
         ops.Add("the host's /dev/null is not a character device", Call.expect,
-            new Arg.Inside(stat, modeOffset), typeBits, character, (int)Errno.ENODEV);
+            new Arg.Inside(stat, Abi.StatMode), typeBits, character, (int)Errno.ENODEV);
         foreach (var path in linux.MaskedPaths) Mask(ops, path, linux.MountLabel);
         ops.Add("close the host's /dev/null", Call.close, Slots.HostNull);
     }

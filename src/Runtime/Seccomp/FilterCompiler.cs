@@ -9,61 +9,38 @@ namespace Orchestrator.Runtime.Seccomp;
 /// </summary>
 static class FilterCompiler
 {
-    const uint X64 = 0xC000003E, I386 = 0x40000003; // AUDIT_ARCH_X86_64, AUDIT_ARCH_I386
-    const uint X32Bit = 0x40000000; // __X32_SYSCALL_BIT
     const uint Kill = 0x80000000; // SECCOMP_RET_KILL_PROCESS
     const uint Errno = 0x00050000; // SECCOMP_RET_ERRNO
-    const uint ErrnoEnosys = Errno | 38;
+    public const uint ErrnoEnosys = Errno | 38;
     const uint ActionBits = 0xFFFF0000;
     const int NumberOffset = 0, ArchitectureOffset = 4; // struct seccomp_data
 
     /// <summary>
-    /// The program for x86-64, and for x32 and i386 if the profile lists them; a call by another architecture ends the process. Names that an
+    /// The program for the machine's own architecture and, if given, for its 32-bit one; a call by another architecture ends the process. Names that an
     /// architecture has no system call of are passed over: profiles are written for many machines and kernels.
     /// </summary>
     /// <exception cref="ConfigException">The profile is too long for the kernel.</exception>
-    public static byte[] Compile(SeccompSpec spec, Action<string> warn)
+    public static byte[] Compile(SeccompSpec spec, FilterTarget own, FilterTarget? compat, Action<string> warn)
     {
         const int most = 4096; // BPF_MAXINSNS
-        var native = Native(spec, warn);
-        List<Instruction> code = [Instruction.Load(ArchitectureOffset), Instruction.IfEqual(X64, 1, 0), Instruction.Jump((uint)native.Count), .. native];
-        if (spec.CoversI386) code.Add(Instruction.IfEqual(I386, 1, 0));
+        var byNumber = ByNumber(spec, own.Calls);
+        if (byNumber.Count == 0) warn($"linux.seccomp: names no system call of {own.Name}, only the default action applies");
+        var native = Section(spec, own, byNumber);
+        List<Instruction> code = [Instruction.Load(ArchitectureOffset), Instruction.IfEqual(own.AuditArch, 1, 0), Instruction.Jump((uint)native.Count), .. native];
+        if (compat is not null) code.Add(Instruction.IfEqual(compat.AuditArch, 1, 0));
         code.Add(Instruction.Return(Kill));
-        if (spec.CoversI386)
-        {
-            code.Add(Instruction.Load(NumberOffset));
-            Search(Ranges(spec, ByNumber(spec, I386Calls)), code);
-        }
-
+        if (compat is not null) code.AddRange(Section(spec, compat, ByNumber(spec, compat.Calls)));
         if (code.Count > most) throw new ConfigException("linux.seccomp", $"needs {code.Count} instructions, the kernel takes {most}");
         var bytes = new byte[code.Count * Instruction.Bytes];
         for (var i = 0; i < code.Count; i++) code[i].WriteTo(bytes.AsSpan(i * Instruction.Bytes));
         return bytes;
     }
 
-    static List<Instruction> Native(SeccompSpec spec, Action<string> warn)
+    static List<Instruction> Section(SeccompSpec spec, FilterTarget target, SortedDictionary<uint, List<SeccompRule>> byNumber)
     {
-        var byNumber = ByNumber(spec, spec.CoversX32 ? X64AndX32Calls : X64Calls);
-        if (byNumber.Count == 0) warn("linux.seccomp: names no system call of x86-64, only the default action applies");
-        var code = new List<Instruction> { Instruction.Load(NumberOffset) };
-        // x32 has the numbers of x86-64 with a bit, and some of its own, which x86-64 has no calls for.
-        if (spec.CoversX32) code.Add(Instruction.And(~X32Bit));
-        else code.AddRange([Instruction.IfAtLeast(X32Bit, 0, 1), Instruction.Return(ErrnoEnosys)]);
+        List<Instruction> code = [Instruction.Load(NumberOffset), .. target.Prologue];
         Search(Ranges(spec, byNumber), code);
         return code;
-    }
-
-    static IEnumerable<(int Number, SeccompRule Rule)> X64Calls(string name, SeccompRule rule) => [(SyscallNumbers.Of(name), rule)];
-
-    static IEnumerable<(int Number, SeccompRule Rule)> X64AndX32Calls(string name, SeccompRule rule) =>
-        [(SyscallNumbers.Of(name), rule), (SyscallNumbers.OfX32(name), rule)];
-
-    static IEnumerable<(int Number, SeccompRule Rule)> I386Calls(string name, SeccompRule rule)
-    {
-        yield return (I386Numbers.Of(name), rule);
-        // Its own arguments are behind a pointer there, where a filter can't look: only a rule without conditions holds for both ways.
-        if (rule.Arguments.Count == 0 && I386Numbers.Through(name) is { } through)
-            yield return (through.Number, rule with { Arguments = [new SeccompArgument(0, (ulong)through.FirstArgument, 0, SeccompComparison.Equal)] });
     }
 
     static SortedDictionary<uint, List<SeccompRule>> ByNumber(SeccompSpec spec, Func<string, SeccompRule, IEnumerable<(int Number, SeccompRule Rule)>> calls)
@@ -94,7 +71,7 @@ static class FilterCompiler
         uint next = 0;
         foreach (var (number, rules) in byNumber)
         {
-            if (number > next) Append(ranges, new Range(next, [], next <= SyscallNumbers.FirstX32Only && number >= SyscallNumbers.FirstX32Only ? beyond : fallback));
+            if (number > next) Append(ranges, new Range(next, [], next <= SyscallNumbers.FirstPrivate && number >= SyscallNumbers.FirstPrivate ? beyond : fallback));
             var conditional = rules.TakeWhile(rule => rule.Arguments.Count > 0).ToList();
             var last = rules.Find(rule => rule.Arguments.Count == 0)?.Action.Value ?? fallback;
             Append(ranges, new Range(number, conditional, last));

@@ -56,6 +56,6 @@ static class Watchdog
             ops.Add(What, Call.store, new Arg.Inside(polled, i * PollFdBytes), descriptors[i]);
         }
 
-        ops.Add(What, Call.poll, polled, descriptors.Count, -1);
+        ops.Add(What, Call.ppoll, polled, descriptors.Count, Arg.Null, Arg.Null);
     }
 }

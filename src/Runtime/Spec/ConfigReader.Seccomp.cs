@@ -54,8 +54,7 @@ static partial class ConfigReader
         var spec = new SeccompSpec
         {
             DefaultAction = Action("linux.seccomp.defaultAction", defaultAction, defaultErrno, "defaultErrnoRet"),
-            CoversX32 = architectures.Contains("SCMP_ARCH_X32"),
-            CoversI386 = architectures.Contains("SCMP_ARCH_X86"),
+            Architectures = architectures,
             Flags = flags,
             Rules = rules,
             ListenerPath = listener,

@@ -263,11 +263,8 @@ sealed record SeccompSpec
 {
     public required SeccompAction DefaultAction { get; init; }
 
-    /// <summary>True if SCMP_ARCH_X32 is listed. x86-64, the machine's own, always counts.</summary>
-    public bool CoversX32 { get; init; }
-
-    /// <summary>True if SCMP_ARCH_X86 is listed.</summary>
-    public bool CoversI386 { get; init; }
+    /// <summary>SCMP_ARCH_* names. The machine's own counts whether or not it is listed.</summary>
+    public IReadOnlyList<string> Architectures { get; init; } = [];
 
     /// <summary>SECCOMP_FILTER_FLAG_* bits.</summary>
     public ulong Flags { get; init; }

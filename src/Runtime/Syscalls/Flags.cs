@@ -14,8 +14,8 @@ enum O
     TRUNC = 0x200,
     APPEND = 0x400,
     NONBLOCK = 0x800,
-    DIRECTORY = 0x10000,
-    NOFOLLOW = 0x20000,
+    DIRECTORY = Abi.ODirectory,
+    NOFOLLOW = Abi.ONofollow,
     CLOEXEC = 0x80000,
     PATH = 0x200000,
 }

@@ -141,9 +141,10 @@ static unsafe partial class Kernel
     /// <summary>Removes an empty directory; returns why not, or None.</summary>
     public static Errno RemoveDirectory(string path)
     {
+        const int removeDirectory = 0x200; // AT_REMOVEDIR
         fixed (byte* text = Text(path))
         {
-            Try(out var errno, Call.rmdir, (nint)text);
+            Try(out var errno, Call.unlinkat, (nint)At.FDCWD, (nint)text, removeDirectory);
             return errno;
         }
     }
@@ -153,7 +154,7 @@ static unsafe partial class Kernel
     {
         fixed (byte* text = Text(path))
         {
-            Try(out var errno, Call.unlink, (nint)text);
+            Try(out var errno, Call.unlinkat, (nint)At.FDCWD, (nint)text);
             if (errno is not (Errno.None or Errno.ENOENT)) throw new SyscallException("unlink", errno, path);
         }
     }
@@ -203,13 +204,13 @@ static unsafe partial class Kernel
     public static void Rename(string from, string to)
     {
         fixed (byte* source = Text(from), target = Text(to))
-            Do($"{from} -> {to}", Call.rename, (nint)source, (nint)target);
+            Do($"{from} -> {to}", Call.renameat, (nint)At.FDCWD, (nint)source, (nint)At.FDCWD, (nint)target);
     }
 
     /// <summary>The file's type bits (S_IFMT) and, for a device, its number; null if there is none.</summary>
     public static FileFacts? Stat(string path)
     {
-        var buffer = stackalloc byte[StatBytes];
+        var buffer = stackalloc byte[Abi.StatBytes];
         fixed (byte* text = Text(path))
         {
             Try(out var errno, Call.newfstatat, (nint)At.FDCWD, (nint)text, (nint)buffer);
@@ -224,17 +225,14 @@ static unsafe partial class Kernel
 
     public static FileFacts Stat(Fd fd, string target)
     {
-        var buffer = stackalloc byte[StatBytes];
+        var buffer = stackalloc byte[Abi.StatBytes];
         Do(target, Call.fstat, fd.Number, (nint)buffer);
         return Facts(buffer);
     }
 
-    // struct stat of x86-64: st_ino at 8, st_mode at 24, st_uid at 28, st_gid at 32, st_rdev at 40, st_size at 48.
-    static FileFacts Facts(byte* stat) =>
-        new(*(uint*)(stat + 24), *(ulong*)(stat + 40), *(long*)(stat + 48), *(ulong*)(stat + 8), *(uint*)(stat + 28), *(uint*)(stat + 32));
-
-    /// <summary>struct stat of x86-64.</summary>
-    public const int StatBytes = 144;
+    static FileFacts Facts(byte* stat) => new(
+        *(uint*)(stat + Abi.StatMode), *(ulong*)(stat + Abi.StatDevice), *(long*)(stat + Abi.StatSize),
+        *(ulong*)(stat + Abi.StatInode), *(uint*)(stat + Abi.StatUid), *(uint*)(stat + Abi.StatGid));
 }
 
 /// <summary>What stat(2) says: mode with type bits, device number, size in bytes, inode, owner.</summary>

@@ -81,7 +81,7 @@ static unsafe partial class Kernel
     }
 
     /// <summary>
-    /// Lets this thread take the signals that were held back before main (Launch/spawn.x64.S), but for SIGPIPE: a write to a closed
+    /// Lets this thread take the signals that were held back before main (entry.S), but for SIGPIPE: a write to a closed
     /// pipe is an error number here, not the end.
     /// </summary>
     public static void ReleaseSignals()
@@ -119,10 +119,12 @@ static unsafe partial class Kernel
     {
         fixed (PollFd* first = descriptors)
         {
+            var timeout = stackalloc long[2]; // struct timespec
             var deadline = Environment.TickCount64 + milliseconds;
             while (true)
             {
-                var ready = Try(out var errno, Call.poll, (nint)first, descriptors.Length, milliseconds);
+                (timeout[0], timeout[1]) = (milliseconds / 1000, milliseconds % 1000 * 1_000_000L);
+                var ready = Try(out var errno, Call.ppoll, (nint)first, descriptors.Length, milliseconds < 0 ? 0 : (nint)timeout);
                 if (errno == Errno.None) return (int)ready;
                 if (errno != Errno.EINTR) throw new SyscallException("poll", errno, "descriptors");
                 if (milliseconds > 0) milliseconds = (int)Math.Max(0, deadline - Environment.TickCount64);

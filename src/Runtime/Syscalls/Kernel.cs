@@ -4,7 +4,7 @@ using System.Text;
 namespace Orchestrator.Runtime.Syscalls;
 
 /// <summary>
-/// The one door to the kernel: raw system calls, results checked. Only Linux on x86-64, whose call numbers Call lists.
+/// The one door to the kernel: raw system calls, results checked. What differs between architectures is in Arch.
 /// </summary>
 static unsafe partial class Kernel
 {

@@ -1,8 +1,8 @@
-namespace Orchestrator.Runtime.Syscalls;
+namespace Orchestrator.Runtime.Arch.X64;
 
 /// <summary>
 /// The system calls that orun makes, by their x86-64 numbers (arch/x86/entry/syscalls/syscall_64.tbl).
-/// Negative numbers are no system calls but steps of the spawn code itself: see Launch/spawn.x64.S.
+/// Negative numbers are no system calls but steps of the spawn code itself: see spawn.S.
 /// </summary>
 enum Call
 {
@@ -13,19 +13,14 @@ enum Call
     store = -1,
     read = 0,
     write = 1,
-    open = 2,
     close = 3,
-    stat = 4,
     fstat = 5,
-    poll = 7,
     mmap = 9,
     munmap = 11,
     rt_sigaction = 13,
     rt_sigprocmask = 14,
     ioctl = 16,
-    access = 21,
     madvise = 28,
-    dup2 = 33,
     socket = 41,
     connect = 42,
     accept4 = 288,
@@ -43,9 +38,6 @@ enum Call
     getcwd = 79,
     chdir = 80,
     fchdir = 81,
-    rename = 82,
-    rmdir = 84,
-    unlink = 87,
     fchmod = 91,
     fchown = 93,
     umask = 95,
@@ -56,7 +48,6 @@ enum Call
     setresgid = 119,
     capget = 125,
     capset = 126,
-    mknod = 133,
     personality = 135,
     statfs = 137,
     fstatfs = 138,
@@ -78,9 +69,11 @@ enum Call
     fchownat = 260,
     newfstatat = 262,
     unlinkat = 263,
+    renameat = 264,
     symlinkat = 266,
     readlinkat = 267,
     fchmodat = 268,
+    ppoll = 271,
     unshare = 272,
     timerfd_create = 283,
     timerfd_settime = 286,

@@ -1,4 +1,6 @@
-namespace Orchestrator.Runtime.Seccomp;
+using Orchestrator.Runtime.Seccomp;
+
+namespace Orchestrator.Runtime.Arch.X64;
 
 /// <summary>System call names of i386 by number (the kernel's arch/x86/entry/syscalls/syscall_32.tbl), for 32-bit programs.</summary>
 static class I386Numbers
