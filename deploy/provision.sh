@@ -43,21 +43,32 @@ if [ -z "$needed" ]; then
   exit 2
 fi
 
+# The directory may hold the packages of several architectures.
+set --
+if [ -n "$packages" ]; then
+  architecture=$(dpkg --print-architecture)
+  for package in "$(realpath "$packages")"/*.deb; do
+    built_for=$(dpkg-deb -f "$package" Architecture)
+    case $built_for in "$architecture" | all) set -- "$@" "$package" ;; esac
+  done
+  [ $# -gt 0 ] || { echo "provision.sh: $packages has no packages for $architecture" >&2 && exit 1; }
+fi
+
 installed() {
-  for package in "$packages"/*.deb; do
+  for package in "$@"; do
     have=$(dpkg-query -W -f '${db:Status-Status} ${Version}' "$(dpkg-deb -f "$package" Package)" 2>/dev/null || true)
     [ "$have" = "installed $(dpkg-deb -f "$package" Version)" ] || return 1
   done
 }
-if [ -n "$packages" ] && ! installed; then
+if [ -n "$packages" ] && ! installed "$@"; then
   export DEBIAN_FRONTEND=noninteractive
   # The configuration is written below: nobody is to be asked whose it should be.
-  if ! dpkg --force-confold -i "$packages"/*.deb; then
+  if ! dpkg --force-confold -i "$@"; then
     # orchd did not restart, which apt can't fix.
     [ "$(dpkg-query -W -f '${db:Status-Status}' orchd)" != half-configured ] || exit 1
     # Dependencies are missing, or dpkg is locked. apt must not resolve that by removing orchd, which stops the pods.
     apt-get update -qq
-    apt-get install -y -qq -f --no-remove --allow-downgrades -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold "$(realpath "$packages")"/*.deb
+    apt-get install -y -qq -f --no-remove --allow-downgrades -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold "$@"
   fi
 fi
 [ $install_only = no ] || exit 0

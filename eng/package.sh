@@ -4,54 +4,67 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 source eng/install.sh
 source eng/sources.sh
+source eng/architecture.sh
+use_architecture "${1:-$(uname -m)}"
 need dpkg-dev help2man xz-utils
+# The programs print their own version, manual pages and completions.
+emulator=()
+if $cross; then
+  need qemu-user "libstdc++6-$arch-cross"
+  emulator=(env DOTNET_EnableWriteXorExecute=0 "qemu-$machine" -L "/usr/$machine-linux-gnu")
+fi
 
-bin=artifacts/bin out=artifacts/packages
+out=artifacts/packages
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
 # apt orders the builds of one version by the commit's time.
-package_version=$("$bin/orch" --version)
+package_version=$("${emulator[@]}" "$bin/orch" --version)
 [ -z "$(commit)" ] || package_version=${package_version/+/+$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d%H%M%S).}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$out"
-rm -f "$out"/*.deb "$out"/*.tar.xz
+# The other architecture's files stay if they are of this version: a mixed cluster is installed from one directory.
+for file in "$out"/*.deb; do
+  [ ! -e "$file" ] || [ "$(dpkg-deb -f "$file" Version)" = "$package_version" ] || rm -f "$out"/*.deb "$out"/*.tar.xz
+done
 
-# With the runtime in it: the machines need no .NET.
-dotnet publish src/Daemon -c Release -r linux-x64 --self-contained -p:SelfContained=true -o "$work/orchd" -v quiet -nologo
+built=$(self_contained_orchd)
+cp -R "$built" "$work/orchd"
 stamp_commit "$work/orchd/Orchestrator.Contracts.dll"
 install -m755 "$bin/orchd-node" "$work/orchd/"
 rm -f "$work"/orchd/*.pdb "$work/orchd/libcoreclrtraceptprovider.so" # the latter is for tracing with LTTng, which would have to be installed
 
 man() { # PROGRAM SECTION WHAT ROOT
   mkdir -p "$4/usr/share/man/man$2"
-  help2man --no-info --no-discard-stderr --section="$2" --name="$3" "$PWD/$bin/$1" | gzip -9n >"$4/usr/share/man/man$2/$1.$2.gz"
+  printf '#!/bin/bash\nexec %s "$@"\n' "$(printf '%q ' "${emulator[@]}" "$PWD/$bin/$1")" | install -D /dev/stdin "$work/run/$1"
+  help2man --no-info --no-discard-stderr --section="$2" --name="$3" "$work/run/$1" | gzip -9n >"$4/usr/share/man/man$2/$1.$2.gz"
 }
 
-pack() { # NAME ROOT DEPENDS SUMMARY DETAILS [RECOMMENDS]
+pack() { # NAME ROOT DEPENDS SUMMARY DETAILS [RECOMMENDS [SUGGESTS]]
   mkdir -p "$2/DEBIAN"
   cat >"$2/DEBIAN/control" <<CONTROL
 Package: $1
 Version: $package_version
-Architecture: amd64
+Architecture: $arch
 Maintainer: The orchestrator's developers <orchestrator@localhost>
 Section: admin
 Priority: optional
 Depends: $3${6:+
-Recommends: $6}
+Recommends: $6}${7:+
+Suggests: $7}
 Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
 Description: $4
  $5
 CONTROL
   find "$2" -type d -exec chmod 755 {} +
   (cd "$2" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | xargs -0 md5sum >DEBIAN/md5sums)
-  dpkg-deb --root-owner-group -Zxz -z1 --build "$2" "$out/$1_${version}_amd64.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zxz -z1 --build "$2" "$out/$1_${version}_$arch.deb" >/dev/null
 }
 
 root=$work/orch
 install -Dm755 "$bin/orch" "$root/usr/bin/orch"
 for shell in bash:usr/share/bash-completion/completions/orch zsh:usr/share/zsh/vendor-completions/_orch fish:usr/share/fish/vendor_completions.d/orch.fish; do
   mkdir -p "$root/$(dirname "${shell#*:}")"
-  "$bin/orch" completion "${shell%%:*}" >"$root/${shell#*:}"
+  "${emulator[@]}" "$bin/orch" completion "${shell%%:*}" >"$root/${shell#*:}"
 done
 man orch 1 "work with a cluster of the orchestrator" "$root"
 pack orch "$root" "libc6 (>= 2.34), libssl3 | libssl3t64" "container orchestrator: the command line" "Applies manifests, shows what runs and why, drains, plans, looks after the servers."
@@ -72,9 +85,9 @@ install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
 install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 install -Dm644 -t "$root/DEBIAN" deploy/debian/conffiles
-pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $package_version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic"
+pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $package_version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic, wireguard-tools" wireguard-go
 
-archive=orchestrator-$version-linux-x64
+archive=orchestrator-$version-$rid
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"
 cp "$bin/orch" "$bin/orun" "$work/$archive/bin/"
 cp -R "$work/orchd" "$work/$archive/lib/orchd"

@@ -2,6 +2,9 @@
 # Sourced by the entry points: what is built from what.
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator
+# What `published` compiles for. use_architecture changes it.
+rid=linux-x64
+[ "$(uname -m)" != aarch64 ] || rid=linux-arm64
 
 # What something is built from, in one number: what is unchanged is not built again.
 sources() { # DIRECTORY...
@@ -48,16 +51,16 @@ tree_of() { # COMMIT
 }
 
 # Publishes a project once under each name, and prints where it is. Compiling ahead of time takes minutes, so clones and
-# worktrees share the results; the 16 that were used last are kept.
+# worktrees share the results; the 24 that were used last are kept.
 published() { # NAME PROJECT OPTION...
-  local at=$cache/published/$1
+  local at=$cache/published/$1-$rid
   shift
   mkdir -p "$cache/published"
   (
     flock 9
-    [ -d "$at" ] || { dotnet publish "$@" -c Release -r linux-x64 -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; } || exit
+    [ -d "$at" ] || { dotnet publish "$@" -c Release -r "$rid" -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; } || exit
     touch "$at"
-    find "$cache/published" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\0' | sort -znr | tail -zn +17 | cut -zd' ' -f2- | xargs -0r rm -rf
+    find "$cache/published" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\0' | sort -znr | tail -zn +25 | cut -zd' ' -f2- | xargs -0r rm -rf
   ) 9>"$cache/published/lock" && echo "$at"
 }
 
