@@ -5,7 +5,7 @@ cd "$(dirname "$0")" || exit
 
 usage() {
   cat <<'USAGE'
-usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COMMIT | --vm[=PART]] [PROJECT ...]
+usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COMMIT | --vm[=PART] | --systems] [PROJECT ...]
   (no option)       the linters, the tests that need no cluster, and one real cluster through the main features
   --extended        all other tests, and a live upgrade from the last release; CI runs both
   --golden          rewrite the expected outputs; their diff is the review
@@ -16,6 +16,9 @@ usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COM
   --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
   --vm=lifecycle    only `orch cluster up`, `upgrade` from the last release, and `reboot`, under load
   --vm=vagrant      deploy/vagrant on libvirt, with two machines
+  --vm=arm64        orun's tests on an arm64 kernel, and an arm64 agent in a cluster with an x86-64 server
+  --vm=wireguard    the kernel's WireGuard in one machine, with wireguard-go as its peer
+  --systems         orch for Windows under Wine, and the packages and the archive on Debian 13
   PROJECT           all tests of these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
 }
@@ -30,7 +33,10 @@ for argument in "$@"; do
     --upgrade=?*) upgrades+=("${argument#*=}") ;;
     --vm) exec deploy/qemu/run.sh ;;
     --vm=storage | --vm=lifecycle) exec deploy/qemu/run.sh "${argument#*=}" ;;
+    --vm=arm64) exec deploy/qemu/arm64.sh ;;
+    --vm=wireguard) exec deploy/qemu/wireguard.sh ;;
     --vm=vagrant) exec deploy/vagrant/test/run.sh ;;
+    --systems) exec tests/Systems/run.sh ;;
     -h | --help) usage; exit 0 ;;
     -*) usage >&2; exit 2 ;;
     *) [ -f "tests/$argument/$argument.csproj" ] || { echo "there is no test project $argument" >&2; exit 2; }; projects+=("$argument") ;;
@@ -60,7 +66,8 @@ elif [ $level = extended ] && selected Cluster; then
 fi
 
 need_dotnet || exit 1
-need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs xfsprogs attr openssh-server openssh-client sudo prometheus-alertmanager || exit 1
+need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs xfsprogs attr openssh-server openssh-client sudo prometheus-alertmanager wireguard-go wireguard-tools || exit 1
+need gcc-aarch64-linux-gnu libc6-dev-arm64-cross linux-libc-dev-armhf-cross || exit 1
 need_test_programs || exit 1
 if [ $level != quick ]; then
   need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io containerd runc chromium || exit 1

@@ -62,13 +62,16 @@ public sealed class ArrowTests
         Assert.DoesNotContain(References(room), name => name is "System.Net.Sockets" or "System.Net.Http" or "System.Diagnostics.Process" or "System.IO.Pipes");
     }
 
-    internal static PEReader Open(string room)
+    internal static PEReader Open(string room) => new(File.OpenRead(AssemblyOf(room)));
+
+    /// <summary>The shortest path is the solution's build; the others are of publishes, perhaps for another architecture.</summary>
+    internal static string AssemblyOf(string room)
     {
         var assembly = Programs.GetValueOrDefault(room) ?? $"Orchestrator.{room}";
         var built = RepoRoot.Below("src", room, "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name); // the configuration of these tests
-        var file = Directory.Exists(built) ? Directory.EnumerateFiles(built, $"{assembly}.dll", SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() : null;
+        var file = Directory.Exists(built) ? Directory.EnumerateFiles(built, $"{assembly}.dll", SearchOption.AllDirectories).MinBy(path => path.Length) : null;
         Assert.True(file is not null, $"src/{room} is not built; `dotnet build Orchestrator.sln` builds all that is looked at here");
-        return new PEReader(File.OpenRead(file!)); // asserted above
+        return file!; // asserted above
     }
 
     static List<string> References(string room)

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Orchestrator.Runtime.Cgroups;
 using Orchestrator.Runtime.Plan;
 using Orchestrator.Runtime.Spec;
-using Orchestrator.Runtime.Syscalls;
 
 namespace Orchestrator.Runtime.Tests;
 

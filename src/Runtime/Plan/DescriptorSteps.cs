@@ -1,5 +1,3 @@
-using Orchestrator.Runtime.Syscalls;
-
 namespace Orchestrator.Runtime.Plan;
 
 /// <summary>

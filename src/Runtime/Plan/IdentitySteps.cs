@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Orchestrator.Runtime.Spec;
-using Orchestrator.Runtime.Syscalls;
 
 namespace Orchestrator.Runtime.Plan;
 
