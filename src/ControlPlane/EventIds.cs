@@ -59,4 +59,5 @@ static class EventIds
     public const int BlobsMissing = 1101;
     public const int BlobDamaged = 1102;
     public const int RegistryRequestFailed = 1103;
+    public const int ImagePlatformUnknown = 1104;
 }

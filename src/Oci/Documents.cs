@@ -39,6 +39,15 @@ public sealed record ManifestDocument
     public Descriptor? Config { get; init; }
     public List<Descriptor>? Layers { get; init; }
     public List<Descriptor>? Manifests { get; init; }
+
+    // A present null would make the manifest ambiguous to other readers.
+    static readonly ImageJson WithoutNulls = new(new JsonSerializerOptions
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    });
+
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, WithoutNulls.ManifestDocument);
 }
 
 /// <summary>An image's configuration document (image-spec, config.md).</summary>

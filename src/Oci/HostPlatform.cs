@@ -16,28 +16,31 @@ public static class HostPlatform
             var other => other.ToString().ToLowerInvariant(),
         };
 
-    /// <summary>The entry of an index for this machine.</summary>
+    /// <summary>The entry of an index for this machine, or for one of another architecture.</summary>
     /// <exception cref="ImageException">There is none.</exception>
-    public static Descriptor Choose(ManifestDocument index, string name)
+    public static Descriptor Choose(ManifestDocument index, string name, string? architecture = null)
     {
         var entries = index.Manifests ?? [];
         // The baseline variant comes first, so that all nodes of a cluster run the same manifest.
         return entries
-            .Where(entry => entry.Platform is { } platform && Runs(platform))
+            .Where(entry => entry.Platform is { } platform && Runs(platform, architecture))
             .MinBy(entry => Level(entry.Platform?.Variant))
             ?? (entries is [{ Platform: null } only] ? only : null)
             ?? throw new ImageException(
                 ImageFault.NotFound,
-                $"image {name} has no variant for {Os}/{Architecture}, only for "
+                $"image {name} has no variant for {Os}/{architecture ?? Architecture}, only for "
                     + string.Join(", ", entries.Select(entry => entry.Platform))
-            );
+            )
+            {
+                IsForOtherPlatform = true,
+            };
     }
 
     /// <summary>A field that is left out matches any machine.</summary>
-    public static bool Runs(Platform platform) =>
+    public static bool Runs(Platform platform, string? architecture = null) =>
         platform.Os is null or "" or Os
-        && (platform.Architecture is null or "" || platform.Architecture == Architecture)
-        && (Architecture != "amd64" || Level(platform.Variant) <= HighestLevel());
+        && (platform.Architecture is null or "" || platform.Architecture == (architecture ?? Architecture))
+        && ((architecture ?? Architecture) != "amd64" || Level(platform.Variant) <= HighestLevel());
 
     static int Level(string? variant) =>
         variant switch
@@ -53,7 +56,7 @@ public static class HostPlatform
         const int Sse42 = 1 << 20;
         const int Avx2 = 1 << 5;
         const int Avx512 = (1 << 16) | (1 << 17) | (1 << 28) | (1 << 30) | (1 << 31);
-        if ((X86Base.CpuId(1, 0).Ecx & Sse42) == 0)
+        if (!X86Base.IsSupported || (X86Base.CpuId(1, 0).Ecx & Sse42) == 0)
             return 1;
         var extended = X86Base.CpuId(7, 0).Ebx;
         if ((extended & Avx2) == 0)

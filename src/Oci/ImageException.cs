@@ -30,4 +30,7 @@ public sealed class ImageException(ImageFault fault, string message, Exception? 
 {
     /// <summary>The kind of trouble.</summary>
     public ImageFault Fault { get; } = fault;
+
+    /// <summary>A machine of another architecture may be able to run it.</summary>
+    public bool IsForOtherPlatform { get; init; }
 }

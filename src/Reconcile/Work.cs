@@ -37,6 +37,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     static readonly Work Gateways = new(Controller.Gateways, "", "");
     static readonly Work Balanced = new(Controller.LoadBalancers, "", "");
     static readonly Work ExternalIps = new(Controller.ExternalIps, "", "");
+    static readonly Work Misplaced = new(Controller.MisplacedPods, "", "");
     static readonly Work Volumes = new(Controller.Volumes, "", "");
 
     /// <summary>Set for <see cref="Controller.Garbage"/>.</summary>
@@ -70,6 +71,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Balanced,
         Volumes,
         ExternalIps,
+        Misplaced,
     ];
 
     /// <summary>What a change of one object may have an effect on.</summary>
@@ -86,6 +88,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             yield return ExternalIps;
         foreach (var work in StorageWork.Concerned(change, state)) yield return work;
         foreach (var work in Nodes.SilentNodeWork.Concerned(change, state)) yield return work;
+        if (Nodes.MisplacedPods.Concerns(change)) yield return Misplaced;
         if (Adoption.Concerns(change)) yield return new Work(Controller.Adoption, resource.Namespace, "");
         foreach (var quota in QuotaReconciler.Concerned(change, state)) yield return Of(Controller.Quotas, quota);
         foreach (var budget in BudgetReconciler.Concerned(change, state)) yield return Of(Controller.Budgets, budget);
@@ -122,6 +125,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints
                     or Controller.Quotas or Controller.Budgets)) yield return each;
                 foreach (var each in (Work[])[Ingresses, Gateways, Balanced]) yield return each; // or have another virtual IP
+                break;
+            case Record when ImagePlatforms.DependsOn(change.Key):
+                foreach (var each in Each(state, DaemonSet.KindName, Controller.DaemonSets)) yield return each;
                 break;
             case Job:
                 yield return new Work(Controller.Jobs, resource.Namespace, resource.Name);
@@ -312,6 +318,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.ReplicationControllers => OfOwner<ReplicationController>(state, ReplicationController.KindName, now,
             each => ReplicaSetReconciler.Reconcile(state, ReplicaOwner.Of(each), now, ids)),
         Controller.ExternalIps => ExternalIpReconciler.Reconcile(state, pods, ipv6, now),
+        Controller.MisplacedPods => Nodes.MisplacedPods.Reconcile(state),
         Controller.Adoption => Adoption.Reconcile(state, Namespace, now),
         Controller.Quotas => QuotaReconciler.Reconcile(state, Namespace, Name),
         Controller.Budgets => BudgetReconciler.Reconcile(state, Namespace, Name, now),
@@ -356,4 +363,5 @@ public enum Controller
     Quotas,
     Budgets,
     ExternalIps,
+    MisplacedPods,
 }

@@ -148,8 +148,16 @@ sealed partial class Fleet
         foreach (var node in volumes?.Nodes ?? []) _signature.Add(node);
         if (volumes?.Obstacle is { } obstacle) _signature.Add(obstacle);
         if (_hasCri) _signature.Add(criObstacle);
+        AddLimits(_signature, LimitedImagesOf(spec));
         if (!HasImages) return;
         foreach (var container in spec.Containers) _signature.Add(container.Image);
+    }
+
+    public LimitedImage[] LimitedImagesOf(PodSpec spec) => _settings.Platforms?.LimitsOf(spec) ?? [];
+
+    static void AddLimits(Signature signature, LimitedImage[] images)
+    {
+        foreach (var image in images) signature.Add(-2L).Add(image.Name);
     }
 
     void AddCompany(PodSpec spec)
@@ -213,7 +221,8 @@ sealed partial class Fleet
     {
         var chosen = said.NodeAffinityPolicy != NodeInclusionPolicy.Ignore && (spec.NodeSelector.Count > 0 || spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is not null);
         var welcome = said.NodeTaintsPolicy == NodeInclusionPolicy.Honor;
-        if (!chosen && !welcome) return PlacesOf(said.TopologyKey, said.TopologyKey, null);
+        var images = said.NodeAffinityPolicy == NodeInclusionPolicy.Ignore ? [] : LimitedImagesOf(spec);
+        if (!chosen && !welcome && images.Length == 0) return PlacesOf(said.TopologyKey, said.TopologyKey, null);
         var text = new Signature().Add(said.TopologyKey).Add(chosen ? 1 : 0);
         if (chosen)
         {
@@ -223,7 +232,8 @@ sealed partial class Fleet
         }
 
         if (welcome) AddTolerations(text.Add(1), spec);
-        return PlacesOf(text.Text.ToString(), said.TopologyKey, node => Constraint.Includes(spec, said, Nodes[node]));
+        AddLimits(text, images);
+        return PlacesOf(text.Text.ToString(), said.TopologyKey, node => Constraint.Includes(spec, said, Nodes[node]) && images.All(image => image.RunsOn(Nodes[node])));
     }
 
     Places PlacesOf(string text, string key, Func<int, bool>? included) =>

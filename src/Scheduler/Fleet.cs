@@ -175,5 +175,8 @@ sealed record FleetSettings
     /// <summary>Where pods reach their volumes; null when they do from every node.</summary>
     public Topology.VolumePlaces? Volumes { get; init; }
 
+    /// <summary>Null unless the nodes differ in architecture.</summary>
+    public ImagePlatforms? Platforms { get; init; }
+
     public Priorities Priorities { get; init; } = new([]);
 }

@@ -32,6 +32,9 @@ public sealed record ConvertedService(string Name, string Image, IReadOnlyList<R
 
     public FilesImage? Files { get; init; }
 
+    /// <summary>What its images are built for; empty for any node's.</summary>
+    public IReadOnlyList<string> Architectures { get; init; } = [];
+
     /// <summary>Whether it is done only when it has exited.</summary>
     public bool MustComplete { get; init; }
 

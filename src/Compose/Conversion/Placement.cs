@@ -16,11 +16,8 @@ static partial class Placement
     {
         var placement = pod.Service.Deploy["placement"];
         var constraints = placement["constraints"].Items.Select(Read).OfType<Constraint>().ToList();
-        if (
-            pod.Source["platform"].Text?.Split('/') is [var os, .. var rest]
-            && (os != "linux" || rest is [not ("amd64" or "x86_64"), ..])
-        )
-            pod.Source["platform"].Warn("has no effect: the nodes run linux/amd64");
+        if (Platforms.ToSelect(pod) is { } architecture)
+            constraints.Add(new(Architectures.Label, architecture, Holds: true));
         if (constraints.Count > 0)
         {
             var term = Json.Object(("matchExpressions", Json.List(constraints.Select(each => each.ToJson()))));
@@ -74,7 +71,7 @@ static partial class Placement
         if (key == "node.role" && value is "manager" or "worker")
             return new(ControlPlane, null, equals == (value == "manager"));
         return Label(constraint, key) is { } label
-            ? new(label, key == "node.platform.arch" && value == "x86_64" ? "amd64" : value, equals)
+            ? new(label, key == "node.platform.arch" ? Architectures.Normalize(value) : value, equals)
             : null;
     }
 
@@ -84,7 +81,7 @@ static partial class Placement
         {
             "node.hostname" => Hostname,
             "node.platform.os" => "kubernetes.io/os",
-            "node.platform.arch" => "kubernetes.io/arch",
+            "node.platform.arch" => Architectures.Label,
             _ => key.Split('.', 3) is ["node" or "engine", "labels", var name] ? name : null,
         };
         if (label is null)

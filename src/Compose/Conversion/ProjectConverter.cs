@@ -20,7 +20,6 @@ public static class ProjectConverter
         ("rollback_config", "a rollback follows update_config"),
         ("external_links", "share a network with that container, and give it the alias there"),
         ("cache_from cache_to", "each node has its own build cache"),
-        ("platforms", "images are built for the nodes"),
     ];
 
     /// <summary>Without these the service would not be what the file says.</summary>
@@ -81,6 +80,7 @@ public static class ProjectConverter
         var (image, build, files) = Builds.Convert(pod);
         var isEligible = Placement.Convert(pod);
         Colocation.Convert(pod, isEligible);
+        var architectures = Platforms.ToBuild(pod, isEligible);
         if (pod.Service.IsLegacy)
             KeepLegacy(pod);
         return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
@@ -88,6 +88,7 @@ public static class ProjectConverter
             NamesImage = source["image"].Text is not null,
             Build = build,
             Files = files,
+            Architectures = architectures,
             MustComplete = pod.Service.MustComplete,
             IsSwarmJob = pod.Service.IsJobMode,
             PullPolicy = source["pull_policy"].Text,

@@ -14,6 +14,7 @@ namespace Orchestrator.ControlPlane.Builds;
 /// </summary>
 sealed class BuildUpload(
     ClusterRegistry registry,
+    ManifestArchitectures architectures,
     Caller user,
     NodeCall node,
     Func<BuildReply, Task> report,
@@ -22,7 +23,7 @@ sealed class BuildUpload(
 {
     /// <summary>Tags move last, so an image whose build is interrupted is absent.</summary>
     /// <param name="tags">By repository.</param>
-    public async Task<Digest> RunAsync(byte[] manifest, ILookup<string, string> tags)
+    public async Task<Digest> RunAsync(byte[] manifest, ILookup<string, string> tags, BuildPlatforms platforms)
     {
         var blobs = ManifestOutline.Parse(manifest).Blobs.DistinctBy(blob => blob.Digest).ToList();
         foreach (var repository in tags.Select(each => each.Key))
@@ -37,9 +38,23 @@ sealed class BuildUpload(
         }
 
         await node.FinishAsync(token); // the node cleans up meanwhile
+        if (
+            platforms.Current is { } wanted
+            && await architectures.ReadAsync(tags.First().Key, manifest, token) is [var actual, ..] runsOn
+            && !runsOn.Contains(wanted)
+        )
+            throw RpcErrors.Invalid($"the base image is for linux/{actual}; build or push it for linux/{wanted} too");
+        var digest = Digest.Of(manifest);
+        var images = platforms.All.Zip([.. platforms.Built, $"{digest}"]).ToList();
+        var isPart = platforms.All.Count > 1;
         foreach (var repository in tags)
-            await registry.PutManifestAsync(repository.Key, [.. repository.Distinct()], manifest, token);
-        return Digest.Of(manifest);
+        {
+            await registry.PutManifestAsync(repository.Key, isPart ? [] : [.. repository.Distinct()], manifest, token);
+            if (isPart && images.Count == platforms.All.Count)
+                digest = await registry.PutIndexAsync(repository.Key, [.. repository.Distinct()], images, token);
+        }
+
+        return digest;
     }
 
     async Task<bool> IsPresentAsync(string repository, ContentDigest digest) =>

@@ -6,7 +6,6 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Registry;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
@@ -15,8 +14,12 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Builds;
 
 /// <summary>Authorizes a build, relays it between the user and a node, and stores the result in the registry.</summary>
-sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegistry registry)
-    : Contracts.Builds.BuildsBase
+sealed class BuildsService(
+    ClusterStore store,
+    INodeGateway nodes,
+    ClusterRegistry registry,
+    ManifestArchitectures architectures
+) : Contracts.Builds.BuildsBase
 {
     /// <summary>Each that does not respond costs seconds.</summary>
     const int MaxNodesTried = 10;
@@ -36,11 +39,30 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
             var start = (await requestStream.MoveNext(token) ? requestStream.Current.Start : null) ?? new BuildStart();
             var tags = Authorize(user, start);
             start.User = user.Name;
-            var (call, node) = await StartAsync(start, token);
+            var state = await store.ReadAsync(token);
+            var platforms = BuildPlatforms.Of(state, start, tags.First().Key);
+            start.Platform = platforms.Current is { } architecture ? $"linux/{architecture}" : "";
+            var (call, node) = await StartAsync(state, platforms.Nodes, token);
             await using (call)
             {
                 user.Audit?.Annotate("orchestrator/build", $"{string.Join(' ', start.Tags)} on {node}");
-                await responseStream.WriteAsync(new BuildReply { Node = node }, token);
+                await responseStream.WriteAsync(
+                    new BuildReply
+                    {
+                        Node = node,
+                        Targets = new() { Architectures = { platforms.All } },
+                    },
+                    token
+                );
+                if (platforms.Current is null && Architectures.Of(state.All<Node>(Node.KindName)) is [_, _, ..] mixed)
+                    await responseStream.WriteAsync(
+                        new BuildReply
+                        {
+                            Note =
+                                $"for this node's architecture only; the cluster has the platforms {Architectures.ToPlatforms(mixed)}",
+                        },
+                        token
+                    );
                 await call.WriteAsync(new BuildRequest { Start = start }.ToByteString(), token);
                 await RelayAsync(
                     call,
@@ -48,6 +70,7 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
                     reply => responseStream.WriteAsync(reply, token),
                     user,
                     tags,
+                    platforms,
                     token
                 );
             }
@@ -82,17 +105,14 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
     }
 
     /// <summary>Goes on to the next node if one can't be reached, or is of a release that can't build.</summary>
-    async Task<(NodeCall Call, string Node)> StartAsync(BuildStart start, CancellationToken token)
+    async Task<(NodeCall Call, string Node)> StartAsync(
+        ClusterState state,
+        List<string> candidates,
+        CancellationToken token
+    )
     {
-        var state = await store.ReadAsync(token);
-        if (new ResourceKey(Node.KindName, "", start.Node) is { Name.Length: > 0 } key && state.Find(key) is null)
-            throw RpcErrors.NotFound(key);
         List<string> failures = [];
-        foreach (
-            var node in start.Node.Length > 0
-                ? [start.Node]
-                : BuildNodes.InOrder(state.All<Node>(Node.KindName), start).Take(MaxNodesTried)
-        )
+        foreach (var node in candidates.Take(MaxNodesTried))
         {
             NodeCall? call = null;
             try
@@ -122,6 +142,7 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
         Func<BuildReply, Task> respond,
         Caller user,
         ILookup<string, string> tags,
+        BuildPlatforms platforms,
         CancellationToken token
     )
     {
@@ -162,8 +183,11 @@ sealed class BuildsService(ClusterStore store, INodeGateway nodes, ClusterRegist
                 );
             else if (reply.HasManifest && result is null)
             {
-                BuildUpload upload = new(registry, user, call, respond, token);
-                result = new BuildReply { Digest = $"{await upload.RunAsync(reply.Manifest.ToByteArray(), tags)}" };
+                BuildUpload upload = new(registry, architectures, user, call, respond, token);
+                result = new BuildReply
+                {
+                    Digest = $"{await upload.RunAsync(reply.Manifest.ToByteArray(), tags, platforms)}",
+                };
             }
             else if (reply.HasFailure)
                 result ??= reply;

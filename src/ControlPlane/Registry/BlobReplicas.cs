@@ -150,10 +150,10 @@ sealed partial class BlobReplicas(
     }
 
     /// <exception cref="RegistryException">No server in reach has it.</exception>
-    public async Task<byte[]> ReadAsync(ManifestEntry manifest, CancellationToken token)
+    public async Task<byte[]> ReadAsync(ContentEntry entry, CancellationToken token)
     {
-        var content = new byte[manifest.Size];
-        await using var stream = await OpenAsync(manifest, 0, token);
+        var content = new byte[entry.Size];
+        await using var stream = await OpenAsync(entry, 0, token);
         await stream.ReadExactlyAsync(content, token);
         return content;
     }

@@ -49,15 +49,21 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
             var file = Path.Combine(directory, "archive");
             await SaveAsync(archive, file, token);
             ImportImageReply reply = new();
+            List<string>? kept = null;
             if (registry.IsEnabled)
-                await StoreAsync(caller, file, name, reply, token);
+                kept = await StoreAsync(caller, file, name, reply, token);
             else
                 reply.Warnings.Add("nodes that join later won't have the image, because not all servers are upgraded");
             List<string> targets =
             [
                 .. start.Nodes.Count > 0
                     ? start.Nodes.Distinct()
-                    : store.Current.All<Node>(Node.KindName).Where(node => node.IsReady()).Select(node => node.Name),
+                    : store
+                        .Current.All<Node>(Node.KindName)
+                        .Where(node =>
+                            node.IsReady() && (node.Architecture() is not { } its || kept?.Contains(its) != false)
+                        )
+                        .Select(node => node.Name),
             ];
             if (targets.Count == 0 && reply.Stored.Count == 0)
                 throw RpcErrors.Unavailable("no node is ready to receive the image");
@@ -92,18 +98,53 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
         }
     }
 
-    async Task StoreAsync(Caller caller, string file, ImageName? given, ImportImageReply reply, CancellationToken token)
+    /// <summary>The archive's images for each architecture that it shares with the nodes.</summary>
+    async Task<List<(string Architecture, ImageName Name, Digest Manifest)>> StageAsync(
+        string file,
+        BlobStore staged,
+        ImageName? given,
+        ImportImageReply reply,
+        CancellationToken token
+    )
+    {
+        using var source = ImportSource.Open(file, Limits, files.RequireRoom);
+        files.RequireRoom(source.TotalBytes);
+        var wanted = Architectures
+            .Of(store.Current.All<Node>(Node.KindName))
+            .DefaultIfEmpty(HostPlatform.Architecture)
+            .ToList();
+        List<(string, ImageName, Digest)> found = [];
+        foreach (var architecture in wanted)
+        {
+            try
+            {
+                ImageImport import = new(source, staged, Limits) { Architecture = architecture };
+                foreach (var (name, manifest) in await import.RunAsync(given, token))
+                    found.Add((architecture, name, manifest));
+            }
+            catch (ImageException other)
+                when (other.IsForOtherPlatform && (found.Count > 0 || architecture != wanted[^1]))
+            {
+                reply.Warnings.Add($"nothing is imported for the {architecture} nodes: {other.Message}");
+            }
+        }
+
+        return found;
+    }
+
+    /// <returns>The architectures of the images.</returns>
+    async Task<List<string>> StoreAsync(
+        Caller caller,
+        string file,
+        ImageName? given,
+        ImportImageReply reply,
+        CancellationToken token
+    )
     {
         var directory = $"{file}-blobs";
         var staged = new BlobStore(directory);
-        IReadOnlyList<(ImageName Name, Digest Manifest)> found;
-        using (var source = ImportSource.Open(file, Limits, files.RequireRoom))
-        {
-            files.RequireRoom(source.TotalBytes);
-            found = await new ImageImport(source, staged, Limits).RunAsync(given, token);
-        }
-
-        foreach (var (name, _) in found.Where(image => image.Name.ClusterRepository is null))
+        var found = await StageAsync(file, staged, given, reply, token);
+        foreach (var name in found.Select(image => image.Name).Where(name => name.ClusterRepository is null).Distinct())
             reply.Warnings.Add($"{name} is only on the nodes, because the cluster's registry can't store such a name");
         var images = found
             .Where(image => image.Name.ClusterRepository is not null)
@@ -112,7 +153,8 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
                     image.Name,
                     Repository: RepositoryNames.Of(image.Name),
                     Content: ImageContent.Read(staged, image.Manifest, Limits),
-                    Manifest: staged.Read(image.Manifest, Limits.ManifestBytes)
+                    Manifest: staged.Read(image.Manifest, Limits.ManifestBytes),
+                    image.Architecture
                 )
             )
             .ToList();
@@ -121,7 +163,7 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
 
         // All blobs before any tag, so that a full quota leaves none of the images.
         Dictionary<Digest, string> storedIn = [];
-        foreach (var (_, repository, content, _) in images)
+        foreach (var (_, repository, content, _, _) in images)
         {
             foreach (var blob in content.Layers.Select(layer => layer.Blob).Append(content.Config).Distinct())
             {
@@ -132,13 +174,28 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
             }
         }
 
-        foreach (var (name, repository, _, manifest) in images)
+        foreach (var same in images.GroupBy(image => (image.Name, image.Repository)))
         {
-            var digest = await registry.PutManifestAsync(repository, name.Tag is { } tag ? [tag] : [], manifest, token);
+            var (name, repository) = same.Key;
+            string[] tags = name.Tag is { } tag ? [tag] : [];
+            // Of two with one name and architecture, the last counts.
+            var variants = same.Reverse().DistinctBy(image => image.Architecture).ToList();
+            var isIndex = variants.Exists(image => image.Content.Manifest != variants[0].Content.Manifest);
+            foreach (var image in variants)
+                await registry.PutManifestAsync(repository, isIndex ? [] : tags, image.Manifest, token);
+            var digest = isIndex
+                ? await registry.PutIndexAsync(
+                    repository,
+                    tags,
+                    variants.Select(image => (image.Architecture, $"{image.Content.Manifest}")),
+                    token
+                )
+                : variants[0].Content.Manifest;
             reply.Stored.Add(new ImportedImage { Name = $"{name}", Digest = $"{digest}" });
         }
 
         Directory.Delete(directory, recursive: true);
+        return found.ConvertAll(image => image.Architecture);
     }
 
     async Task<List<ImportedImage>> SendAsync(

@@ -18,7 +18,8 @@ sealed class ClusterRegistry(
     RegistryLog log,
     BlobFiles files,
     BlobReplicas replicas,
-    RegistryCollector collector
+    RegistryCollector collector,
+    ManifestArchitectures architectures
 )
 {
     /// <summary>Blobs, manifests and tags of all repositories. Each is an object in every server's memory.</summary>
@@ -159,19 +160,47 @@ sealed class ClusterRegistry(
         await incoming.FinishAsync(digest, token);
         var outline = Parse(content, contentType);
         RegistryTransaction.ReferencedBy(await log.ReadAsync(token), repository, outline); // before it takes any quota
+        var runsOn = await architectures.ReadAsync(repository, content, token);
         await StoreAsync(
             repository,
             digest,
             incoming.Path,
             (transaction, blob) =>
             {
-                transaction.PutManifest(blob, outline, tags);
+                transaction.PutManifest(blob, outline, tags, runsOn);
                 if (transaction.Index.AnyBlob(repository, digest) is { Replicated: false })
                     transaction.Remove(blob); // the manifest's own entry keeps the file from now on
             },
             token
         );
         return outline;
+    }
+
+    /// <summary>Stores an index of manifests that the repository has, and moves these tags to it.</summary>
+    public async Task<Digest> PutIndexAsync(
+        string repository,
+        IReadOnlyList<string> tags,
+        IEnumerable<(string Architecture, string Digest)> images,
+        CancellationToken token
+    )
+    {
+        var stored = await log.ReadAsync(token);
+        var entries =
+            from image in images
+            orderby image.Architecture
+            let manifest = stored.Resolve(repository, image.Digest)
+                ?? throw RegistryException.ManifestUnknown(repository, image.Digest)
+            select new Descriptor(manifest.MediaType, $"{manifest.Digest}", manifest.Size)
+            {
+                Platform = new(image.Architecture, HostPlatform.Os),
+            };
+        ManifestDocument index = new()
+        {
+            SchemaVersion = 2,
+            MediaType = MediaTypes.OciIndex,
+            Manifests = [.. entries],
+        };
+        return await PutManifestAsync(repository, tags, index.ToBytes(), token);
     }
 
     /// <exception cref="RegistryException">Even an empty registry has no room for so many bytes.</exception>

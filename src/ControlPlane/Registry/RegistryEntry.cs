@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Oci;
 
 namespace Orchestrator.ControlPlane.Registry;
@@ -73,7 +74,7 @@ sealed record BlobEntry(string Repository, ContentDigest Digest, long Size) : Co
 sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, string MediaType, DateTimeOffset Pushed)
     : ContentEntry(Repository, Digest, Size)
 {
-    public const string Kind = Prefix + "manifest/";
+    public const string Kind = ImagePlatforms.ManifestPrefix;
 
     public IReadOnlyList<ContentDigest> Blobs { get; init; } = [];
 
@@ -88,6 +89,11 @@ sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, 
 
     public ContentDigest? Subject { get; init; }
 
+    /// <summary>
+    /// Of the nodes that can run it, for <see cref="ImagePlatforms"/>. Empty if it names none; null until it is read.
+    /// </summary>
+    public IReadOnlyList<string>? Architectures { get; init; }
+
     public override ResourceKey Key() => KeyOf(Kind, Repository, Digest);
 }
 
@@ -95,7 +101,7 @@ sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, 
 sealed record TagEntry(string Repository, string Tag, ContentDigest? Digest, DateTimeOffset Changed)
     : RegistryEntry(Repository)
 {
-    public const string Kind = Prefix + "tag/";
+    public const string Kind = ImagePlatforms.TagPrefix;
 
     /// <summary>
     /// The earlier manifests of this tag, by the <see cref="WorkloadRevision.Id"/> that was rolled out with each.

@@ -20,6 +20,8 @@ static class RegistryHosting
             .AddHostedService(static provider => provider.GetRequiredService<BlobSync>())
             .AddSingleton<RegistryCollector>()
             .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<RegistryCollector>())
+            .AddSingleton<ManifestArchitectures>()
+            .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<ManifestArchitectures>())
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()

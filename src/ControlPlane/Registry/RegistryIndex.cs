@@ -1,5 +1,5 @@
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
 
@@ -10,19 +10,8 @@ sealed class RegistryIndex(ClusterState state)
 {
     public ClusterState State => state;
 
-    /// <summary>
-    /// The repository that an image's name means. A pod may name an image as it was pushed, with a server's address in
-    /// front: <c>10.0.0.1:6440/web</c> is <c>web</c>, unless an image was stored under the longer name.
-    /// </summary>
-    public string RepositoryFor(string named) =>
-        named.Split('/', 2) is [var host, var rest]
-        && host.Contains("__", StringComparison.Ordinal)
-        && ServerInfo
-            .All(state)
-            .Any(server => new Uri(server.Api).Authority.Replace(":", "__", StringComparison.Ordinal) == host)
-        && !Manifests(named).Any()
-            ? rest
-            : named;
+    /// <inheritdoc cref="ImagePlatforms.RepositoryFor"/>
+    public string RepositoryFor(string named) => ImagePlatforms.RepositoryFor(state, named);
 
     /// <summary>Null also while it is not replicated yet.</summary>
     public BlobEntry? Blob(string repository, ContentDigest digest) =>

@@ -86,7 +86,12 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
     }
 
     /// <exception cref="RegistryException">The repository lacks something that the manifest refers to.</exception>
-    public void PutManifest(ContentEntry content, ManifestOutline outline, IReadOnlyList<string> tags)
+    public void PutManifest(
+        ContentEntry content,
+        ManifestOutline outline,
+        IReadOnlyList<string> tags,
+        IReadOnlyList<string>? architectures
+    )
     {
         var (repository, digest, size) = content;
         var referenced = ReferencedBy(Index, repository, outline);
@@ -100,6 +105,7 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
                 Manifests = [.. entries.Select(entry => entry.Digest).Distinct()],
                 Depth = entries.Select(entry => entry.Depth + 1).DefaultIfEmpty().Max(),
                 Subject = outline.Subject,
+                Architectures = architectures,
                 Reserved =
                     tags.Count > 0
                     || (outline.Subject is { } subject && Index.Manifest(repository, subject) is not null)

@@ -3,6 +3,7 @@ using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -27,6 +28,8 @@ sealed class WorkloadRisks(
 {
     /// <summary>A replacement that takes longer has waited for its original's eviction.</summary>
     static readonly TimeSpan PromptReplacement = TimeSpan.FromMinutes(1);
+
+    const string PlatformFix = "build the image for the other nodes too, with `orch image build --platform`";
 
     public IEnumerable<Risk> OfTraffic(List<TrafficTarget> targets)
     {
@@ -119,6 +122,7 @@ sealed class WorkloadRisks(
             : state.All<Node>(Node.KindName).Count(each => !isDown(each.Name)) == 1
                 ? "add a node, and run a replica there"
             : pods.Any(HasLocalVolume) ? "run a replica with its own volume on another node, or use network storage"
+            : NeedsItsArchitecture(pods[0]) ? PlatformFix
             : workload.Kind == Pod.KindName ? "run it as a Deployment with two replicas"
             : workload.Kind != Deployment.KindName || pods.Count > 1 && pods[0].Spec.NodeSelector.Count > 0
                 ? "run a replica on another node"
@@ -127,6 +131,10 @@ sealed class WorkloadRisks(
                 ? $"get its other replicas ready: orch why deployment/{workload.Name} -n {workload.Namespace}"
             : $"orch scale deployment/{workload.Name} --replicas 2 -n {workload.Namespace}";
     }
+
+    bool NeedsItsArchitecture(Pod pod) =>
+        ImagePlatforms.Of(state) is { } platforms
+        && !state.All<Node>(Node.KindName).Any(other => other.Name != node && platforms.Allows(pod.Spec, other));
 
     bool HasLocalVolume(Pod pod) =>
         pod.Claims()
@@ -146,6 +154,10 @@ sealed class WorkloadRisks(
             Outcome.Waiting when HasLocalVolume(affected.Pod) => new(
                 "wait for the machine, which has the volume",
                 "use network storage; or after a loss, `orch node rm` and `orch volume restore`"
+            ),
+            Outcome.Waiting when NeedsItsArchitecture(affected.Pod) => new(
+                "wait for the machine: no other can run the image",
+                PlatformFix
             ),
             Outcome.Waiting when affected.Pod.Spec.NodeName is null => new(
                 $"not fit: {affected.Message.Reason}",

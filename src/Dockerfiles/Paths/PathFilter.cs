@@ -15,7 +15,9 @@ public sealed class PathFilter
     {
         PathFilter filter = new();
         List<Problem> problems = [];
-        foreach (var (index, line) in text.TrimStart('\uFEFF').Split('\n').Index())
+        foreach (
+            var (index, line) in text.TrimStart('\uFEFF').Split(["\r\n", "\r", "\n"], StringSplitOptions.None).Index()
+        )
         {
             try
             {

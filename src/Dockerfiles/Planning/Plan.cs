@@ -19,7 +19,11 @@ public sealed record BuildSettings(string Architecture)
 
     /// <summary>Whether the builder can produce this platform, such as linux/amd64.</summary>
     public bool Builds(string platform) =>
-        platform.ToLowerInvariant().Replace("x86_64", "amd64", StringComparison.Ordinal).Split('/') switch
+        platform
+            .ToLowerInvariant()
+            .Replace("x86_64", "amd64", StringComparison.Ordinal)
+            .Replace("aarch64", "arm64", StringComparison.Ordinal)
+            .Split('/') switch
         {
             [var only] => only == "linux" || only == Architecture,
             ["linux", var architecture, ..] => architecture == Architecture,

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 
 namespace Orchestrator.Oci.Archives;
 
@@ -11,6 +10,9 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
 {
     const string RefName = "org.opencontainers.image.ref.name";
     const string ContainerdName = "io.containerd.image.name";
+
+    /// <summary>Of the machines that will run the images.</summary>
+    public string Architecture { get; init; } = HostPlatform.Architecture;
 
     public async Task<IReadOnlyList<(ImageName, Digest)>> RunAsync(ImageName? name, CancellationToken cancel)
     {
@@ -35,10 +37,10 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
             blobs.Read(digest, limits.ConfigBytes), ImageJson.Default.ConfigDocument, $"configuration {digest}");
         var platform = new Platform(config.Architecture, config.Os, config.Variant);
         const string Here = HostPlatform.Os;
-        if (!HostPlatform.Runs(platform))
+        if (!HostPlatform.Runs(platform, Architecture))
             throw new ImageException(ImageFault.Invalid,
-                $"image {(object?)name ?? manifest} is for {platform}, which this {Here}/{HostPlatform.Architecture} "
-                + $"machine can't run; build or save it with --platform {Here}/{HostPlatform.Architecture}");
+                $"image {(object?)name ?? manifest} is for {platform}, which this {Here}/{Architecture} "
+                + $"machine can't run; build or save it with --platform {Here}/{Architecture}") { IsForOtherPlatform = true };
     }
 
     async Task<IReadOnlyList<(ImageName?, Digest)>> LayoutAsync(CancellationToken cancel)
@@ -59,7 +61,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
         ManifestOutline.Parse(content); // what a registry would reject
         var document = ImageContent.ReadManifest(content, null, digest);
         if (document.Manifests is not null)
-            return await ManifestAsync(Digest.Parse(HostPlatform.Choose(document, digest.ToString()).Digest), depth + 1, cancel);
+            return await ManifestAsync(Digest.Parse(HostPlatform.Choose(document, digest.ToString(), Architecture).Digest), depth + 1, cancel);
         await CopyAsync(Digest.Parse(document.Config?.Digest), document.Config!.Size, limits.ConfigBytes, cancel);
         foreach (var layer in document.Layers ?? [])
             await CopyAsync(Digest.Parse(layer.Digest), layer.Size, limits.LayerBytes, cancel);
@@ -84,8 +86,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
             List<Descriptor> layers = [];
             foreach (var layer in entry.Layers ?? [])
                 layers.Add(await AddFileAsync(layer, "application/vnd.oci.image.layer.v1.tar", limits.LayerBytes, cancel));
-            var manifest = JsonSerializer.SerializeToUtf8Bytes(
-                new ManifestDocument { SchemaVersion = 2, MediaType = MediaTypes.OciManifest, Config = config, Layers = layers }, WithoutNulls.ManifestDocument);
+            var manifest = new ManifestDocument { SchemaVersion = 2, MediaType = MediaTypes.OciManifest, Config = config, Layers = layers }.ToBytes();
             var digest = Digest.Of(manifest);
             using MemoryStream content = new(manifest);
             await blobs.AddAsync(digest, manifest.Length, limits.ManifestBytes, content, cancel);
@@ -99,13 +100,6 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
     }
 
     static ImageException NullIn(string file) => new(ImageFault.Invalid, $"{file} has an entry that is null");
-
-    // A present null would make the manifest ambiguous to other readers.
-    static readonly ImageJson WithoutNulls = new(new JsonSerializerOptions
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull,
-    });
 
     async Task<Descriptor> AddFileAsync(string? file, string mediaType, long limit, CancellationToken cancel)
     {

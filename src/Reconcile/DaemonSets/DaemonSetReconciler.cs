@@ -21,6 +21,8 @@ public static class DaemonSetReconciler
         if (RevisionRename.Of(set, revisions, pods, ids) is { } rename) return rename;
         var byNode = pods.ToLookup(pod => NodeOf(pod) ?? "", StringComparer.Ordinal);
         var nodes = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect != TaintEffect.PreferNoSchedule)).ToList();
+        var skipped = SkippedNodes.Of(state, set, nodes);
+        nodes.RemoveAll(node => skipped.Names.Contains(node.Name));
         var keeping = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect == TaintEffect.NoExecute)).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         var refusal = NewPods.Refusal(set.Spec.Template, Limits.Of(state, set.Namespace));
         List<Operation> operations = [.. revisions.Operations];
@@ -32,6 +34,7 @@ public static class DaemonSetReconciler
             if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now) checks.Add(due);
             else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it should not run on");
+            else if (pod.Spec.NodeName is null && skipped.Names.Contains(on)) Remove(pod, "is for a node that can't run its image");
             else if (set.FollowsKubernetes() && byNode[on].Any(other => Precedes(other, pod)))
                 Remove(pod, "is a second pod of its revision on its node");
         }
@@ -45,7 +48,7 @@ public static class DaemonSetReconciler
             because.Add(refusal ?? $"creates a pod for {node.Name}");
         }
 
-        var status = Observed(set, pods, nodes, byNode, revisions, now);
+        var status = Observed(set, pods, nodes, byNode, revisions, now) with { Conditions = skipped.Update(set.Status.Conditions, now) };
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set with { Status = status }));
         var next = checks.Min();
         return operations.Count == 0 && next is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), next);
@@ -95,7 +98,6 @@ public static class DaemonSetReconciler
             NumberUnavailable = nodes.Count - available,
             UpdatedNumberScheduled = living.Count(on => on.Exists(pod => TemplateRevisions.NameOn(pod) == revisions.Update.Name)),
             ObservedGeneration = set.Metadata.Generation,
-            Conditions = set.Status.Conditions,
         };
     }
 }

@@ -1,5 +1,6 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Scheduler.Filters;
 using Orchestrator.Scheduler.Topology;
 
@@ -12,6 +13,7 @@ namespace Orchestrator.Scheduler.Asks;
 sealed class Constraint
 {
     readonly PodSpec _spec;
+    readonly LimitedImage[] _images;
     Dictionary<string, int>? _excluded;
 
     /// <summary>The nodes that will do, in the fleet's order.</summary>
@@ -22,7 +24,7 @@ sealed class Constraint
 
     public Constraint(PodSpec spec, VolumeReach? volumes, string? criObstacle, Fleet fleet)
     {
-        (_spec, Volumes, CriObstacle) = (spec, volumes, criObstacle);
+        (_spec, Volumes, CriObstacle, _images) = (spec, volumes, criObstacle, fleet.LimitedImagesOf(spec));
         var eligible = new List<int>();
         foreach (var node in Candidates(fleet))
             if (Refuses(fleet.Nodes[node]) == Rule.None) eligible.Add(node);
@@ -42,8 +44,17 @@ sealed class Constraint
             if (!node.Metadata.Labels.TryGetValue(name, out var actual) || actual != value) return Rule.NodeSelector;
         if (_spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required && !Matches(required, node)) return Rule.NodeAffinity;
         if (Untolerated(node) is not null) return Rule.TaintToleration;
+        if (ForeignImage(node) is not null) return Rule.ImagePlatform;
         if (node.UsesCri() && (CriObstacle is not null || CriSupport.IsDown(node))) return Rule.ContainerRuntime;
         return Volumes is null || Volumes.Nodes.Contains(node.Name) ? Rule.None : Rule.VolumeBinding;
+    }
+
+    /// <summary>The first of the pod's images that the node can't run.</summary>
+    public LimitedImage? ForeignImage(Node node)
+    {
+        foreach (var image in _images)
+            if (!image.RunsOn(node)) return image;
+        return null;
     }
 
     /// <summary>Whether a node belongs to the places of a spread. Source: KEP-3094.</summary>

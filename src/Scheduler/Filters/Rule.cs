@@ -9,6 +9,7 @@ enum Rule
     NodeSelector,
     NodeAffinity,
     TaintToleration,
+    ImagePlatform,
     ContainerRuntime,
     VolumeBinding,
     NodePorts,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Model.Scheduling;
 
 namespace Orchestrator.Scheduler.Policies;
 
@@ -6,10 +7,10 @@ namespace Orchestrator.Scheduler.Policies;
 public static class Profiles
 {
     /// <summary>Fills nodes, so that large gaps stay whole.</summary>
-    public const string BinPack = "bin-pack";
+    public const string BinPack = SchedulerNames.BinPack;
 
     /// <summary>Keeps nodes evenly loaded.</summary>
-    public const string Spread = "spread";
+    public const string Spread = SchedulerNames.Spread;
 
     public static IReadOnlyList<string> Names { get; } = [BinPack, Spread];
 

@@ -128,7 +128,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
             each => project.DependenciesOf(each.Name).Select(other => other.Name).Concat(BasesOf(each, services))
         );
         foreach (var service in waves.SelectMany(wave => wave).Where(each => each.Build is not null))
-            images[service.Name] = await BuildAsync(service.Name, OptionsOf(service.Build!), token);
+            images[service.Name] = await BuildAsync(service, OptionsOf(service.Build!), token);
         foreach (var service in services)
         {
             // A worker often names the image that the web service builds.
@@ -139,7 +139,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
                 images[service.Name] = $"{service.Image}@{images[builder.Name].Split('@')[^1]}";
             if (service.Files is { } files)
                 images[service.Name] = await WithFilesAsync(
-                    service.Name,
+                    service,
                     files,
                     images.GetValueOrDefault(service.Name, service.Image),
                     token
@@ -193,21 +193,27 @@ sealed partial class ServiceImages(ClusterConnection cluster)
             NoNetwork = build.NoNetwork,
         };
 
-    async Task<string> BuildAsync(string service, BuildOptions options, CancellationToken token)
+    async Task<string> BuildAsync(ConvertedService service, BuildOptions options, CancellationToken token)
     {
-        await Console.Error.WriteLineAsync($"{service}: building {options.Tags[0]}");
+        options = options with { Platforms = service.Architectures, SkipsAbsentPlatforms = true };
+        await Console.Error.WriteLineAsync($"{service.Name}: building {options.Tags[0]}");
         try
         {
             return $"{options.Tags[0]}@{await BuildClient.BuildAsync(cluster, options, Console.Error, token)}";
         }
         catch (CliException failure)
         {
-            throw new CliException($"service {service}: {failure.Message}");
+            throw new CliException($"service {service.Name}: {failure.Message}");
         }
     }
 
     /// <summary>The context is a copy, because the files come from several places and no .dockerignore applies to them.</summary>
-    async Task<string> WithFilesAsync(string service, FilesImage files, string baseImage, CancellationToken token)
+    async Task<string> WithFilesAsync(
+        ConvertedService service,
+        FilesImage files,
+        string baseImage,
+        CancellationToken token
+    )
     {
         // Always the same path, because the build client remembers by it which node has the cache.
         var path = Path.Join(BuildHashCache.DefaultDirectory, files.Tag);

@@ -16,7 +16,7 @@ static class BuildClient
     /// <summary>Of all secrets together, which travel in one message with the Dockerfile.</summary>
     const int MaxSecretBytes = 1 << 20;
 
-    /// <returns>The digest of the image's manifest.</returns>
+    /// <returns>The digest of the image's manifest or, for several platforms, of their index.</returns>
     /// <exception cref="CliException">The input is wrong, or the build failed.</exception>
     public static async Task<string> BuildAsync(
         ClusterConnection cluster,
@@ -39,9 +39,13 @@ static class BuildClient
         start.PreferredNode = hashes.Node;
         try
         {
-            using var call = await cluster.OpenBuildAsync(token);
-            await SendAsync(call.RequestStream, [new BuildRequest { Start = start }], token);
-            return await FollowAsync(call, contexts, needsContexts: start.Contexts.Count > 0, hashes, progress, token);
+            do
+            {
+                using var call = await cluster.OpenBuildAsync(token);
+                await SendAsync(call.RequestStream, [new BuildRequest { Start = start }], token);
+                start.Built.Add(await FollowAsync(call, contexts, start, hashes, progress, token));
+            } while (start.Built.Count < start.Architectures.Count);
+            return start.Built[^1];
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
         {
@@ -59,6 +63,8 @@ static class BuildClient
         finally
         {
             Save(hashes, progress);
+            if (contexts[""].CrlfScript is { } script)
+                progress.WriteLine($"warning: {script} has CRLF line ends, so Linux can't run it; save it with LF");
         }
     }
 
@@ -90,9 +96,9 @@ static class BuildClient
             NoCache = options.NoCache,
             Pull = options.Pull,
             NoNetwork = options.NoNetwork,
-            Platform = options.Platform ?? "",
             Node = options.Node ?? "",
         };
+        PlatformRequest.AddTo(start, options, Console.Error);
         foreach (var host in options.ExtraHosts)
         {
             if (host.Split(['=', ':'], 2) is not [var hostName, var ip] || !IPAddress.TryParse(ip, out var address))
@@ -147,13 +153,14 @@ static class BuildClient
     static async Task<string> FollowAsync(
         AsyncDuplexStreamingCall<BuildRequest, BuildReply> call,
         Dictionary<string, BuildContext> contexts,
-        bool needsContexts,
+        BuildStart start,
         BuildHashCache hashes,
         TextWriter progress,
         CancellationToken token
     )
     {
         BuildOutput output = new(progress);
+        var needsContexts = start.Contexts.Count > 0;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
         {
             needsContexts &= !reply.KnowsContexts;
@@ -161,7 +168,15 @@ static class BuildClient
                 throw new CliException("the node is of a release without further build contexts; upgrade it");
             output.Show(reply);
             if (reply.HasNode)
-                hashes.BuiltOn(reply.Node);
+            {
+                PlatformRequest.Confirm(start, reply.Targets, Console.Error);
+                var architecture = reply.Targets?.Architectures.ElementAtOrDefault(start.Built.Count);
+                progress.WriteLine(
+                    $"Building on node {reply.Node}{(architecture is null ? "" : $" for linux/{architecture}")}"
+                );
+                if (start.Built.Count == 0)
+                    hashes.BuiltOn(reply.Node);
+            }
             else if (reply.Query is { } query)
                 await SendAsync(call.RequestStream, ContextOf(query).Respond(query, token), token);
             else if (reply.HasFailure)
@@ -234,9 +249,7 @@ static class BuildClient
                 _tail += "\n";
             }
 
-            if (reply.HasNode)
-                writer.WriteLine($"Building on node {reply.Node}");
-            else if (reply.HasNote)
+            if (reply.HasNote)
                 writer.WriteLine($"  {reply.Note}");
             else if (reply.HasStep)
             {

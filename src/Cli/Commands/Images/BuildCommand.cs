@@ -34,9 +34,9 @@ static class BuildCommand
         Option<string[]> hosts = new("--add-host") { Description = "NAME=IP for /etc/hosts of RUN; may be repeated" };
         Option<string> network = new("--network") { Description = "the network of RUN steps" };
         network.AcceptOnlyFromAmong("default", "none");
-        Option<string> platform = new("--platform")
+        Option<string[]> platform = new("--platform")
         {
-            Description = "fail unless the node is this, such as linux/amd64",
+            Description = "such as linux/amd64,linux/arm64; each is built on a node of its architecture",
         };
         Option<string> node = new("--node") { Description = "the node to build on (default: the one with the cache)" };
         Option<bool> noCache = new("--no-cache") { Description = "run every step again" };
@@ -97,7 +97,7 @@ static class BuildCommand
                     Secrets = ReadSecrets(parsed.GetValue(secrets) ?? []),
                     ExtraHosts = parsed.GetValue(hosts) ?? [],
                     NoNetwork = parsed.GetValue(network) == "none",
-                    Platform = parsed.GetValue(platform),
+                    Platforms = [.. (parsed.GetValue(platform) ?? []).SelectMany(list => list.Split(','))],
                     Node = parsed.GetValue(node),
                     NoCache = parsed.GetValue(noCache) || parsed.GetValue(uncached) is [_, ..],
                     Contexts = Pairs(parsed.GetValue(contexts), static _ => ""),

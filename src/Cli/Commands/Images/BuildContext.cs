@@ -21,6 +21,9 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
     readonly HashSet<string> _directories = [""];
     readonly HashSet<string> _files = [];
 
+    /// <summary>The first file sent whose <c>#!</c> line ends in CR, as after a checkout on Windows.</summary>
+    public string? CrlfScript { get; private set; }
+
     public IEnumerable<BuildRequest> Respond(ContextQuery query, CancellationToken token)
     {
         var isAboutFiles = query.Kind is ContextQuery.Types.Kind.Hash or ContextQuery.Types.Kind.Read;
@@ -119,6 +122,12 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
         for (var isLast = false; !isLast; )
         {
             var read = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+            if (
+                file.Position == read
+                && buffer.AsSpan(0, Math.Max(0, buffer.AsSpan(0, read).IndexOf((byte)'\n')))
+                    is [(byte)'#', (byte)'!', (byte)'/' or (byte)' ', .., (byte)'\r']
+            )
+                CrlfScript ??= path;
             isLast = read < buffer.Length;
             var data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read));
             yield return new BuildRequest

@@ -41,6 +41,9 @@ sealed record BuildOptions
     /// <summary>Null lets the server choose.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Null for the node's own.</summary>
-    public string? Platform { get; init; }
+    /// <summary>Such as linux/arm64; empty for the node's own.</summary>
+    public IReadOnlyList<string> Platforms { get; init; } = [];
+
+    /// <summary>A platform that no node has is a warning: a Compose file lists those of all its users.</summary>
+    public bool SkipsAbsentPlatforms { get; init; }
 }
