@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Commands.Compose;
@@ -82,10 +83,18 @@ static class CommandLine
         var shared = new SharedOptions();
         var parsed = Create(shared).Parse(DryRun.Plain(ComposeArguments.Plain(words)));
         Connection.KindDiscovery.Use(() => shared.Connect(parsed));
-        if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+        if (parsed.Errors.Count == 0 && StrayOption(parsed) is null) return await InvokeAsync(parsed);
         if (parsed.UnmatchedTokens.Count == 0 && IsGroup(parsed.CommandResult.Command)) return new HelpExamples().Invoke(parsed);
         await Console.Error.WriteLineAsync($"error: {Explanation(parsed)}\nRun '{NameOf(parsed.CommandResult.Command)} --help' for usage.");
         return TellsDifferences(parsed) ? DiffStatus.Failed : 1;
+    }
+
+    static Task<int> InvokeAsync(ParseResult parsed)
+    {
+        var configuration = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
+        return parsed.Action is AsynchronousCommandLineAction
+            ? Connection.Interruption.RunAsync(token => parsed.InvokeAsync(configuration, token))
+            : parsed.InvokeAsync(configuration);
     }
 
     // Whose 1 says that something differs.

@@ -16,10 +16,17 @@ public static class Confirmation
     public static bool Ask()
     {
         Console.Error.Write("Continue? [y/N] ");
+        return (OperatingSystem.IsWindows() ? Console.ReadLine() : ReadLine())?.Trim().ToUpperInvariant()
+            is "Y"
+                or "YES";
+    }
+
+    static string? ReadLine()
+    {
         // The terminal's own line editing: Console.ReadLine would switch its mode.
         using var handle = new Microsoft.Win32.SafeHandles.SafeFileHandle(0, ownsHandle: false);
         using var input = new FileStream(handle, FileAccess.Read, bufferSize: 0);
         using var reader = new StreamReader(input);
-        return reader.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
+        return reader.ReadLine();
     }
 }

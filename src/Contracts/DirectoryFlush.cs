@@ -9,8 +9,8 @@ namespace Orchestrator.Contracts;
 /// </summary>
 public static class DirectoryFlush
 {
-    // open(2), on every architecture that .NET runs on under Linux with glibc or musl.
-    const int ReadOnlyCloseOnExec = 0x80000;
+    // open(2). Linux has the same value on every architecture that .NET runs on.
+    static int ReadOnlyCloseOnExec => OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000;
 
     // A directory that may be written but not read, or on a filesystem that can't flush one, such as some network shares.
     const int AccessDenied = 13, NotSupported = 22;
@@ -18,6 +18,7 @@ public static class DirectoryFlush
     /// <exception cref="IOException">open or fsync of the directory failed; the message has the call and errno.</exception>
     public static void Flush(string directory)
     {
+        if (OperatingSystem.IsWindows()) return; // it has no such call
         var descriptor = Open(Encoding.UTF8.GetBytes(directory + '\0'), ReadOnlyCloseOnExec);
         if (descriptor < 0)
         {

@@ -43,7 +43,7 @@ public static class DurableFile
         List<string> changed = [];
         for (; existing is { Exists: false, Parent: { } parent }; existing = parent)
             changed.Add(parent.FullName);
-        Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
+        FileModes.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
         changed.ForEach(DirectoryFlush.Flush);
         return directory.FullName;
     }
@@ -67,14 +67,7 @@ public static class DurableFile
         File.Delete(temporary); // a leftover may have a wider mode, or other links
         try
         {
-            var options = new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = mode,
-                BufferSize = 0,
-            };
-            using (var file = new FileStream(temporary, options))
+            using (var file = FileModes.CreateNew(temporary, mode))
             {
                 file.Write(content);
                 file.Flush(flushToDisk: true);

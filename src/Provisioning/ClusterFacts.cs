@@ -1,4 +1,5 @@
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Provisioning;
@@ -6,6 +7,9 @@ namespace Orchestrator.Provisioning;
 /// <summary>What the cluster reports. The objects are read through the quorum.</summary>
 public sealed record ClusterFacts(IReadOnlyList<ServerFacts> Servers, ClusterState State)
 {
+    /// <summary>Of the pods, if the nodes differ in architecture.</summary>
+    public IReadOnlyList<LimitedImage> Images { get; init; } = [];
+
     public IEnumerable<Node> Nodes => State.All<Node>(Node.KindName);
 
     public ServerFacts? FindServer(string name) => Servers.FirstOrDefault(each => each.Name == name);

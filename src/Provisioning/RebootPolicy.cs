@@ -66,6 +66,9 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
     static bool Fits(ClusterFacts cluster, Pod pod, Node node) =>
         (!node.Spec.Unschedulable || node.Metadata.Annotations.ContainsKey(CordonAnnotation))
         && pod.Spec.MatchesNode(node)
+        && cluster.Images.All(image =>
+            image.RunsOn(node) || pod.Spec.AllContainers().All(each => each.Image != image.Name)
+        )
         && ClaimsOf(cluster, pod)
             .All(claim =>
                 cluster

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
 using Orchestrator.Testing.Clusters;
@@ -61,7 +62,7 @@ public sealed class BuildContextTests : IDisposable
     public async Task A_digest_is_remembered_until_the_file_changes_even_if_its_size_and_time_stay()
     {
         Write("a", "fresh");
-        var (status, hash) = (BuildFileStatus.Of($"{Root}/a"), SHA256.HashData("a"u8));
+        var (status, hash) = (FileStatus.Of($"{Root}/a"), SHA256.HashData("a"u8));
         BuildHashCache first = new(_work, Root);
         first.Add("a", status, hash, DateTimeOffset.MaxValue);
         first.Add("fresh", status, hash, DateTimeOffset.UnixEpoch.AddTicks(status.ChangedNanoseconds / 100));
@@ -77,7 +78,7 @@ public sealed class BuildContextTests : IDisposable
             {
                 await File.WriteAllTextAsync($"{Root}/a", "b");
                 await Shell.RunAsync("touch", "-r", $"{_work}/before", $"{Root}/a");
-                return second.Find("a", BuildFileStatus.Of($"{Root}/a")) is null;
+                return second.Find("a", FileStatus.Of($"{Root}/a")) is null;
             },
             "a new change time"
         );

@@ -17,6 +17,16 @@ public sealed class PipeTests
     }
 
     [Fact]
+    public async Task SIGTERM_ends_it_as_an_interrupt_does()
+    {
+        await using var cluster = await FakeCluster.StartAsync(Objects.Timeless);
+        var environment = new Dictionary<string, string> { ["ORCH_SERVER"] = $"http://{cluster.Address}", ["ORCH_CONFIG"] = "/nowhere" };
+        var script = $"exec 3< <(exec {Orch.CommandLine} logs -f web-5d4f-aaaaa -c endless); read -r <&3; kill $!; cat <&3 >/dev/null; wait $!; echo $?";
+        var outcome = await Orch.RunAsync("bash", ["-c", script], "/", input: null, environment);
+        Assert.Equal(("130\n", ""), (outcome.Output, outcome.Errors));
+    }
+
+    [Fact]
     public async Task Logs_of_several_pods_are_followed_at_the_same_time()
     {
         await using var cluster = await FakeCluster.StartAsync(Objects.Timeless);

@@ -30,6 +30,32 @@ public sealed class CheckTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task An_old_kernel_fails_and_packages_are_named_for_dnf()
+    {
+        await using var lan = await Lan.MakeAsync(hosts: 1);
+        var host = lan.Hosts[0];
+        await File.WriteAllTextAsync(Path.Combine(lan.Directory, "dnf"), "");
+
+        var check = await host.Namespace.TryAsync([
+            "setarch",
+            "--uname-2.6",
+            "env",
+            $"PATH={lan.Directory}",
+            Programs.Orchd,
+            "check",
+            "agent",
+            "--advertise",
+            host.Address,
+            .. host.Places,
+        ]);
+
+        Assert.Equal(1, check.ExitCode);
+        Assert.Contains("FAIL  kernel    Linux 2.6 is too old", check.Output);
+        Assert.Contains("`dnf install nftables util-linux`", check.Output);
+        Assert.Contains("nfs-utils", check.Output);
+    }
+
+    [Fact]
     public async Task Ports_in_use_and_a_wrong_clock_fail()
     {
         var host = shared.Cluster.Hosts[0];

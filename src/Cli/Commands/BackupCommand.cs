@@ -112,17 +112,8 @@ static class BackupCommand
             using var progress = ProgressDisplay.OnConsole();
             using var bar = progress.Start(path, totalBytes: null);
             BackupSummary? summary = null;
-            await using (
-                var saved = new FileStream(
-                    partial,
-                    new FileStreamOptions
-                    {
-                        Mode = FileMode.Create,
-                        Access = FileAccess.Write,
-                        UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-                    }
-                )
-            )
+            File.Delete(partial);
+            await using (var saved = FileModes.CreateNew(partial, DurableFile.OwnerOnly))
             {
                 await foreach (var part in call.ResponseStream.ReadAllAsync(token))
                 {

@@ -1,7 +1,5 @@
-using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.Win32.SafeHandles;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -11,7 +9,7 @@ namespace Orchestrator.Cli.Commands;
 /// <summary>The user's own streams as those of a process in a container, until it ends.</summary>
 static class ContainerStreams
 {
-    const int PieceBytes = 32 * 1024, StandardInput = 0;
+    const int PieceBytes = 32 * 1024;
 
     /// <summary>The exit codes of the runtime and of Docker for a command that can't be started.</summary>
     const int RuntimeFailure = 255, CannotExecute = 126;
@@ -26,7 +24,7 @@ static class ContainerStreams
         using var turn = new SemaphoreSlim(1);
         int exit;
         using (start is { Tty: true, Stdin: true } ? new RawTerminal() : null)
-        using (start.Tty ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, changed => { _ = ResizeAsync(); }) : null)
+        using (start.Tty ? RawTerminal.OnResize(() => _ = ResizeAsync()) : null)
         {
             _ = TypeAsync();
             exit = await ShowAsync(call.ResponseStream, asDocker, token);
@@ -42,8 +40,7 @@ static class ContainerStreams
             {
                 if (start.Stdin)
                 {
-                    // The framework's own stream of a terminal edits lines itself.
-                    await using var input = new FileStream(new SafeFileHandle(StandardInput, ownsHandle: false), FileAccess.Read, bufferSize: 0);
+                    await using var input = RawTerminal.OpenInput();
                     var piece = new byte[PieceBytes];
                     for (int count; (count = await input.ReadAsync(piece, token)) > 0;)
                         await SendAsync(new ExecRequest { Stdin = ByteString.CopyFrom(piece, 0, count) });

@@ -76,9 +76,11 @@ static class EditCommand
 
     static async Task OpenAsync(string file, CancellationToken token)
     {
-        var editor = EditorVariables.Select(Environment.GetEnvironmentVariable).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value)) ?? "vi";
+        var editor = EditorVariables.Select(Environment.GetEnvironmentVariable).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value)) ?? (OperatingSystem.IsWindows() ? "notepad" : "vi");
         // An editor may be named with options, and is the user's own to name: the shell splits it.
-        var start = new ProcessStartInfo("/bin/sh", ["-c", $"{editor} \"$1\"", "sh", file]);
+        var start = OperatingSystem.IsWindows()
+            ? new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /s /c \"{editor} \"{file}\"\"")
+            : new ProcessStartInfo("/bin/sh", ["-c", $"{editor} \"$1\"", "sh", file]);
         try
         {
             using var process = Process.Start(start)!; // it starts or throws
@@ -94,7 +96,8 @@ static class EditCommand
     static async Task WriteAsync(string file, string text)
     {
         // It may be a Secret's content.
-        await using var stream = new FileStream(file, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+        File.Delete(file);
+        await using var stream = FileModes.CreateNew(file, DurableFile.OwnerOnly);
         await using var writer = new StreamWriter(stream);
         await writer.WriteAsync(text);
     }

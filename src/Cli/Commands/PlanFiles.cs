@@ -11,7 +11,7 @@ static partial class PlanFiles
 {
     public static void Write(string id, IReadOnlyList<byte[]> objects)
     {
-        Directory.CreateDirectory(Folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        FileModes.CreateDirectory(Folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         Save(PathOf(id), [.. objects.SelectMany(each => each.Append((byte)'\n'))]);
         foreach (var earlier in Directory.GetFiles(Folder, "*.jsonl").Where(IsPlaintext)) Save(earlier, File.ReadAllBytes(earlier));
     }

@@ -203,7 +203,8 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     static string? Untrusted(Exception? failure) => failure switch
     {
         null => null,
-        AuthenticationException => "TLS handshake failed: the server belongs to another cluster, or rejects the context's certificate (another CA, or expired); copy admin.json again from a server's data directory",
+        AuthenticationException => "TLS handshake failed: the server belongs to another cluster, or rejects the context's certificate (another CA, or expired); copy admin.json again from a server's data directory"
+            + (OperatingSystem.IsLinux() ? "" : $". Or this system lacks TLS 1.3, as Windows does before 11 and Server 2022: {failure.GetBaseException().Message}"),
         _ => Untrusted(failure.InnerException),
     };
 

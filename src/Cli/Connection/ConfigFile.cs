@@ -24,7 +24,7 @@ static class ConfigFile
     {
         var contexts = File.Exists(Path) ? Read(Path, name) : new Contexts();
         name ??= contexts.CurrentContext;
-        if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && CanRead(OfThisMachine) && Current(Read(OfThisMachine)) is { } local ? local with { Namespace = contexts.LocalNamespace ?? local.Namespace } : null;
+        if (name is null) return Environment.GetEnvironmentVariable("ORCH_CONFIG") is null && OperatingSystem.IsLinux() && CanRead(OfThisMachine) && Current(Read(OfThisMachine)) is { } local ? local with { Namespace = contexts.LocalNamespace ?? local.Namespace } : null;
         return contexts.ByName.TryGetValue(name, out var context) ? context : throw new CliException($"context {name} not found in {Path}; `orch config get-contexts` lists them");
     }
 
@@ -34,7 +34,7 @@ static class ConfigFile
     /// </summary>
     public static Context? FromKubeconfigVariable()
     {
-        if (Environment.GetEnvironmentVariable("ORCH_CONFIG") is not null || Environment.GetEnvironmentVariable("KUBECONFIG")?.Split(':')[0] is not { Length: > 0 } path) return null;
+        if (Environment.GetEnvironmentVariable("ORCH_CONFIG") is not null || Environment.GetEnvironmentVariable("KUBECONFIG")?.Split(System.IO.Path.PathSeparator)[0] is not { Length: > 0 } path) return null;
         return Read().CurrentContext is null && CanRead(path) && AsKubeconfig(File.ReadAllText(path))?.IsForOrchestrator() == true ? Current(Read(path)) : null;
     }
 

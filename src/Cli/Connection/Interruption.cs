@@ -11,14 +11,30 @@ static class Interruption
     /// <summary>The exit status of a program that was interrupted, as shells have it: 128 and SIGINT, or SIGPIPE.</summary>
     public static int ExitCode => _isUnread ? 141 : 130;
 
-    static readonly PosixSignalRegistration[] Listening =
-        [.. ((PosixSignal[])[PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP]).Select(signal => PosixSignalRegistration.Create(signal, static _ => _asked = true))];
+    /// <summary>How long a command may clean up after a signal.</summary>
+    static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     static volatile bool _asked;
     static volatile bool _isUnread;
 
-    /// <summary>Begins to listen. What a signal does otherwise, it does as before.</summary>
-    public static void Listen() => GC.KeepAlive(Listening);
+    /// <summary>Cancels a command at SIGINT or SIGTERM. One handler both notes and cancels, so that the command can't see the second before the first.</summary>
+    public static async Task<int> RunAsync(Func<CancellationToken, Task<int>> command)
+    {
+        TaskCompletionSource signalled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using CancellationTokenSource stop = new();
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+        var running = Task.Run(() => command(stop.Token)); // it may block, as at a prompt
+        if (await Task.WhenAny(running, signalled.Task) == running) return await running;
+        _ = stop.CancelAsync();
+        return await Task.WhenAny(running, Task.Delay(Grace)) == running ? await running : ExitCode;
+
+        void OnSignal(PosixSignalContext signal)
+        {
+            _asked = signal.Cancel = true;
+            signalled.TrySetResult();
+        }
+    }
 
     /// <summary>Nobody is there any more to read what this program writes.</summary>
     public static void NobodyReads() => _isUnread = _asked = true;

@@ -32,7 +32,6 @@ static class Failures
     /// <param name="failed">The exit status after a failure.</param>
     public static async Task<int> Guarded(Func<Task<int>> program, int failed = 1)
     {
-        Interruption.Listen();
         try
         {
             return await program();

@@ -41,6 +41,7 @@ static partial class Readers
 
     static bool HaveGone(int wait)
     {
+        if (!OperatingSystem.IsLinux()) return false; // elsewhere poll(2) does not tell
         var output = new PolledFile { Descriptor = StandardOutput };
         while (Poll(ref output, 1, wait) < 0)
         {

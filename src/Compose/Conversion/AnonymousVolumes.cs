@@ -1,3 +1,4 @@
+using Orchestrator.Compose.Files;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Compose.Conversion;
@@ -18,7 +19,7 @@ static class AnonymousVolumes
     /// <summary>Call it after the file's mounts, which take the place of the image's.</summary>
     public static void OfImage(PodDraft pod, ServiceShape owner, bool readOnly)
     {
-        var declared = pod.Project.ImageOf(owner)?.Volumes.Select(path => Path.GetFullPath(path, "/").TrimEnd('/'))
+        var declared = pod.Project.ImageOf(owner)?.Volumes.Select(path => SlashPath.GetFullPath(path, "/").TrimEnd('/'))
             ?? [];
         foreach (
             var path in declared.Where(path =>

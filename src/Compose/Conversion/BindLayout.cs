@@ -73,12 +73,12 @@ sealed class BindLayout
     /// <summary>A path of this checkout in the directory on the node.</summary>
     public string AtHome(ProjectHome home, string path) =>
         home.IsHere ? path
-        : KeyOf(path) is ['~', .. var rest] && _inHome.Contains(path) ? Path.GetFullPath(home.UserHome + rest, "/")
-        : Path.GetFullPath(Relative(path), home.Directory);
+        : KeyOf(path) is ['~', .. var rest] && _inHome.Contains(path) ? SlashPath.GetFullPath(home.UserHome + rest, "/")
+        : SlashPath.GetFullPath(Relative(path), home.Directory);
 
     static IEnumerable<string> Ancestors(string? path)
     {
-        for (; path is not null; path = Path.GetDirectoryName(path))
+        for (; path is not null; path = SlashPath.GetDirectoryName(path))
             yield return path;
     }
 
@@ -86,10 +86,10 @@ sealed class BindLayout
 
     BindClaim ClaimAt(string path) => new(path, KeyOf(path), IsBare: false);
 
-    string Relative(string path) => Path.GetRelativePath(_project.Project.Directory, path);
+    string Relative(string path) => SlashPath.GetRelativePath(_project.Project.Directory, path);
 
     string KeyOf(string path) =>
-        _inHome.Contains(path) ? $"~/{Path.GetRelativePath(Absolute("~"), path)}" : Relative(path);
+        _inHome.Contains(path) ? $"~/{SlashPath.GetRelativePath(Absolute("~"), path)}" : Relative(path);
 
     string Absolute(string path) => _project.Files.Absolute(path, _project.Project.Directory);
 
@@ -149,7 +149,9 @@ sealed class BindLayout
             if ((isBind ? from.Text() : device) is { } text)
                 _project.Files.Guard(mount.Place, service.Source.Path, () =>
                 {
-                    var path = Absolute(Path.Join(text, isBind ? null : mount.Get("volume").Get("subpath").Text()));
+                    var path = Absolute(
+                        SlashPath.Join(text, isBind ? null : mount.Get("volume").Get("subpath").Text())
+                    );
                     var isOfNode =
                         (from?.Tag == Schema.AbsoluteTag || device is ['/', ..]) && !_project.Files.IsInProject(path);
                     var isReadOnly = mount.Get("read_only").Text() == "true" || flags.Contains("ro");

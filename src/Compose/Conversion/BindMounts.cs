@@ -21,7 +21,7 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
     public static void Convert(PodDraft pod, Setting mount, Setting source, bool readOnly, string? subPath = null)
     {
         var files = pod.Project.Files;
-        var path = files.Absolute(Path.Join(source.Text, subPath), pod.Project.Project.Directory);
+        var path = files.Absolute(SlashPath.Join(source.Text, subPath), pod.Project.Project.Directory);
         var isAbsolute =
             source.Node?.Tag == Schema.AbsoluteTag || (source.Name == "device" && source.Text is ['/', ..]);
         var mustExist = mount["bind"]["create_host_path"].IsFalse;
@@ -72,8 +72,11 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
 
         foreach (var inner in Layout.ClaimsBelow(path))
         {
-            var target = Path.GetFullPath(Path.Join(_target, Path.GetRelativePath(path, inner.Path)), "/");
-            if (pod.Source["volumes"].Items.All(other => Path.GetFullPath(Volumes.TargetOf(other), "/") != target))
+            var target = SlashPath.GetFullPath(
+                SlashPath.Join(_target, SlashPath.GetRelativePath(path, inner.Path)),
+                "/"
+            );
+            if (pod.Source["volumes"].Items.All(other => SlashPath.GetFullPath(Volumes.TargetOf(other), "/") != target))
                 InClaim(inner, inner.Path, target);
         }
     }
@@ -92,7 +95,10 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
 
     void InClaim(BindClaim claim, string source, string target)
     {
-        var inside = Path.Join(claim.SubPath, source == claim.Path ? null : Path.GetRelativePath(claim.Path, source));
+        var inside = SlashPath.Join(
+            claim.SubPath,
+            source == claim.Path ? null : SlashPath.GetRelativePath(claim.Path, source)
+        );
         Volumes.AddClaim(pod, claim.Name, mount, claim.Key, (BindClaim.PathAnnotation, claim.Key));
         Volumes.MountClaim(pod, mount, target, claim.Name, readOnly, inside.Length > 0 ? inside : null);
         pod.Locate(target, $"in the claim {claim.Name}, not in {Files.Display(source)}; `orch compose cp` fetches it");
@@ -119,7 +125,7 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly)
             new(
                 claim,
                 readOnly,
-                [.. Layout.ClaimsBelow(claim.Path).Select(each => Path.GetRelativePath(claim.Path, each.Path))]
+                [.. Layout.ClaimsBelow(claim.Path).Select(each => SlashPath.GetRelativePath(claim.Path, each.Path))]
             )
         );
     }

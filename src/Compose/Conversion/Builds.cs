@@ -46,7 +46,7 @@ static partial class Builds
         var (project, context) = (pod.Project, build["context"]);
         // Printing manifests reads neither the context nor the secrets.
         var isBuilt = project.Target.Cluster is not null;
-        if (context.Text is not ['/', ..] directory)
+        if (context.Text is not { } directory || !SlashPath.IsRooted(directory))
         {
             build.Accept();
             Action<string> report = isBuilt ? context.Error : context.Warn;
@@ -95,7 +95,7 @@ static partial class Builds
         var text = context.Text ?? "";
         if (text.Split(':', 2) is ["service", var name] && project.Services.TryGetValue(name, out var other))
             return $"docker-image://{other.Source["image"].Text ?? $"{ComposeNames.ObjectName(project.Name)}-{other.ObjectName}"}";
-        if (isBuilt && text is ['/', ..])
+        if (isBuilt && SlashPath.IsRooted(text))
             project.Files.Guard(context.Place, context.Path, () =>
                 _ = Exists(project.Files, context, text, FileKind.Directory)
             );

@@ -75,7 +75,7 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
     )
     {
         // Docker takes a relative path from the root too.
-        target = Path.GetFullPath(target, "/");
+        target = SlashPath.GetFullPath(target, "/");
         if (target == "/" || _mounts.Exists(each => (string?)each?["mountPath"] == target))
             origin.Error(target == "/" ? "nothing can be mounted at /" : $"something else is mounted at {target}");
         if (!_volumeNames.TryGetValue(shared ?? target, out var name))

@@ -55,7 +55,7 @@ static class ProjectCopies
 
         var volume = pod.Mount(mount, Volumes.TargetOf(mount), ("emptyDir", []), readOnly);
         pod.Copy(volume, $"{FilesImage.Directory}/{volume}");
-        pod.ImageFiles.AddRange(found.Select(each => each with { Path = Path.Join(volume, each.Path) }));
+        pod.ImageFiles.AddRange(found.Select(each => each with { Path = SlashPath.Join(volume, each.Path) }));
         if (pod.Project.Target.Cluster is null)
             mount.Warn(
                 $"{shown} fits no ConfigMap, so it goes into an image; {(pod.Project.Binds.IsWritten(path) ? "add :ro and " : "")}run `orch compose build` before you apply these manifests"
@@ -82,9 +82,9 @@ static class ProjectCopies
                     .OrderDescending(StringComparer.Ordinal)
             )
             {
-                var source = Path.Join(next.Source, name);
+                var source = SlashPath.Join(next.Source, name);
                 var entry = reader.Stat(source) ?? throw new IOException($"{source} is gone, or its name is not UTF-8");
-                pending.Push(new(Path.Join(next.Path, name), source, entry));
+                pending.Push(new(SlashPath.Join(next.Path, name), source, entry));
             }
         }
     }
@@ -98,7 +98,7 @@ static class ProjectCopies
                 each.Entry.Kind == FileKind.File
                 || (
                     each.Entry.Kind == FileKind.Directory
-                    && found.Exists(other => Path.GetDirectoryName(other.Path) == each.Path)
+                    && found.Exists(other => SlashPath.GetDirectoryName(other.Path) == each.Path)
                 )
             )
         );

@@ -1,4 +1,5 @@
 using System.Text;
+using Orchestrator.Compose.Files;
 using Orchestrator.Model.Configuration;
 
 namespace Orchestrator.Compose.Conversion;
@@ -48,7 +49,7 @@ static class SecretsAndConfigs
         var source = ProjectCopies.Source(kind, name, [Json.Object(("key", name), ("path", name), ("mode", mode))]);
         var volume = pod.Mount(
             use,
-            Path.Combine(directory, use["target"].Text ?? resource.Name),
+            SlashPath.GetFullPath(use["target"].Text ?? resource.Name, directory),
             source,
             readOnly: true,
             subPath: name

@@ -20,13 +20,16 @@ sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? h
 
     /// <summary>Resolves <c>~</c> and dots, but no links.</summary>
     public string Absolute(string path, string directory) =>
-        Path.TrimEndingDirectorySeparator(
-            Path.GetFullPath(home is not null && path is "~" or ['~', '/', ..] ? home + path[1..] : path, directory)
+        SlashPath.TrimEndingDirectorySeparator(
+            SlashPath.GetFullPath(
+                home is not null && path is "~" or ['~', '/' or '\\', ..] ? home + path[1..] : path,
+                directory
+            )
         );
 
     /// <summary>A path as messages name it: relative if it is below the working directory.</summary>
     public string Display(string path) =>
-        IsBelow(path, workingDirectory) ? Path.GetRelativePath(workingDirectory, path) : path;
+        IsBelow(path, workingDirectory) ? SlashPath.GetRelativePath(workingDirectory, path) : path;
 
     public bool IsInProject(string path) =>
         reader.RealPath(path) is var real && _roots.Exists(root => IsBelow(real, root));

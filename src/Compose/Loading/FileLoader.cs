@@ -124,13 +124,13 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
             diagnostics.Error(include.Place, "include", $"{files.Display(again)} includes itself");
         if (paths.Count == 0 || paths.Exists(_including.Contains))
             return null;
-        var directory = include.Get("project_directory").Text() ?? Path.GetDirectoryName(paths[0]) ?? "/";
+        var directory = include.Get("project_directory").Text() ?? SlashPath.GetDirectoryName(paths[0]) ?? "/";
         var envFiles = include.Get("env_file").Items().Select(Nodes.Text).OfType<string>().ToList();
         files.Guard(include.Place, "include", () =>
         {
             if (
                 envFiles.Count == 0
-                && Path.Join(directory, ".env") is var usual
+                && SlashPath.Join(directory, ".env") is var usual
                 && files.Stat(usual)?.Kind == FileKind.File
             )
                 envFiles.Add(usual);
@@ -203,7 +203,7 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
                 _servicesOf[file] = services = loader
                     .Open(file, place, path)
                     .Documents.Select(document =>
-                        loader.Canonical(document, Path.GetDirectoryName(file) ?? "/", variables)
+                        loader.Canonical(document, SlashPath.GetDirectoryName(file) ?? "/", variables)
                     )
                     .Aggregate((Node?)null, (all, next) => Merging.Merge(all, next))
                     .Get("services");

@@ -27,9 +27,12 @@ public sealed class ProjectLoader
     ProjectLoader(ProjectOptions options, IFileReader reader)
     {
         _options = options;
-        _files = new(reader, options.WorkingDirectory, options.Environment.GetValueOrDefault("HOME"), _diagnostics);
+        var home = options.Environment.GetValueOrDefault(IsOnWindows ? "USERPROFILE" : "HOME");
+        _files = new(reader, options.WorkingDirectory, home, _diagnostics);
         _loader = new(_files, _diagnostics);
     }
+
+    bool IsOnWindows => SlashPath.IsOfWindows(_options.WorkingDirectory);
 
     /// <exception cref="IOException">The system denies a file that the options name.</exception>
     public static Project Load(ProjectOptions options, IFileReader reader) => new ProjectLoader(options, reader).Load();
@@ -114,7 +117,7 @@ public sealed class ProjectLoader
 
     string Absolute(string path) => _files.Absolute(path, _options.WorkingDirectory);
 
-    static string DirectoryOf(string path) => Path.GetDirectoryName(path) ?? "/";
+    static string DirectoryOf(string path) => SlashPath.GetDirectoryName(path) ?? "/";
 
     /// <summary>What the command line names is read wherever it is, and may be a pipe.</summary>
     string? ReadNamed(string path)
@@ -139,7 +142,7 @@ public sealed class ProjectLoader
     {
         if (
             envFiles.Count == 0
-            && Path.Join(directory, ".env") is var usual
+            && SlashPath.Join(directory, ".env") is var usual
             && _files.Stat(usual)?.Kind == FileKind.File
         )
         {
@@ -157,7 +160,10 @@ public sealed class ProjectLoader
 
     List<string> Listed(string list, Dictionary<string, string> variables, string directory)
     {
-        var separator = variables.GetValueOrDefault("COMPOSE_PATH_SEPARATOR") is [_, ..] own ? own : ":";
+        var separator =
+            variables.GetValueOrDefault("COMPOSE_PATH_SEPARATOR") is [_, ..] own ? own
+            : IsOnWindows ? ";"
+            : ":";
         var paths = list.Replace("\0", "", StringComparison.Ordinal)
             .Split(separator, StringSplitOptions.RemoveEmptyEntries)
             .Select(Absolute)
@@ -172,7 +178,7 @@ public sealed class ProjectLoader
 
     List<string> Discover(string start)
     {
-        for (var directory = start; directory is not null; directory = Path.GetDirectoryName(directory))
+        for (var directory = start; directory is not null; directory = SlashPath.GetDirectoryName(directory))
         {
             if (First(directory, UsualFiles) is [_] file)
                 return [.. file, .. First(directory, UsualOverrides)];
@@ -183,7 +189,7 @@ public sealed class ProjectLoader
         List<string> First(string directory, string[] names) =>
             [
                 .. names
-                    .Select(name => Path.Join(directory, name))
+                    .Select(name => SlashPath.Join(directory, name))
                     .Where(path => _files.Stat(path)?.Kind == FileKind.File)
                     .Take(1),
             ];

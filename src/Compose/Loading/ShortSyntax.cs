@@ -1,3 +1,4 @@
+using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests.Text;
 using static Orchestrator.Compose.Loading.Shapes;
@@ -166,8 +167,11 @@ static class ShortSyntax
     {
         if (Verbatim(node, scope).Text()?.Split(':') is not { } parts)
             return null;
-        if (parts is [[_], ['\\', ..], ..] or [[_], ['/', ..], ['/', ..], ..])
+        var hasDrive = parts is [[_], ['\\', ..], ..] or [[_], ['/', ..], ['/', ..], ..];
+        if (hasDrive && !(SlashPath.IsOfWindows(scope.Directory) && parts.Length > 2))
             return scope.Fail(node, "a Windows path can't be mounted; use a path relative to the project");
+        if (hasDrive)
+            parts = [$"{parts[0]}:{parts[1]}", .. parts[2..]];
         if (parts.Length > 3 || parts.Contains(""))
             return scope.Fail(node, $"\"{node.Text()}\" is not [SOURCE:]TARGET[:OPTIONS]");
         var place = node.Place;
@@ -178,7 +182,7 @@ static class ShortSyntax
             scope.Fail(node, $"unknown mount option \"{option}\"; there are {string.Join(", ", known)}");
         return Mapping(
             place,
-            ("type", Scalar(place, parts is [['.' or '/' or '~', ..], _, ..] ? "bind" : "volume")),
+            ("type", Scalar(place, hasDrive || parts is [['.' or '/' or '~' or '\\', ..], _, ..] ? "bind" : "volume")),
             ("source", parts.Length > 1 ? Scalar(place, parts[0]) : null),
             ("target", Scalar(place, parts.Length > 1 ? parts[1] : parts[0])),
             ("read_only", options.LastOrDefault(each => each is "ro" or "rw") == "ro" ? Scalar(place, true) : null),
@@ -197,5 +201,7 @@ static class ShortSyntax
     }
 
     static string CleanTarget(string path) =>
-        path.StartsWith('/') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : path.TrimEnd('/');
+        path.StartsWith('/')
+            ? SlashPath.TrimEndingDirectorySeparator(SlashPath.GetFullPath(path, "/"))
+            : path.TrimEnd('/');
 }

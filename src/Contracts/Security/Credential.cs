@@ -39,7 +39,7 @@ public sealed class Credential
     {
         var trusted = new X509Certificate2Collection();
         trusted.ImportFromPem(roots);
-        return trusted.Count > 0 ? new Credential(X509Certificate2.CreateFromPem(certificate, key), trusted) : throw new CryptographicException("there is no root certificate");
+        return trusted.Count > 0 ? new Credential(X509Certificate2.CreateFromPem(certificate, key).ForTls(), trusted) : throw new CryptographicException("there is no root certificate");
     }
 
     /// <summary>The SHA-256 of a whole certificate, in lower-case hexadecimal.</summary>

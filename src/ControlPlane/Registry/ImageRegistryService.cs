@@ -182,6 +182,7 @@ sealed class ImageRegistryService(
             MediaType = manifest.MediaType,
             SizeBytes = index.ContentOf(manifest).Sum(entry => entry.Size),
             PushedUnixSeconds = (tag?.Changed ?? manifest.Pushed).ToUnixTimeSeconds(),
+            Architectures = { manifest.Architectures ?? [] },
             InUse =
                 (tag is null ? null : usage.UserOf(tag.Repository, tag.Tag)) is not null
                 || index.WithEntries([manifest]).Any(each => usage.UserOf(each.Repository, each.Digest) is not null),

@@ -64,11 +64,12 @@ static class CheckCommand
 
     static async Task<List<CheckResult>> RunAsync(ServerSettings settings, CancellationToken token)
     {
-        List<CheckResult> results = [];
+        List<CheckResult> results = [.. SoftwareCheck.Packages(settings.Agent && Environment.IsPrivilegedProcess)];
         if (settings.Agent && !Environment.IsPrivilegedProcess)
             results.Add(CheckResult.Fail("user", "running containers needs root; run the check with sudo"));
         else if (settings.Agent)
         {
+            results.Add(SoftwareCheck.Kernel());
             results.AddRange(CheckResult.From("kernel", Machine.KernelProblems(), "has overlayfs and all namespaces"));
             results.AddRange(CheckResult.From("cgroups", Machine.CgroupProblems(), "cpu, memory and pids are enabled"));
             var network = (await NetworkProbe.TryPodNetworkAsync(token)).Select(problem =>

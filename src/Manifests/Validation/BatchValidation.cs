@@ -43,7 +43,7 @@ static class BatchValidation
         else if (CronSchedule.Problem(spec.Schedule) is { } wrong) findings.Add("spec.schedule", $"invalid schedule \"{spec.Schedule}\": {wrong}");
         findings.Supported(!(CronText.IntervalOf(spec.Schedule) < CronText.MinInterval), "spec.schedule",
             "runs once a minute: jobs are named by their minute");
-        if (spec.TimeZone is { } zone) findings.Require(CronSchedule.ZoneOf(zone) is not null, "spec.timeZone", $"unknown time zone \"{zone}\"; use a name such as Europe/Berlin or Etc/UTC");
+        if (spec.TimeZone is { } zone) findings.Require(CronSchedule.IsZone(zone), "spec.timeZone", $"unknown time zone \"{zone}\"; use a name such as Europe/Berlin or Etc/UTC");
         NotNegative(findings, "spec.startingDeadlineSeconds", spec.StartingDeadlineSeconds);
         NotNegative(findings, "spec.successfulJobsHistoryLimit", spec.SuccessfulJobsHistoryLimit);
         NotNegative(findings, "spec.failedJobsHistoryLimit", spec.FailedJobsHistoryLimit);

@@ -22,6 +22,7 @@ static class CronSchedule
         }
     }
 
-    public static TimeZoneInfo? ZoneOf(string name) =>
-        name.Length > 0 && !string.Equals(name, "Local", StringComparison.OrdinalIgnoreCase) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
+    /// <summary>Windows has other names for its zones, so there the check is left to the server.</summary>
+    public static bool IsZone(string name) =>
+        name.Length > 0 && !string.Equals(name, "Local", StringComparison.OrdinalIgnoreCase) && (OperatingSystem.IsWindows() || TimeZoneInfo.TryFindSystemTimeZoneById(name, out _));
 }

@@ -74,7 +74,7 @@ static partial class VolumeOperationValidation
             "must be at least one minute"
         );
         findings.Require(
-            spec.TimeZone is null || CronSchedule.ZoneOf(spec.TimeZone) is not null,
+            spec.TimeZone is null || CronSchedule.IsZone(spec.TimeZone),
             "spec.timeZone",
             "must be a time zone, such as Europe/Berlin"
         );

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.Oci.Client;
 
@@ -44,7 +45,7 @@ static class RegistryCertificates
 
     static X509Certificate2? ClientCertificate(string directory) =>
         FilesIn(directory, "*.cert").Order(StringComparer.Ordinal).FirstOrDefault() is { } file
-            ? X509Certificate2.CreateFromPemFile(file, Path.ChangeExtension(file, ".key"))
+            ? X509Certificate2.CreateFromPemFile(file, Path.ChangeExtension(file, ".key")).ForTls()
             : null;
 
     static string[] FilesIn(string directory, string pattern) =>

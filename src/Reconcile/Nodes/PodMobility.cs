@@ -1,5 +1,6 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
@@ -29,11 +30,13 @@ public static class PodMobility
             .Select(claim => ExternalStorage.VolumeOf(claim, state.Find))
             .OfType<PersistentVolume>()
             .ToList();
+        var platforms = ImagePlatforms.Of(state);
         return state
             .All<Node>(Node.KindName)
             .Any(node =>
                 node.Name != pod.Spec.NodeName
                 && pod.Spec.MatchesNode(node)
+                && platforms?.Allows(pod.Spec, node) != false
                 && (!node.UsesCri() || CriSupport.Obstacle(pod, pod.Status.MovableVolumes) is null)
                 && volumes.TrueForAll(each => each.IsOn(node))
             )

@@ -131,12 +131,15 @@ public sealed class ImportAndBackupTests : IAsyncLifetime
         }
     }
 
-    internal static byte[] Layout(SampleImage image, params string[] names)
+    internal static byte[] Layout(SampleImage image, params string[] names) =>
+        Layout(image.Manifest, image.Parts, names);
+
+    internal static byte[] Layout(Content root, Content[] parts, params string[] names)
     {
         var entries = names.Select(name =>
-            $$$"""{{{image.Manifest.Descriptor[..^1]}}},"annotations":{"io.containerd.image.name":"{{{name}}}"}}"""
+            $$$"""{{{root.Descriptor[..^1]}}},"annotations":{"io.containerd.image.name":"{{{name}}}"}}"""
         );
-        var files = image.Parts.ToDictionary(part => $"blobs/sha256/{part.Digest.Hex}");
+        var files = parts.ToDictionary(part => $"blobs/sha256/{part.Digest.Hex}");
         files["index.json"] = Content.Of($$"""{"schemaVersion":2,"manifests":[{{string.Join(',', entries)}}]}""");
         using MemoryStream archive = new();
         using (TarWriter tar = new(archive))

@@ -121,8 +121,10 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         return resource;
     }
 
-    public Task<NodeCall> StartAsync(string node, Call call, CancellationToken token) =>
-        throw new NotSupportedException();
+    /// <summary>Stands in for the agent of a node.</summary>
+    public Func<string, NodeCall> Agent { get; set; } = _ => throw new NotSupportedException();
+
+    public Task<NodeCall> StartAsync(string node, Call call, CancellationToken token) => Task.FromResult(Agent(node));
 
     public Task<MetricsReply> GatherAsync(CancellationToken token) => throw new NotSupportedException();
 
@@ -173,6 +175,7 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         var authorization = app.Services.GetRequiredService<GrpcAuthorization>();
         app.MapGrpcService<ClusterService>().Add(authorization.Protect);
         app.MapGrpcService<ImageRegistryService>().Add(authorization.Protect);
+        app.MapGrpcService<Builds.BuildsService>().Add(authorization.Protect);
         await app.StartAsync();
         var info = new ServerInfo(name, $"{store.Self}", app.Urls.Single(), "") { Features = ServerFeatures.Own };
         _servers.Add(new(app, store, info, storage.Directory));

@@ -86,7 +86,7 @@ static class AlertCommand
             throw new CliException("--url-file takes a file's path; pass a URL with --url");
         try
         {
-            using StreamReader reader = new(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
+            using StreamReader reader = new(path == "-" ? Output.RawTerminal.OpenInput() : File.OpenRead(path));
             var text = new char[MaxFileCharacters];
             return new string(text, 0, await reader.ReadBlockAsync(text, token)).Trim();
         }

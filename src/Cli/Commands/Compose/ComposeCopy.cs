@@ -1,6 +1,9 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
+using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
+using Orchestrator.Dockerfiles.Paths;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
@@ -68,14 +71,16 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
     }
 
     static (string? Service, string Path) Split(string text) =>
-        text.Split(':', 2) is [[not ('.' or '/'), ..] service, var path] ? (service, path) : (null, text);
+        text.Split(':', 2) is [[not ('.' or '/'), ..] service, var path] && !Path.IsPathFullyQualified(text)
+            ? (service, path)
+            : (null, SlashPath.FromLocal(text));
 
     /// <param name="isOntoDirectory">Null if nothing is at the destination.</param>
     static string TargetOf(string source, ContainerFile found, string destination, bool? isOntoDirectory) =>
         (found.Type == ContainerFile.DirectoryType, isOntoDirectory) switch
         {
             (_, true) => Path.GetFileName(source.TrimEnd('/')) is not ("." or "..") and var name
-                ? Path.Join(destination, name)
+                ? SlashPath.Join(destination, name)
                 : destination,
             (true, false) => throw new CliException($"can't copy a directory to the file {destination}"),
             (false, _) when destination.EndsWith('/') => throw new CliException($"there is no directory {destination}"),
@@ -98,7 +103,7 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
         );
         if (await container.WriteAsync(new() { Path = target }, files, tree.Open, null, token) is [var skipped, ..])
             throw new CliException(
-                $"can't write {Path.Join(target, skipped.Path)}: its parent does not exist, or a directory is in its place"
+                $"can't write {SlashPath.Join(target, skipped.Path)}: its parent does not exist, or a directory is in its place"
             );
     }
 
@@ -132,10 +137,19 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
                 return current.Content?.WriteAsync(reply.Stdout.Memory, token).AsTask() ?? Task.CompletedTask;
             Close();
             if (
+                OperatingSystem.IsWindows() && (file.Type == ContainerFile.LinkType || !WindowsFiles.CanName(file.Path))
+            )
+                return current.Root is null
+                    ? throw new CliException($"{source} is a link; copy its target with --follow-link")
+                    : Console.Error.WriteLineAsync(
+                        $"warning: {Uri.EscapeDataString(Path.GetFileName(file.Path))} is not copied: it is a link, or has a path that Windows does not allow"
+                    );
+            if (
                 current.Root is null
                     ? file.Path.Length > 0
-                    : !directories.Contains(Path.GetDirectoryName(file.Path))
+                    : !directories.Contains(PosixPath.Parent(file.Path))
                         || Path.GetFileName(file.Path) is "" or "." or ".."
+                        || file.Path.StartsWith('/')
             )
                 throw new CliException("the node sent a file outside of what was asked for; the copy is stopped");
             var isThere = Directory.Exists(destination);
@@ -176,26 +190,14 @@ sealed class ComposeCopy(ContainerClient container, bool followLink, bool keepOw
         }
 
         // Anything else stays, and makes the creation fail.
-        if (
-            there is Orchestrator.Compose.Files.FileKind.File or Orchestrator.Compose.Files.FileKind.Link
-            && Path.GetDirectoryName(path) != "/dev"
-        )
+        if (there is FileKind.File or FileKind.Link && Path.GetDirectoryName(path) != "/dev")
             File.Delete(path);
         if (file.Type == ContainerFile.FileType)
-            return new(
-                path,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.CreateNew,
-                    Access = FileAccess.Write,
-                    UnixCreateMode = mode,
-                    BufferSize = 0,
-                }
-            );
+            return FileModes.CreateNew(path, mode);
         if (file.Type == ContainerFile.LinkType)
             File.CreateSymbolicLink(path, file.LinkTarget);
         else
-            Directory.CreateDirectory(path, mode | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            FileModes.CreateDirectory(path, mode | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         return null;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections;
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Manifests;
 
@@ -87,7 +88,7 @@ sealed class ComposeOptions(SharedOptions shared)
             .Cast<DictionaryEntry>()
             .ToDictionary(each => $"{each.Key}", each => $"{each.Value}");
         var files = parsed.GetValue(_files) ?? [];
-        ProjectOptions options = new(Environment.CurrentDirectory, environment)
+        ProjectOptions options = new(SlashPath.FromLocal(Environment.CurrentDirectory), environment)
         {
             Files = files,
             StandardInput = files.Contains("-") ? _standardInput ??= Console.In.ReadToEnd() : null,

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
@@ -90,7 +91,7 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
     {
         var context = rule.Actions is ["mount"] ? null : service.Build?.Context;
         var unbuilt = Filter(
-            Path.Join(context, ".dockerignore") is var file && context is not null && File.Exists(file)
+            SlashPath.Join(context, ".dockerignore") is var file && context is not null && File.Exists(file)
                 ? File.ReadLines(file)
                 : []
         );
@@ -108,7 +109,10 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
 
         bool IsIgnored(string path) =>
             Hides(ignored, path)
-            || (context is not null && Hides(unbuilt, Path.GetRelativePath(context, Path.Join(rule.Path, path))));
+            || (
+                context is not null
+                && Hides(unbuilt, SlashPath.GetRelativePath(context, SlashPath.Join(rule.Path, path)))
+            );
 
         static bool Hides(PathFilter filter, string path) => filter.Excludes(path) && !filter.HasExceptionsBelow(path);
 
@@ -149,7 +153,7 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
                     Build = action == "mount" ? BuildChoice.IfMissing : BuildChoice.Always,
                     Deleted = changes
                         .Where(each => each.Mode == 0)
-                        .Select(each => Path.Join(rule.Path, each.Path))
+                        .Select(each => SlashPath.Join(rule.Path, each.Path))
                         .ToHashSet(),
                     IsWatching = true,
                     IsQuiet = true,
@@ -174,7 +178,9 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
         }
 
         _seen[key] = now;
-        await Console.Error.WriteLineAsync($"{key.Service}: updated from {Path.GetRelativePath(".", rule.Path)}");
+        await Console.Error.WriteLineAsync(
+            $"{key.Service}: updated from {SlashPath.GetRelativePath(SlashPath.FromLocal(Environment.CurrentDirectory), rule.Path)}"
+        );
     }
 
     static async Task SyncAsync(
@@ -185,7 +191,7 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
         CancellationToken token
     )
     {
-        var target = Path.GetFullPath(rule.Target, "/").TrimEnd('/');
+        var target = SlashPath.GetFullPath(rule.Target, "/").TrimEnd('/');
         var parents = target
             .Index()
             .Where(each => each is { Item: '/', Index: > 0 })
@@ -211,7 +217,7 @@ sealed class ComposeWatch(ComposeOptions options, ServiceControl control, Func<s
             )
         )
             await Console.Error.WriteLineAsync(
-                $"warning: {Path.Join(target, skipped.Path)} is left alone: the container has other files there"
+                $"warning: {SlashPath.Join(target, skipped.Path)} is left alone: the container has other files there"
             );
     }
 

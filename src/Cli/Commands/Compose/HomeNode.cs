@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Model.Nodes;
 
@@ -22,6 +22,8 @@ static class HomeNode
         CancellationToken token
     )
     {
+        if (!OperatingSystem.IsLinux())
+            return recorded is null ? null : recorded with { IsHere = false };
         var own = NetworkInterface
             .GetAllNetworkInterfaces()
             .SelectMany(each => each.GetIPProperties().UnicastAddresses)
@@ -74,12 +76,12 @@ static class HomeNode
             await probe.UseAsync(
                 async pod =>
                 {
-                    var before = BuildFileStatus.Of($"{directory}/.");
+                    var before = FileStatus.Of($"{directory}/.");
                     isSame =
                         await pod.ListAsync(new() { Path = "/project" }, token) is [var there]
                         && there.Inode == (ulong)before.Inode
                         && there.ModifiedNanoseconds >= before.ModifiedNanoseconds
-                        && there.ModifiedNanoseconds <= BuildFileStatus.Of($"{directory}/.").ModifiedNanoseconds;
+                        && there.ModifiedNanoseconds <= FileStatus.Of($"{directory}/.").ModifiedNanoseconds;
                 },
                 token
             );

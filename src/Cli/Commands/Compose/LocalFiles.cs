@@ -1,31 +1,24 @@
-using System.Runtime.InteropServices;
-using Orchestrator.Cli.Commands.Images;
+using Orchestrator.Cli.Native;
 using Orchestrator.Compose.Files;
 
 namespace Orchestrator.Cli.Commands.Compose;
 
 /// <summary>This machine's files.</summary>
-sealed partial class LocalFiles : IFileReader
+sealed class LocalFiles : IFileReader
 {
-    const int Enoent = 2,
-        Enotdir = 20,
-        PathMax = 4096;
-
-    public string RealPath(string path)
-    {
-        var resolved = new byte[PathMax];
-        if (Resolve(path, resolved) != 0)
-            return System.Text.Encoding.UTF8.GetString(resolved.AsSpan(0, Array.IndexOf(resolved, (byte)0)));
-        if (Marshal.GetLastPInvokeError() is not (Enoent or Enotdir) and var errno)
-            throw new IOException($"{path}: {Marshal.GetPInvokeErrorMessage(errno)}");
-        return Path.Join(RealPath(Path.GetDirectoryName(path) ?? "/"), Path.GetFileName(path));
-    }
+    public string RealPath(string path) =>
+        (OperatingSystem.IsWindows() ? WindowsFiles.RealPath(path) : UnixFiles.RealPath(path))
+        ?? (
+            Path.GetDirectoryName(path) is { } parent
+                ? SlashPath.Join(RealPath(parent), Path.GetFileName(path))
+                : SlashPath.FromLocal(path)
+        );
 
     public FileEntry? Stat(string path)
     {
         if (!Path.Exists(path))
             return null;
-        var status = BuildFileStatus.Of(path);
+        var status = FileStatus.Of(path);
         var kind =
             status.IsFile ? FileKind.File
             : status.IsDirectory ? FileKind.Directory
@@ -46,7 +39,4 @@ sealed partial class LocalFiles : IFileReader
             content.Write(block, 0, length);
         return content.Length <= maxBytes ? content.ToArray() : null;
     }
-
-    [LibraryImport("libc", EntryPoint = "realpath", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial nint Resolve(string path, [Out] byte[] resolved);
 }

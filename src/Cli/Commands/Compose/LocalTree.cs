@@ -1,4 +1,5 @@
-using Orchestrator.Cli.Commands.Images;
+using Orchestrator.Cli.Native;
+using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Compose;
@@ -14,8 +15,8 @@ sealed class LocalTree(string root)
         OrderedDictionary<string, ContainerFile> found = [];
         for (Stack<string> pending = new(Path.Exists(root) ? [""] : []); pending.TryPop(out var path); )
         {
-            var source = Path.Join(root, path);
-            var status = BuildFileStatus.Of(source);
+            var source = SlashPath.Join(root, path);
+            var status = FileStatus.Of(source);
             if (!(status.IsFile || status.IsDirectory || status.IsLink))
                 continue;
             found[path] = new()
@@ -26,11 +27,11 @@ sealed class LocalTree(string root)
                 Gid = status.Gid,
                 Size = status.IsFile ? status.Size : 0,
                 ModifiedNanoseconds = Math.Max(0, status.ModifiedNanoseconds),
-                LinkTarget = status.IsLink ? new FileInfo(source).LinkTarget ?? "" : "",
+                LinkTarget = status.IsLink ? SlashPath.FromLocal(new FileInfo(source).LinkTarget ?? "") : "",
             };
             foreach (var child in status.IsDirectory ? Directory.EnumerateFileSystemEntries(source) : [])
             {
-                if (Path.Join(path, Path.GetFileName(child)) is var below && excludes?.Invoke(below) != true)
+                if (SlashPath.Join(path, Path.GetFileName(child)) is var below && excludes?.Invoke(below) != true)
                     pending.Push(below);
             }
         }
@@ -39,5 +40,5 @@ sealed class LocalTree(string root)
     }
 
     public Stream Open(ContainerFile file) =>
-        new FileStream(Path.Join(root, file.Path), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        new FileStream(SlashPath.Join(root, file.Path), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
 }

@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
 using Orchestrator.Cli.Output;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Sync;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
@@ -92,10 +93,10 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
     async Task SyncAsync(ContainerClient pod, SyncedMount mount, CancellationToken token)
     {
         var (claim, tree) = (mount.Claim, new LocalTree(new LocalFiles().RealPath(mount.Claim.Path)));
-        var (top, indexPath) = (Path.Join("/", claim.Name, claim.SubPath), $"/{claim.IndexClaim}/index.json");
+        var (top, indexPath) = (SlashPath.Join("/", claim.Name, claim.SubPath), $"/{claim.IndexClaim}/index.json");
         var local = tree.List(path =>
-            Path.Join(claim.Path, path) == Path.Join(directory, ".git")
-            || mount.Inner.Contains(Path.GetDirectoryName(path))
+            SlashPath.Join(claim.Path, path) == SlashPath.Join(directory, ".git")
+            || mount.Inner.Contains(SlashPath.GetDirectoryName(path))
         );
         var remote = (await pod.ListAsync(new() { Path = top, Recursive = true }, token))
             .DistinctBy(each => each.Path)
@@ -133,7 +134,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
 
         // The claim may have the only copy by now.
         var isRemoved = plan.Remove.ToLookup(path =>
-            settings.Overwrite || settings.Deleted.Contains(Path.Join(claim.Path, path)) || local.ContainsKey(path)
+            settings.Overwrite || settings.Deleted.Contains(SlashPath.Join(claim.Path, path)) || local.ContainsKey(path)
         );
         List<ContainerFile> changes =
         [
@@ -182,7 +183,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
             using var content = tree.Open(local[path]);
             var hash = Convert.ToHexString(SHA256.HashData(content))[..32];
             // After an edit meanwhile, it is not the hash of what was sent.
-            return BuildFileStatus.Of(Path.Join(tree.Root, path)).ModifiedNanoseconds > local[path].ModifiedNanoseconds
+            return FileStatus.Of(SlashPath.Join(tree.Root, path)).ModifiedNanoseconds > local[path].ModifiedNanoseconds
                 ? ""
                 : hash;
         }
@@ -201,7 +202,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
         if (changes.Count == 0)
             return [];
         // The checkout's owner means nothing in a container. Other owners were set by one, under Docker.
-        var owner = BuildFileStatus.Of($"{directory}/.").Uid;
+        var owner = FileStatus.Of($"{directory}/.").Uid;
         changes.ForEach(each => each.PreferContainerUser = each.Uid == owner);
         var bytes = changes.Sum(each => each.Size);
         using var progress = ProgressDisplay.OnConsole();
@@ -242,7 +243,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
     static void Warn(BindClaim claim, List<string> paths, string problem)
     {
         foreach (var path in paths.Take(MaxNamed))
-            Console.Error.WriteLine($"warning: {Path.Join(claim.Key, path)} {problem}");
+            Console.Error.WriteLine($"warning: {SlashPath.Join(claim.Key, path)} {problem}");
         if (paths.Count > MaxNamed)
             Console.Error.WriteLine($"warning: the same goes for {paths.Count - MaxNamed:N0} more in {claim.Key}");
     }

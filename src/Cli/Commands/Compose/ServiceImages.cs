@@ -221,7 +221,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         await using FileStream turn = new($"{path}.lock", FileMode.Create, FileAccess.Write, FileShare.None);
         if (Directory.Exists(path))
             Directory.Delete(path, recursive: true);
-        var context = Directory.CreateDirectory(
+        var context = Contracts.FileModes.CreateDirectory(
             path,
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         );
@@ -255,7 +255,13 @@ sealed partial class ServiceImages(ClusterConnection cluster)
                     ?? throw new IOException($"{file.Source} changed while it was read")
             );
         else if (file.Entry.Kind == FileKind.File)
+        {
             File.Copy(file.Source, target);
+            if (OperatingSystem.IsWindows())
+                File.SetAttributes(target, FileAttributes.Normal); // a read-only copy could not be deleted
+        }
+        else if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(target);
         else
             File.SetUnixFileMode(
                 Directory.CreateDirectory(target).FullName,

@@ -5,6 +5,7 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Copying;
@@ -123,7 +124,7 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
         {
             await using var tar = new TarWriter(archive, TarEntryFormat.Gnu, leaveOpen: true);
             var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(local));
-            await AddAsync(tar, File.ResolveLinkTarget(root, returnFinalTarget: true)?.FullName ?? root, name, token);
+            await AddAsync(tar, new Compose.LocalFiles().RealPath(root), name, token);
         }
     }
 
@@ -225,13 +226,14 @@ sealed class CopyCommand(ClusterConnection cluster, ExecStart container)
                 [""] or ["", _] or [_, ""] => throw new CliException(
                     $"\"{text}\" is not a path; write a local one, or pod:path"
                 ),
+                _ when System.IO.Path.IsPathFullyQualified(text) => new(null, null, SlashPath.FromLocal(text)),
                 [[not ('.' or '/'), ..] pod, var path] => pod.Split('/') switch
                 {
                     [var name] => new(null, name, path),
                     [var @namespace, { Length: > 0 } name] => new(@namespace, name, path),
                     _ => throw new CliException($"{pod} names no pod; write pod or namespace/pod"),
                 },
-                _ => new(null, null, text),
+                _ => new(null, null, SlashPath.FromLocal(text)),
             };
     }
 }

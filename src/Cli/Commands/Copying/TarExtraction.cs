@@ -1,5 +1,7 @@
 using System.Formats.Tar;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Copying;
 
@@ -47,6 +49,17 @@ sealed class TarExtraction(string name, string destination)
     {
         if (entry.EntryType == TarEntryType.GlobalExtendedAttributes)
             return;
+        if (
+            OperatingSystem.IsWindows()
+            && (entry.EntryType == TarEntryType.SymbolicLink || !WindowsFiles.CanName($"{entry.Name}/{entry.LinkName}"))
+        )
+        {
+            Skipped.Add(
+                $"{Printable(entry.Name)} is not copied: it is a link, or has a name that Windows does not allow"
+            );
+            return;
+        }
+
         var (path, depth) = Resolve(entry.Name);
         switch (entry.EntryType)
         {
@@ -114,15 +127,7 @@ sealed class TarExtraction(string name, string destination)
     static async Task WriteAsync(string path, UnixFileMode mode, Stream content, CancellationToken token)
     {
         Clear(path);
-        await using var file = new FileStream(
-            path,
-            new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = mode & Permissions,
-            }
-        );
+        await using var file = FileModes.CreateNew(path, mode & Permissions);
         await content.CopyToAsync(file, token);
     }
 

@@ -39,6 +39,7 @@ sealed class ClusterAdmin(Ssh ssh, string contextName, CancellationToken token) 
         PersistentVolume.KindName,
     ];
 
+    readonly PodImages _images = new();
     (ClusterConnection Cluster, Context Context)? _admin;
     string? _tunnelError;
 
@@ -110,7 +111,8 @@ sealed class ClusterAdmin(Ssh ssh, string contextName, CancellationToken token) 
                             : null,
                     }
             );
-            return new([.. servers], ClusterState.Of(objects.SelectMany(each => each)));
+            var state = ClusterState.Of(objects.SelectMany(each => each));
+            return new([.. servers], state) { Images = await _images.ReadAsync(Cluster, state, token) };
         }
         catch (NoServerException failure)
         {

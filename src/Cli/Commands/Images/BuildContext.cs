@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Orchestrator.Cli.Connection;
+using Orchestrator.Cli.Native;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
 
@@ -67,7 +68,7 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
     }
 
     // Sockets, FIFOs and devices have no content to send, and are left out.
-    IEnumerable<(string Path, BuildFileStatus Status)> Visible(string directory)
+    IEnumerable<(string Path, FileStatus Status)> Visible(string directory)
     {
         foreach (var entry in Directory.EnumerateFileSystemEntries(Path.Join(root, directory), "*", AllEntries))
         {
@@ -75,7 +76,7 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
             var isIgnored = ignored.Excludes(path);
             if (isIgnored && !ignored.HasExceptionsBelow(path))
                 continue;
-            var status = BuildFileStatus.Of(entry);
+            var status = FileStatus.Of(entry);
             if (
                 isIgnored
                     ? status.IsDirectory && Visible(path).Any()
@@ -137,23 +138,25 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
         }
     }
 
-    FileStream Open(string path, out BuildFileStatus status)
+    FileStream Open(string path, out FileStatus status)
     {
         var full = Path.Join(root, path);
-        status = BuildFileStatus.Of(full);
+        status = FileStatus.Of(full);
         return status.IsFile
             ? new FileStream(full, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, ChunkBytes)
             : throw new IOException($"{full} changed during the build; build again");
     }
 
-    ContextEntry Entry(string path, BuildFileStatus status, byte[]? hash) =>
+    ContextEntry Entry(string path, FileStatus status, byte[]? hash) =>
         new()
         {
             Path = path,
             Mode = status.Mode,
             Size = status.IsFile ? status.Size : 0,
             ModifiedSeconds = status.ModifiedSeconds,
-            LinkTarget = status.IsLink ? new FileInfo(Path.Join(root, path)).LinkTarget ?? "" : "",
+            LinkTarget = status.IsLink
+                ? new FileInfo(Path.Join(root, path)).LinkTarget?.Replace(Path.DirectorySeparatorChar, '/') ?? ""
+                : "",
             Sha256 = UnsafeByteOperations.UnsafeWrap(hash),
         };
 }

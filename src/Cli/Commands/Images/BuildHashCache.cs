@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using Orchestrator.Cli.Native;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Images;
@@ -53,11 +54,11 @@ sealed class BuildHashCache
 
     public void BuiltOn(string node) => (_hasChanged, Node) = (_hasChanged || node != Node, node);
 
-    public byte[]? Find(string path, BuildFileStatus status) =>
+    public byte[]? Find(string path, FileStatus status) =>
         _files.TryGetValue(path, out var known) && known.Stamp == Stamp.Of(status) ? known.Hash : null;
 
     /// <param name="readAt">When reading began.</param>
-    public void Add(string path, BuildFileStatus status, byte[] hash, DateTimeOffset readAt)
+    public void Add(string path, FileStatus status, byte[] hash, DateTimeOffset readAt)
     {
         // A second write within one tick of the file system's clock leaves the times as they are.
         var hasFineClock = status.ChangedNanoseconds % 1_000_000_000 != 0;
@@ -76,7 +77,7 @@ sealed class BuildHashCache
             return;
         var ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         var stale = TimeProvider.System.GetUtcNow().UtcDateTime - Retention;
-        foreach (var other in Directory.CreateDirectory(_directory, ownerOnly).GetFiles())
+        foreach (var other in FileModes.CreateDirectory(_directory, ownerOnly).GetFiles())
         {
             if (other.LastWriteTimeUtc < stale)
                 other.Delete();
@@ -117,7 +118,7 @@ sealed class BuildHashCache
 
     readonly record struct Stamp(long Inode, long Size, long Modified, long Changed)
     {
-        public static Stamp Of(BuildFileStatus file) =>
+        public static Stamp Of(FileStatus file) =>
             new(file.Inode, file.Size, file.ModifiedNanoseconds, file.ChangedNanoseconds);
     }
 }

@@ -27,7 +27,10 @@ static class PushCommand
         var certificates = new Option<string>("--certs-dir")
         {
             Description = "has HOST[:PORT]/ca.crt for a registry with a private CA",
-            DefaultValueFactory = _ => "/etc/docker/certs.d",
+            DefaultValueFactory = _ =>
+                OperatingSystem.IsLinux()
+                    ? "/etc/docker/certs.d"
+                    : Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker", "certs.d"),
         };
         var command = new Command(
             "push",
@@ -93,7 +96,8 @@ static class PushCommand
 
         string?[] files =
         [
-            Below("DOCKER_CONFIG", "config.json") ?? Below("HOME", ".docker/config.json"),
+            Below("DOCKER_CONFIG", "config.json")
+                ?? Below(OperatingSystem.IsWindows() ? "USERPROFILE" : "HOME", ".docker/config.json"),
             Below("XDG_RUNTIME_DIR", "containers/auth.json"),
         ];
         return Environment.GetEnvironmentVariable("REGISTRY_AUTH_FILE") is { Length: > 0 } named

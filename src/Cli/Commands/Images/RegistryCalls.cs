@@ -60,5 +60,6 @@ static class RegistryCalls
                 .FromUnixTimeSeconds(image.PushedUnixSeconds)
                 .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
             ["inUse"] = image.InUse,
+            ["architectures"] = new JsonArray([.. image.Architectures.Select(each => JsonValue.Create(each))]),
         };
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Dashboard.Hosting;
 
@@ -11,18 +12,26 @@ sealed class BrowserLauncher(DirectoryInfo directory) : IDisposable
     /// <returns>Null without a desktop.</returns>
     public static BrowserLauncher? Open(string link)
     {
-        if (!IsSet("DISPLAY") && !IsSet("WAYLAND_DISPLAY"))
+        if (OperatingSystem.IsLinux() ? !IsSet("DISPLAY") && !IsSet("WAYLAND_DISPLAY") : IsSet("SSH_CONNECTION"))
             return null;
-        var directory = Directory.CreateTempSubdirectory("orch-dashboard-"); // mode 0700
+        var directory = FileModes.CreateDirectory(
+            Path.Combine(Path.GetTempPath(), $"orch-dashboard-{Guid.NewGuid():N}"),
+            DurableFile.OwnerOnly | UnixFileMode.UserExecute
+        );
         var page = Path.Combine(directory.FullName, "open.html");
         File.WriteAllText(page, $"""<!doctype html><meta http-equiv="refresh" content="0;url={link}">""");
+        ProcessStartInfo start = OperatingSystem.IsWindows()
+            ? new(page) { UseShellExecute = true }
+            : new(OperatingSystem.IsMacOS() ? "/usr/bin/open" : "xdg-open", [page]);
         try
         {
-            Process.Start("xdg-open", [page]).Dispose();
+            Process.Start(start)?.Dispose();
         }
         catch (Win32Exception failure)
         {
-            Console.Error.WriteLine($"warning: cannot start xdg-open: {failure.Message}; open the link yourself");
+            Console.Error.WriteLine(
+                $"warning: cannot start {start.FileName}: {failure.Message}; open the link yourself"
+            );
         }
 
         return new BrowserLauncher(directory);
