@@ -25,6 +25,7 @@ serves() {
   check "$1: builds" "hello:1 built" orch image build -t hello:1 /hello
   check "$1: applies" "deployment/hello" orch apply -f /hello.yaml
   check "$1: serves a page through the ingress" "hello-" eventually busybox wget -Y off -qO- --header 'Host: hello.example' http://$address:8080/
+  check "$1: pods have shims" "" busybox pidof orun
   stop_cluster
 }
 

@@ -22,7 +22,7 @@ trap clean_up EXIT
 for part in "$@"; do
   case $part in
     wine)
-      need wine64 wine nginx-light jq tmux busybox-static curl unzip iproute2 nftables
+      need wine64 wine openssl jq tmux busybox-static curl unzip iproute2 nftables
       if $build; then
         ./build.sh
         eng/clients.sh win-x64
