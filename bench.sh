@@ -15,6 +15,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             and the holder of the virtual IP switched off, until the site and kubectl are back   (VIP_ONLY=1 for this alone)
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
+  wan       three servers and an agent behind NAT, encrypted, over links with delay and loss: no pod may stop
+            (root; MINUTES=10; DELAY_MS=80 and 1 % loss in each direction)
   ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)
   images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
   volumes   PostgreSQL of 1 GB under pgbench: downtime of a drain with its volume, pause of a backup to S3   (root; SCALE=64)
@@ -53,6 +55,7 @@ recovery() { # NAME COUNT
 }
 losses() { recovery losses "${ROUNDS:-100}"; }
 herd() { recovery herd "${AGENTS:-200}"; }
+wan() { need wireguard-go wireguard-tools; recovery wan "${MINUTES:-10}"; }
 ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
 images() {
   need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
@@ -90,6 +93,7 @@ case "${1:-all}" in
   failover) failover ;;
   losses) losses ;;
   herd) herd ;;
+  wan) wan ;;
   ingress) ingress ;;
   images) images ;;
   service) service ;;
@@ -103,7 +107,7 @@ case "${1:-all}" in
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; ingress; images; volumes; service; load; dashboard; kubernetes; kubelet; growth; pure; scheduler; packing ;;
+  all) runtime; store; failover_store; failover; losses; herd; wan; ingress; images; volumes; service; load; dashboard; kubernetes; kubelet; growth; pure; scheduler; packing ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac

@@ -69,6 +69,11 @@ check() { # ROLE OWN-OPTIONS [ROLE-TO-TEST]...
   for option in $2; do
     grep -q -E -- "^ +(-., )?--${option}[ ,]" help || fail "the option $option has no effect on the role $1"
   done
+  # orchd only recommends it, which dpkg ignores.
+  if grep -q -E '^pod-encryption: *.?wireguard' desired.yaml && ! command -v wg >/dev/null && command -v apt-get >/dev/null; then
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-remove --no-install-recommends -o DPkg::Lock::Timeout=300 wireguard-tools </dev/null
+  fi
   shift 2
   [ $# = 0 ] || orchd check "$@" --config desired.yaml
 }

@@ -33,6 +33,9 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>Whether pods of different nodes reach each other by the tunnel only, also where the nodes share a link.</summary>
     public bool TunnelsAll { get; init; }
 
+    /// <summary>This server's --pod-encryption; null leaves the cluster as it is.</summary>
+    public string? PodEncryption { get; init; }
+
     /// <summary>How long a node counts as alive after a beat.</summary>
     public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -16,6 +16,18 @@ public sealed record NodeAgentOptions
     /// <summary>The address other nodes reach this one at.</summary>
     public required IPAddress Address { get; init; }
 
+    /// <summary>The machine's own address, if 1:1 NAT translates the advertised one to it.</summary>
+    public IPAddress? BindAddress { get; init; }
+
+    internal IPAddress LocalAddress => BindAddress ?? Address;
+
+    /// <summary>No other node can connect to this one.</summary>
+    public bool BehindNat { get; init; }
+
+    public static readonly TimeSpan UsualKeyLifetime = TimeSpan.FromDays(30);
+
+    public TimeSpan WireGuardKeyLifetime { get; init; } = UsualKeyLifetime;
+
     /// <summary>Kept over restarts of the machine: images, pods' records, logs, volumes.</summary>
     public required string DataDirectory { get; init; }
 

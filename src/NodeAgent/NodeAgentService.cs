@@ -15,6 +15,7 @@ using Orchestrator.NodeAgent.Networking.Cni;
 using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
+using Orchestrator.NodeAgent.Networking.WireGuard;
 using Orchestrator.NodeAgent.Orun;
 using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
@@ -59,7 +60,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         NetworkNamespace home = new(options.NetworkNamespace);
         var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
         PodJournal journal = new(Path.Combine(data, "pods"), reserve, options.KeyFile);
-        using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName), journal);
+        using WireGuardMesh mesh = new(home, new(Path.Combine(data, "wireguard.json"), options.WireGuardKeyLifetime, options.LocalAddress, options.BehindNat), time, log);
+        using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName) { Mesh = mesh, BindAddress = options.BindAddress }, journal);
         var registries = options.Registries with { DescribeProtected = (address, isWebPort) => ProtectedAddresses.Describe(network.Current, address, isWebPort) };
         using var images = OpenImages(options with { Registries = registries });
         images.Sweep();
@@ -130,7 +132,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
         PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log) { Cri = cri };
-        Announcer announcer = new(home, options.Address, options.NodeName, () => services.InForce, services.Changes, lease, time, log);
+        Announcer announcer = new(home, options.LocalAddress, options.NodeName, () => services.InForce, services.Changes, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, services.Changes, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
@@ -140,6 +142,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         {
             ["session"] = session.RunAsync,
             ["peer probe"] = peerProbe.RunAsync,
+            ["WireGuard"] = token => mesh.RunAsync(() => peerProbe.Unreachable.Select(peer => peer.Name), () => lease.Remaining > TimeSpan.Zero, network.MendAsync, token),
             ["volume usage"] = volumeUsage.RunAsync,
             ["build cleanup"] = builds.RunAsync,
             ["health check port"] = healthChecks.RunAsync,

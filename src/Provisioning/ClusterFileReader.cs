@@ -51,7 +51,9 @@ public sealed partial class ClusterFileReader
 
         CheckUnique(hosts, "ssh", host => host.Ssh);
         CheckUnique(hosts, "name", host => host.Name);
-        CheckUnique(hosts, "address", host => host.Address);
+        CheckUnique(hosts, "address", host =>
+            host.Options.GetValueOrDefault("behind-nat")?.IsTrue == true ? null : host.Address
+        );
         return new(name ?? "", hosts);
     }
 

@@ -14,11 +14,12 @@ public sealed class UpPlanner
             inventory,
             packages,
             [.. inventory.Problems()],
-            [.. inventory.UnlistedWarnings()]
+            [.. inventory.UnlistedWarnings(), .. InternetDefaults.Warnings(inventory)]
         );
 
     /// <summary>For a cluster that is down, the plan only starts its members; plan again when it responds.</summary>
-    public static Plan Of(Inventory inventory, PackageSet? packages) => new UpPlanner(inventory, packages).Build();
+    public static Plan Of(Inventory inventory, PackageSet? packages) =>
+        new UpPlanner(InternetDefaults.Apply(inventory, packages), packages).Build();
 
     Plan Build()
     {
@@ -155,9 +156,18 @@ public sealed class UpPlanner
 
     IEnumerable<string> NewHostProblems(Host host)
     {
-        if (!ClusterFileReader.AddressPattern().IsMatch(host.Address) || !host.Facts.Addresses.Contains(host.Address))
+        if (
+            !ClusterFileReader.AddressPattern().IsMatch(host.Address)
+            || !host.Facts.Addresses.Contains(InternetDefaults.LocalAddress(host))
+        )
             yield return $"can't advertise {host.Address}; set `address` to one of its IPv4 addresses: {string.Join(", ", host.Facts.Addresses)}";
-        else if (_inventory.Hosts.FirstOrDefault(other => other != host && other.Address == host.Address) is { } other)
+        else if (
+            !InternetDefaults.IsBehindNat(host)
+            && _inventory.Hosts.FirstOrDefault(other =>
+                other != host && other.Address == host.Address && !InternetDefaults.IsBehindNat(other)
+            )
+                is { } other
+        )
             yield return $"has the same address as {other.Name}, {host.Address}; set `address`";
         if (_inventory.Hosts.Any(each => each.Spec.Options.GetValueOrDefault("vip")?.Text == host.Address))
             yield return "has the address of `vip`, which must be unused";

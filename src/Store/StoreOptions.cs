@@ -100,6 +100,9 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     /// <summary>How both sides of a Raft connection authenticate; null means in the clear, for one machine only.</summary>
     public RaftTls? Tls { get; init; }
 
+    /// <summary>With 1:1 NAT, the local address at which Raft listens.</summary>
+    public IPAddress? BindAddress { get; init; }
+
     /// <summary>The keys that encrypt Secrets; null for a store that never does.</summary>
     public KeyFile? Keys { get; init; }
 

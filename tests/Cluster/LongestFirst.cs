@@ -5,7 +5,12 @@ namespace Orchestrator.Cluster;
 /// <summary>Starts the collections that share a cluster first, then slow classes, so that no long one is left to run alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    static readonly string[] Slow = [nameof(Ssh.LifecycleTests), nameof(StableAddressTests)];
+    static readonly string[] Slow =
+    [
+        nameof(Ssh.LifecycleTests),
+        nameof(StableAddressTests),
+        nameof(EncryptedNetworkTests),
+    ];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections

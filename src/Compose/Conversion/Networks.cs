@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 
@@ -14,6 +15,10 @@ static class Networks
             is [_, ..] names
             ? names
             : null;
+
+    /// <summary>Such a service is placed only on nodes that encrypt, which also protects a user who can't list nodes.</summary>
+    public static bool IsEncrypted(PodDraft pod) =>
+        Of(pod).Any(network => network["driver_opts"].Entries.Any(Encrypts));
 
     public static void Convert(PodDraft pod, IReadOnlyList<PublishedPort> published)
     {
@@ -32,7 +37,7 @@ static class Networks
         foreach (var network in networks)
         {
             pod.Labels[LabelOf(network)] = "true";
-            Check(network);
+            Check(pod, network);
         }
 
         // A file without networks asks for no isolation between its services, so it leaves room for debugging pods.
@@ -129,17 +134,30 @@ static class Networks
 
     static string LabelOf(Setting network) => ComposeNetworks.LabelPrefix + NameOf(network);
 
-    static void Check(Setting network)
+    static bool Encrypts(Setting option) => option.Name.Split('.')[^1] == "encrypted" && !option.IsFalse;
+
+    static void Check(PodDraft pod, Setting network)
     {
         network["labels"].Accept();
         network["attachable"].Accept(); // any pod with the network's label is on it
         if (network["driver"] is { Text: not (null or "bridge" or "overlay" or "default") } driver)
             driver.Warn("has no effect: all services are on the pod network");
-        foreach (var option in network["driver_opts"].Entries)
+        foreach (var option in network["driver_opts"].Entries.Where(Encrypts))
+        {
+            option.Accept();
+            if (
+                pod.Project.Target.Cluster?.Nodes is [_, ..] nodes
+                && !nodes.Any(node => node.Metadata.Labels.ContainsKey(PodEncryption.Label))
+            )
+                option.Error(
+                    "the cluster does not encrypt pod traffic; start its servers with --pod-encryption wireguard"
+                );
+        }
+
+        foreach (var option in network["driver_opts"].Entries.Where(each => !Encrypts(each)))
         {
             var restricts = option.Name.Split('.')[^1] switch
             {
-                "encrypted" => !option.IsFalse,
                 "enable_icc" or "enable_ip_masquerade" => option.IsFalse,
                 "host_binding_ipv4" => option.Text != "0.0.0.0",
                 _ => false,

@@ -21,6 +21,8 @@ static partial class Placement
             && (os != "linux" || rest is [not ("amd64" or "x86_64"), ..])
         )
             pod.Source["platform"].Warn("has no effect: the nodes run linux/amd64");
+        if (Networks.IsEncrypted(pod))
+            constraints.Add(new(PodEncryption.Label, PodEncryption.WireGuard, Holds: true));
         if (constraints.Count > 0)
         {
             var term = Json.Object(("matchExpressions", Json.List(constraints.Select(each => each.ToJson()))));

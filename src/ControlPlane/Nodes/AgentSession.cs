@@ -53,6 +53,7 @@ sealed partial class AgentSession(
             throw RpcErrors.Invalid("the first message of a session must be a hello");
         if (!sessions.CanRenew) throw NoLeases();
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
+        _knowsEncryption = incoming.Current.Hello.KnowsEncryption;
         _inventory = InventoryIn(incoming.Current.Hello.Volumes);
         var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
@@ -120,6 +121,7 @@ sealed partial class AgentSession(
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still be running on the previous machine named {said.Name}; this one is admitted once those are fenced");
         await CheckMachineAsync(state, said, isAddressLost, token);
+        await CheckEncryptionAsync(state, said.Name, token);
         var known = state.Find<Node>(Node.KindName, "", said.Name);
         said = said with { Status = ExtendedResources.CarriedOver(said.Status, known?.Status) };
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
@@ -176,6 +178,7 @@ sealed partial class AgentSession(
     {
         await foreach (var (message, at) in _heard.Reader.ReadAllAsync(token))
         {
+            if (message.Beat is not null) await TakeKeysAsync(session, message.Beat.WireGuard, token);
             if (message.Beat is { } beat) await TakeAsync(session, beat, at, token);
             if (message.Beat?.Storage is { } storage) await TakeAsync(session, storage, token);
             if (message.Beat is not null) await TakeInventoryAsync(session, message.Beat.Volumes, token);
@@ -281,6 +284,7 @@ sealed partial class AgentSession(
         var told = HostReports.AfterHeartbeat(store.Current, skewed ?? pressed ?? node, beat.Unreachable.Select(peer => (peer.Name, peer.Tunnelled)), beat.ShuttingDown, now);
         var devices = beat.Devices.Select(each => new DeviceReport(each.Resource, each.Count, each.Unhealthy, each.Missing));
         told = ExtendedResources.AfterHeartbeat(told, devices, _registeredResources, now);
+        told = WithEncryption(told, beat.WireGuard, now);
         told = HostReports.WithFailedLoops(told, beat.FailedLoops, now);
         if (node.Status.MovableFenceSeconds != _movableFenceSeconds) told = told with { Status = told.Status with { MovableFenceSeconds = _movableFenceSeconds } };
         if (ReferenceEquals(told, node)) return;

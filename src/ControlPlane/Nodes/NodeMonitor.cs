@@ -125,7 +125,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     /// <summary>At the port that was reached when the machine joined. Not at one that is lost already.</summary>
     SilentMachine? KnockAt(Watched watched, CancellationToken token)
     {
-        if (store.Current.Find<Node>(Node.KindName, "", watched.Name) is not { } node || !node.Serves() || !IPAddress.TryParse(node.Status.InternalIp(), out var address)) return null;
+        if (store.Current.Find<Node>(Node.KindName, "", watched.Name) is not { } node || !node.Serves() || SilentMachine.AddressOf(store.Current, node, options.ServerName) is not { } address) return null;
         watched.Machine?.KnockAgain();
         return watched.Machine ?? new SilentMachine(new IPEndPoint(address, options.ApiAddress.Port), clock, token);
     }

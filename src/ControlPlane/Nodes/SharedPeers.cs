@@ -1,6 +1,8 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Mesh;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -26,13 +28,16 @@ sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimePr
             var peers = Of(state);
             if (!ReferenceEquals(peers, told)) await agent.WriteAsync(new ServerMessage { Peers = told = peers }, token);
             await Task.Delay(GatheringAPair * peers.Nodes.Count * peers.Nodes.Count, clock, token);
-            await store.ChangeAsync(state.Revision, IsNews, token);
+            await store.ChangeAsync(state.Revision, change => IsNews(change) || (peers.Encryption == EncryptionMode.On && ConcernsKeys(change)), token);
         }
     }
 
     /// <summary>Each new session changes its node, and none of this.</summary>
-    static bool IsNews(Change change) => ServerInfo.Is(change.Key) || (change.Key.Kind == Node.KindName
+    static bool IsNews(Change change) => ServerInfo.Is(change.Key) || MeshState.Is(change.Key) || (change.Key.Kind == Node.KindName
         && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp()));
+
+    /// <summary>A revoked node loses its key, and a rotation waits for nodes that are not ready.</summary>
+    static bool ConcernsKeys(Change change) => MemberRecord.Is(change.Key) || (change is { Before: Node was, After: Node now } && was.IsReady() != now.IsReady());
 
     /// <summary>As of this state or a later one. It is the same object for as long as it says the same, and nobody may change it.</summary>
     Peers Of(ClusterState state)
@@ -41,7 +46,8 @@ sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimePr
         {
             if (state.Revision <= _revision) return _peers;
             var peers = new Peers { ClusterCidr = options.ClusterCidr.ToString(), Ipv6Prefix = options.Ipv6Prefix?.ToString() ?? "", TunnelsAll = options.TunnelsAll };
-            peers.Nodes.AddRange(state.All<Node>(Node.KindName).Select(node => new PeerNode { Name = node.Name, Address = node.Status.InternalIp() ?? "", PodCidr = node.Spec.PodCidr ?? "" }));
+            peers.Nodes.AddRange(state.All<Node>(Node.KindName).Select(node => new PeerNode { Name = node.Name, Address = node.Status.InternalIp() ?? "", PodCidr = node.Spec.PodCidr ?? "", WireGuard = NodeKeys.PeerOf(state, node.Name) }));
+            peers.Encryption = EncryptionSwitch.ModeFor(state, options.PodEncryption);
             peers.Servers.AddRange(ServerInfo.All(state).Select(server => server.Api));
             _revision = state.Revision;
             return _peers = peers.Equals(_peers) ? _peers : peers;

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
@@ -13,6 +15,16 @@ sealed class SilentMachine(IPEndPoint address, TimeProvider clock, CancellationT
     Task<SocketError> _newest = Knock.AtAsync(address, Patience, token);
     Task<SocketError>? _ended;
     long _knocked = clock.GetTimestamp();
+
+    /// <summary>
+    /// Where a server probes a node; null if it can't. Behind NAT, the node's own address may be a stranger's here, so the probe goes to its end of the tunnel.
+    /// </summary>
+    public static IPAddress? AddressOf(ClusterState state, Node node, string server)
+    {
+        var tunnels = MeshState.Of(state).Nodes;
+        if (tunnels.GetValueOrDefault(node.Name) is not { BehindNat: true }) return IPAddress.TryParse(node.Status.InternalIp(), out var own) ? own : null;
+        return tunnels.ContainsKey(server) && IPNetwork.TryParse(node.Spec.PodCidr, out var pods) ? pods.BaseAddress : null;
+    }
 
     /// <summary>Knocks again, if that is due.</summary>
     public void KnockAgain()

@@ -27,6 +27,9 @@ sealed record ServerInfo(string Name, string Raft, string Api, string Version)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VirtualIp? Vip { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PodEncryption { get; init; }
+
     public ResourceKey Key => new(Record.KindName, "", Prefix + Name);
 
     public Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Name, Uid = Prefix + Name }, Data = JsonSerializer.Serialize(this) };

@@ -36,10 +36,12 @@ sealed partial class JoiningService(
             var state = await store.ReadAsync(context.CancellationToken);
             var (token, revision) = Checked(state, request);
             var (member, notice) = Newcomer(state, token.Role, request.Name);
-            await CheckReachedAsync(request, token.Role, context.CancellationToken);
+            CheckEncryption(state, request);
+            if (!request.BehindNat || token.Role != Purpose.Agent) await CheckReachedAsync(request, token.Role, context.CancellationToken);
             var certificate = Signed(request, member);
             // Whoever is let in is known to the one who decides that a root is needed no more.
             List<Operation> operations = [new Expect(token.Key, revision), AuthorityRecord.Unchanged(state), .. member.Put(state), .. Succession.Begin(state, member.Name)];
+            if (state.Find(WireGuardRecord.KeyOf(member.Name)) is { } keys) operations.Add(new Delete(keys.Key)); // of the machine that had the name
             if (token.Once) operations.Add(new Delete(token.Key));
             var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"{Identity.WordOf(token.Role)} {request.Name}") { Operations = operations };
             if (await store.WriteAsync(command, context.CancellationToken) is not Applied and var refused)
@@ -100,6 +102,15 @@ sealed partial class JoiningService(
         }
     }
 
+    void CheckEncryption(ClusterState state, JoinRequest request)
+    {
+        var encrypts = MeshState.Of(state).Mode != EncryptionMode.Unspecified || options.PodEncryption == PodEncryption.WireGuard;
+        if (encrypts ? request.CanEncrypt : !request.BehindNat) return;
+        throw new RpcException(new Status(StatusCode.FailedPrecondition, encrypts
+            ? "this cluster encrypts pod traffic: a node needs orchd 0.3, wireguard-tools and no --cni-conf-dir, and an ingress needs a server with --agent"
+            : "--behind-nat needs encrypted pod traffic; start the servers with --pod-encryption wireguard"));
+    }
+
     /// <summary>A server that the others can't reach, or a node whose pods they can't reach, is noticed now and not later.</summary>
     async Task CheckReachedAsync(JoinRequest request, Purpose role, CancellationToken token)
     {
@@ -107,7 +118,7 @@ sealed partial class JoiningService(
         var outcome = await Knock.AtAsync(address, ReachTimeout, token);
         if (role == Purpose.Server ? outcome == SocketError.Success : outcome.IsAnswer()) return; // a firewall that says no is reached; only servers need to be connected to
         throw new RpcException(new Status(StatusCode.FailedPrecondition,
-            $"server {options.ServerName} cannot connect to {address}: {(outcome == SocketError.TimedOut ? "timed out" : outcome)}; set --advertise to an address that the others can reach, and open that port in firewalls"));
+            $"server {options.ServerName} cannot connect to {address}: {(outcome == SocketError.TimedOut ? "timed out" : outcome)}; set --advertise to an address that the others can reach, and open that port in firewalls{(role == Purpose.Agent ? "; behind a home router, use --behind-nat" : "")}"));
     }
 
     static RpcException Denied(string why) => new(new Status(StatusCode.PermissionDenied, why));

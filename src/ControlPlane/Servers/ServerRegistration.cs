@@ -34,6 +34,7 @@ sealed partial class ServerRegistration(
     ServerInfo Self => new(options.ServerName, store.Self.ToString(), options.ApiAddress.ToString().TrimEnd('/'), options.Version)
     {
         Words = Vocabulary.Own.Id,
+        PodEncryption = options.PodEncryption,
         Features = Model.Meta.ServerFeatures.Own,
         Vip = options.Vip is { } vip ? new($"{vip}", $"https://{new IPEndPoint(vip, options.ApiAddress.Port)}", options.HasIngress) : null,
     };
@@ -52,6 +53,7 @@ sealed partial class ServerRegistration(
                 if (store.Leader is not null)
                 {
                     await RegisterAsync(stoppingToken);
+                    if (options.PodEncryption is { } option && Mesh.EncryptionSwitch.Decide(store.Current, option) is { } change && await WriteAsync([change], stoppingToken) is Applied) Switched(option);
                     servers.Heard(ServerInfo.All(store.Current).Select(server => server.Api));
                 }
                 else if (!options.Learner && !led) await PromoteAsync(stoppingToken);
@@ -107,6 +109,9 @@ sealed partial class ServerRegistration(
             return false;
         }
     }
+
+    [LoggerMessage(8604, LogLevel.Information, "The cluster's pod encryption is now {Mode}")]
+    partial void Switched(string mode);
 
     [LoggerMessage(7610, LogLevel.Information, "Saved the state from before the upgrade of version {Version} as {Path}")]
     partial void SavedBeforeUpgrade(string version, string path);

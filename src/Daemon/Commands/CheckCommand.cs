@@ -27,6 +27,7 @@ static class CheckCommand
             DefaultValueFactory = _ => Roles,
         };
         roles.AcceptOnlyFromAmong(Roles);
+        var encryption = NetworkOptions.CreatePodEncryption();
         var vip = VipOption.Create();
         var command = new Command(
             "check",
@@ -36,6 +37,7 @@ static class CheckCommand
         {
             roles,
             vip,
+            encryption,
         };
         shared.AddTo(command);
         command.SetAction(
@@ -46,6 +48,7 @@ static class CheckCommand
                 {
                     Server = wanted.Contains("server"),
                     Agent = wanted.Contains("agent"),
+                    PodEncryption = parsed.GetValue(encryption),
                 };
                 var results = await RunAsync(
                     wanted.Contains("ingress") ? shared.WithIngress(parsed, settings) : settings,
@@ -75,11 +78,15 @@ static class CheckCommand
                 $"{problem}; install nftables and util-linux, and run `modprobe -a bridge veth vxlan nf_tables nft_masq`"
             );
             results.AddRange(CheckResult.From("network", network, "bridge, veth, VXLAN and nftables NAT work"));
+            if (settings.UsesWireGuard)
+                results.AddRange(
+                    CheckResult.From("tunnel", await NetworkProbe.TryWireGuardAsync(token), "WireGuard works")
+                );
             if (File.Exists(SeLinuxMode) && (await File.ReadAllTextAsync(SeLinuxMode, token)).StartsWith('1'))
                 results.Add(CheckResult.Warn("selinux", SeLinuxWarning));
         }
 
-        results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.Advertise}"));
+        results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.LocalAddress}"));
         if (settings is { Server: true, Vip: { } vip })
             results.AddRange(CheckResult.From("vip", VipCheck.Problems(settings), $"this machine can hold {vip}"));
         results.AddRange(await FirewallCheck.RunAsync(settings, token));

@@ -37,6 +37,7 @@ static class ResetCommand
             if (hasState) await Console.Error.WriteLineAsync("Warning: this server's copy of the cluster's state, images and keys is deleted for good");
             if ((hasVolumes || hasState) && Confirmation.IsNeeded(parsed.GetValue(yes)) && !Confirmation.Ask()) throw new StartException("cancelled");
             await EdgeProcesses.StopAsync(settings.DataDirectory);
+            NodeAgent.Networking.AdvertisedAddress.Set(settings.RunDirectory, null);
             await CleanUp.RunAsync(agent, keeps || keepsVolumes, token);
             if (keeps) return 0;
             DirectoryWipe wipe = new([.. DirectoryWipe.PartsOf(agent), StoreSettings.DirectoryOf(settings),

@@ -66,6 +66,7 @@ static class ServerCommand
             DefaultValueFactory = _ => "cross-subnet",
         };
         vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
+        var encryption = NetworkOptions.CreatePodEncryption();
         var sans = TlsSanOption.Create();
         var vip = VipOption.Create();
         var command = new Command(
@@ -83,6 +84,7 @@ static class ServerCommand
             toleration,
             election,
             vxlan,
+            encryption,
             sans,
             vip,
         };
@@ -108,6 +110,7 @@ static class ServerCommand
                     Agent = parsed.GetValue(agent),
                     History = history.Read(parsed),
                     TunnelsAll = parsed.GetValue(vxlan) == "always",
+                    PodEncryption = parsed.GetValue(encryption),
                 };
                 var hours = parsed.GetValue(life);
                 if (hours is not (> 0 and <= MaxCertificateHours))

@@ -62,7 +62,10 @@ static partial class FirewallCheck
         [
             .. settings.Server ? [$"{settings.Ports.Api}-{settings.Ports.Silo}/tcp"] : Array.Empty<string>(),
             .. settings is { Server: true, Vip: not null } ? [$"{settings.Ports.Api}/udp"] : Array.Empty<string>(),
-            .. settings.Agent ? ["4789/udp"] : Array.Empty<string>(),
+            .. settings is { Agent: true, UsesWireGuard: true, BehindNat: false }
+                ? [$"{NodeHost.Hosting.Ports.WireGuard}/udp"]
+                : Array.Empty<string>(),
+            .. settings is { Agent: true, UsesWireGuard: false } ? ["4789/udp"] : Array.Empty<string>(),
             .. settings is { Agent: true, KubeletPort: { } kubelet } ? [$"{kubelet}/tcp"] : Array.Empty<string>(),
             .. new[] { settings.Ingress, settings.IngressTls }
                 .Where(endpoint => endpoint is not null)

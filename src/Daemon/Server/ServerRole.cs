@@ -79,7 +79,9 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             SubjectAltNames.ForServer(
                 settings.Name,
                 settings.Advertise,
-                settings.Vip is { } vip ? [.. settings.TlsSans, $"{vip}"] : settings.TlsSans
+                (settings.Vip ?? settings.BindAddress) is { } second
+                    ? [.. settings.TlsSans, $"{second}"]
+                    : settings.TlsSans
             ),
             logs.CreateLogger<ServerCertificate>()
         );
@@ -98,7 +100,9 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             // Without keepalive pings, a dead peer goes unnoticed until TCP times out after 15 minutes.
             kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(5);
             kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
-            foreach (var address in new[] { settings.Advertise, settings.Vip }.OfType<IPAddress>())
+            foreach (
+                var address in new[] { settings.Advertise, settings.BindAddress, settings.Vip }.OfType<IPAddress>()
+            )
                 kestrel.Listen(address, settings.Ports.Api, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http1AndHttp2; // exec and port-forward upgrade an HTTP/1.1 connection
@@ -115,6 +119,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             ClusterCidr = settings.ClusterCidr,
             Ipv6Prefix = settings.Ipv6Prefix,
             TunnelsAll = settings.TunnelsAll,
+            PodEncryption = settings.PodEncryption,
             CertificateLife = settings.CertificateLife,
             Learner = settings.Learner,
             AdminFile = Path.Combine(settings.DataDirectory, "admin.json"),
@@ -134,7 +139,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             gate,
             membership.Servers,
             options,
-            new SiloEndpoint(new IPEndPoint(settings.Advertise, settings.Ports.Silo))
+            new SiloEndpoint(new IPEndPoint(settings.Advertise, settings.Ports.Silo), settings.BindAddress)
         );
     }
 

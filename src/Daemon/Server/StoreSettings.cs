@@ -22,6 +22,7 @@ static class StoreSettings
         {
             ServerName = settings.Name,
             Join = joined,
+            BindAddress = tls is null ? null : settings.BindAddress,
             Keys = new KeyFile(Path.Combine(settings.CredentialDirectory, "secrets.keys")),
             LocalSnapshots = SnapshotsOf(settings),
             ReserveBytes = ReserveBytes,

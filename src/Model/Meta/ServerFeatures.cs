@@ -48,6 +48,9 @@ public static class ServerFeatures
     /// <summary>Sends alerts, and leaves their Secrets out of a rollback.</summary>
     public const string Alerts = "alerts";
 
+    /// <summary>Distributes the nodes' WireGuard keys, and admits no node that would send cleartext.</summary>
+    public const string PodEncryption = "pod-encryption";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -60,6 +63,7 @@ public static class ServerFeatures
         VolumeInventory,
         ClusterBackups,
         Alerts,
+        PodEncryption,
     ];
 
     // Every write asks, and the records seldom change.

@@ -20,6 +20,9 @@ public static class HostConditions
     /// <summary>A device plugin reports a device as unhealthy, or is not running.</summary>
     public const string DevicesUnhealthy = "DevicesUnhealthy";
 
+    /// <summary>Its pod traffic is not encrypted as the cluster asks, or its WireGuard interface is broken.</summary>
+    public const string PodEncryptionFailed = "PodEncryptionFailed";
+
     public static bool Has(string type) =>
         type
             is AgentLoopFailed
@@ -27,5 +30,6 @@ public static class HostConditions
                 or DuplicateIdentity
                 or AddressLost
                 or PeersUnreachable
+                or PodEncryptionFailed
                 or ShuttingDown;
 }

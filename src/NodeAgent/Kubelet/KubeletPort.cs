@@ -54,11 +54,12 @@ sealed partial class KubeletPort(
             {
                 kestrel.AddServerHeader = false;
                 kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-                kestrel.Listen(options.Address, port, listen =>
-                {
-                    listen.Protocols = HttpProtocols.Http1;
-                    listen.UseHttps(tls);
-                });
+                foreach (var address in new[] { options.Address, options.LocalAddress }.Distinct())
+                    kestrel.Listen(address, port, listen =>
+                    {
+                        listen.Protocols = HttpProtocols.Http1;
+                        listen.UseHttps(tls);
+                    });
             });
         NetworkNamespace home = new(options.NetworkNamespace);
         builder.WebHost.UseSockets(sockets =>

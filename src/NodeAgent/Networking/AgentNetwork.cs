@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Journal;
+using Orchestrator.NodeAgent.Networking.WireGuard;
 
 namespace Orchestrator.NodeAgent.Networking;
 
@@ -15,6 +16,7 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
     readonly SemaphoreSlim _turn = new(1);
 
     ClusterNetwork? _current, _told; // as it is, and as it is to be
+    NetworkEntry? _entry;
 
     /// <exception cref="InvalidOperationException">Nothing is known yet.</exception>
     public AddressRange OwnRange => Volatile.Read(ref _current)?.OwnRange
@@ -36,14 +38,15 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
 
     /// <summary>Takes up what is on disk. Hands back problems with single routes.</summary>
     public async Task<IReadOnlyList<string>> RestoreAsync(CancellationToken cancel) =>
-        journal.LoadNetwork() is { } entry && Read(entry) is { } known ? await ApplyAsync(known, cancel) : [];
+        (_entry = journal.LoadNetwork()) is { } entry && Read(entry) is { } known ? await ApplyAsync(known, cancel) : [];
 
     /// <summary>Applies what the control plane says. An entry without a range for this node changes nothing yet.</summary>
     public async Task<IReadOnlyList<string>> SetAsync(NetworkEntry entry, CancellationToken cancel)
     {
+        entry = MeshView.KeepEncrypting(_entry, entry);
         if (Read(entry) is not { } told)
             return [];
-        journal.SaveNetwork(entry);
+        journal.SaveNetwork(_entry = entry);
         return await ApplyAsync(told, cancel);
     }
 
@@ -74,7 +77,7 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
 
     public void Dispose() => _turn.Dispose();
 
-    async Task MendAsync(CancellationToken cancel)
+    public async Task MendAsync(CancellationToken cancel)
     {
         await _turn.WaitAsync(cancel); // or what is told meanwhile would be undone
         try
@@ -122,6 +125,12 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
         }
 
         var ipv6 = IPNetwork.TryParse(entry.Ipv6Prefix, out var prefix) && Ipv6Plan.IsPrefix(prefix) ? new Ipv6Plan(prefix, cluster.ToNetwork()) : null;
-        return new ClusterNetwork(cluster, own, peers, ipv6, entry.TunnelsAll);
+        ClusterNetwork told = new(cluster, own, peers, ipv6, entry.TunnelsAll);
+        told = told with { Mesh = MeshView.Of(entry, told) };
+        if (told.Mesh is { Encrypts: true }) return told;
+
+        // Only WireGuard crosses NAT. Here, such a node's private address may be a stranger's.
+        var hidden = entry.Peers.Where(peer => peer.WireGuard is { BehindNat: true }).Select(peer => peer.PodCidr).ToHashSet();
+        return told with { Peers = peers.FindAll(peer => peer.PodRange == own || !hidden.Overlaps([$"{own}", $"{peer.PodRange}"])) };
     }
 }

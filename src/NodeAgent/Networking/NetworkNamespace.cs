@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -24,6 +25,15 @@ sealed class NetworkNamespace(string? path)
         work();
         return true;
     });
+
+    public T WithLinks<T>(Func<Links, T> work) => Run(() =>
+    {
+        using NetlinkSocket socket = new();
+        return work(new Links(socket));
+    });
+
+    /// <summary>The command line that runs a program in here.</summary>
+    public string[] Enter(string[] command) => Path is null ? command : ["nsenter", $"--net={Path}", .. command];
 
     public static SafeFileHandle Open(string path)
     {

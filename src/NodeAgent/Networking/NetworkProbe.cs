@@ -1,4 +1,6 @@
 using System.Net;
+using Orchestrator.NodeAgent.Networking.WireGuard;
+using Orchestrator.Reconcile.Mesh;
 
 namespace Orchestrator.NodeAgent.Networking;
 
@@ -41,6 +43,37 @@ public static class NetworkProbe
             pod.Remove();
             node.Remove();
             Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    public static bool HasWireGuardTools => Wg.IsInstalled;
+
+    /// <summary>Creates a WireGuard interface in a throwaway network namespace. Returns what failed.</summary>
+    public static async Task<IReadOnlyList<string>> TryWireGuardAsync(CancellationToken cancel)
+    {
+        PodNamespaces node = new(Directory.CreateTempSubdirectory("orchd-check-").FullName);
+        try
+        {
+            node.Make("node", hostNetwork: false);
+            WireGuardDevice device = new(new(node.Network));
+            try
+            {
+                await device.EnsureAsync(MeshPlanner.MinMtu, cancel);
+                await new Wg(new(node.Network), device.Name).ShowAsync(cancel);
+                return [];
+            }
+            finally
+            {
+                device.Remove();
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return [failure.Message];
+        }
+        finally
+        {
+            node.Remove();
         }
     }
 

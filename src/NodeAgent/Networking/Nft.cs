@@ -20,8 +20,7 @@ static class Nft
     /// <summary>Runs nft with these arguments and hands back what it says.</summary>
     public static async Task<string> TextAsync(NetworkNamespace home, IReadOnlyList<string> arguments, string? input, CancellationToken cancel)
     {
-        string[] command = home.Path is null ? ["nft", .. arguments] : ["nsenter", $"--net={home.Path}", "nft", .. arguments];
-        var result = await ExternalProgram.RunAsync(command, Timeout, cancel, input, ListBytes);
+        var result = await ExternalProgram.RunAsync(home.Enter(["nft", .. arguments]), Timeout, cancel, input, ListBytes);
         return result.ExitCode == 0 ? result.Output : throw new IOException($"nft rejected the rules: {result.Output}");
     }
 }

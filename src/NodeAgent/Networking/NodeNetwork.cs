@@ -4,6 +4,7 @@ using System.Text;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking.Netlink;
+using Orchestrator.NodeAgent.Networking.WireGuard;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -16,6 +17,9 @@ public sealed record NetworkPeer(string Name, IPAddress Address, AddressRange Po
 /// <param name="TunnelsAll">All other nodes are reached by the tunnel: the link between them may drop what pods send by a plain route.</param>
 public sealed record ClusterNetwork(AddressRange ClusterRange, AddressRange OwnRange, IReadOnlyList<NetworkPeer> Peers, Ipv6Plan? Ipv6 = null, bool TunnelsAll = false)
 {
+    /// <summary>Null in a cluster without WireGuard.</summary>
+    public MeshView? Mesh { get; init; }
+
     /// <summary>The address that the others reach this node at; null while it is not among the nodes.</summary>
     public IPAddress? OwnAddress => Peers.FirstOrDefault(peer => peer.PodRange == OwnRange)?.Address;
 
@@ -54,6 +58,12 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
 
     public Firewalld Firewalld { get; init; } = new(home);
 
+    /// <summary>Without one, an encrypted network reaches no other node.</summary>
+    public WireGuardMesh? Mesh { get; init; }
+
+    /// <inheritdoc cref="NodeAgentOptions.BindAddress"/>
+    public IPAddress? BindAddress { get; init; }
+
     /// <summary>The nodes that are reached by VXLAN.</summary>
     public IReadOnlyList<NetworkPeer> Tunnelled { get; private set; } = [];
 
@@ -72,6 +82,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             network = network with { Ipv6 = null };
         }
 
+        if (Mesh is not null) await Mesh.ConfigureAsync(network, bridgeName, anew, cancel);
         lock (_lock)
         {
             home.Run(() =>
@@ -233,6 +244,8 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             new Links(socket).Delete(_tunnel.Name);
             new Links(socket).Delete(bridgeName);
         });
+        new WireGuardDevice(home).Remove();
+        await CleartextGuard.RemoveAsync(home, cancel);
         await Masquerade.RemoveAsync(home, cancel);
         await HostFirewall.RemoveAsync(home, cancel);
         await PodLinks.RemoveAsync(home, cancel);
@@ -266,6 +279,14 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         List<Route> wanted = [new Route(network.ClusterRange), new Route(ServiceRange, Interface: bridge)];
         if (network.Ipv6 is { } plan) wanted.AddRange([new Route(new AddressRange(plan.Prefix)), new Route(new AddressRange(plan.Services), Interface: bridge)]);
         wanted.ForEach(Set);
+        if (network.Mesh is { Encrypts: true } view)
+        {
+            (_mtu, _ipv6Mtu, Tunnelled) = (Mesh?.Mtu ?? _mtu, Mesh?.Mtu ?? _mtu, []);
+            Finish(Mesh?.Reach(new Links(socket), network.OwnRange, view) ?? []);
+            new Links(socket).Delete(_tunnel.Name);
+            return;
+        }
+
         List<NetworkPeer> away = network.TunnelsAll ? [.. network.Others] : [];
         foreach (var peer in network.TunnelsAll ? [] : network.Others)
         {
@@ -276,16 +297,21 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             if (errno == 0) wanted.Add(direct);
         }
 
-        var uplink = network.OwnAddress is { } own && new Links(socket).MtuAt(own) is { } link and <= ushort.MaxValue ? link : UsualMtu; // the loopback's is larger than any other interface can have
+        var uplink = (BindAddress ?? network.OwnAddress) is { } own && new Links(socket).MtuAt(own) is { } link and <= ushort.MaxValue ? link : UsualMtu; // the loopback's is larger than any other interface can have
         _ipv6Mtu = uplink - Tunnel.HeadBytes;
         _mtu = away.Count > 0 ? _ipv6Mtu : uplink;
         Tunnelled = away;
         var through = _tunnel.Reach(socket, network, away, _ipv6Mtu);
         if (through.Count > 0 && Ipv6.IsThere) Ipv6.Distrust(_tunnel.Name);
-        foreach (var route in through) Set(route);
-        wanted.AddRange(through);
-        foreach (var stale in routes.List().Where(route => wanted.All(wish => wish.To != route.To)))
-            routes.Delete(stale);
+        Finish(through);
+
+        void Finish(IReadOnlyList<Route> tunnelled)
+        {
+            foreach (var route in tunnelled) Set(route);
+            wanted.AddRange(tunnelled);
+            foreach (var stale in routes.List().Where(route => wanted.All(wish => wish.To != route.To)))
+                routes.Delete(stale);
+        }
 
         void Set(Route route) => Note(routes.TrySet(route), route);
 

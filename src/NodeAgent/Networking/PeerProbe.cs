@@ -60,7 +60,8 @@ sealed partial class PeerProbe(
         var batches = network.Others.Chunk(BatchSize).DefaultIfEmpty([]).ToList();
         _failures = _failures.IntersectBy(network.Others, each => each.Key).ToDictionary();
         var suspects = _failures.OrderBy(each => each.Value).Select(each => each.Key).Take(BatchSize);
-        var peers = batches[_round++ % batches.Count].Union(suspects).ToList();
+        var relay = network.Others.Where(peer => peer.Name == routes.Mesh?.Relay);
+        var peers = batches[_round++ % batches.Count].Union(suspects).Union(relay).ToList();
         var results = await Task.WhenAll(
             peers.Select(peer => RespondsAsync(network.OwnRange.At(1), peer.PodRange.At(1), cancel))
         );

@@ -85,6 +85,7 @@ sealed partial class ControlPlaneSession(
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true, IgnoresRepeatedCalls = true };
         hello.KnowsExternalVolumes = true;
+        hello.KnowsEncryption = options.CniConfigurations is null;
         hello.Volumes = volumes();
         hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
@@ -152,6 +153,7 @@ sealed partial class ControlPlaneSession(
                 told.Storage = storage();
                 if (inventory != volumes() || sequence % BeatsPerInventory == 0) told.Volumes = inventory = volumes();
                 told.Unreachable.AddRange(peerProbe.Unreachable);
+                told.WireGuard = network.Node.Mesh?.Report;
                 told.Devices.AddRange(devices.Report());
                 told.FailedLoops.AddRange(supervisor.Failures);
                 told.ShuttingDown = pods.IsShuttingDown;
@@ -269,7 +271,8 @@ sealed partial class ControlPlaneSession(
     {
         var own = peers.Nodes.FirstOrDefault(node => node.Name == options.NodeName)?.PodCidr ?? "";
         NetworkEntry entry = new(peers.ClusterCidr, own,
-            [.. peers.Nodes.Select(node => new PeerEntry(node.Name, node.Address, node.PodCidr))], peers.Ipv6Prefix.Length > 0 ? peers.Ipv6Prefix : null, peers.TunnelsAll);
+            [.. peers.Nodes.Select(EntryOf)], peers.Ipv6Prefix.Length > 0 ? peers.Ipv6Prefix : null, peers.TunnelsAll,
+            peers.Encryption == EncryptionMode.Unspecified || options.CniConfigurations is not null ? null : peers.Encryption);
         try
         {
             foreach (var problem in await network.SetAsync(entry, cancel))
@@ -282,6 +285,9 @@ sealed partial class ControlPlaneSession(
             LogNetwork(log, e.Message);
         }
     }
+
+    static PeerEntry EntryOf(PeerNode node) => new(node.Name, node.Address, node.PodCidr,
+        node.WireGuard is { } peer ? new(peer.Key, peer.NextKey, peer.BehindNat, peer.IsServer, peer.LinkMtu, [.. peer.Awaited]) : null);
 
     ServerConnection Open(Uri server)
     {

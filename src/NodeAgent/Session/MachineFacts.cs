@@ -33,7 +33,7 @@ static class MachineFacts
                     new NodeAddress { Type = NodeAddress.InternalIp, Address = options.Address.ToString() },
                     new NodeAddress { Type = "Hostname", Address = options.NodeName },
                 ],
-                Networks = [.. new NetworkNamespace(options.NetworkNamespace).Run(() => NetworksAt(options.Address)).Select(static network => network.ToString())],
+                Networks = [.. new NetworkNamespace(options.NetworkNamespace).Run(() => NetworksAt(options.LocalAddress)).Select(static network => network.ToString())],
                 NodeInfo = new NodeInfo
                 {
                     Architecture = HostPlatform.Architecture,
@@ -54,7 +54,7 @@ static class MachineFacts
         using var socket = new NetworkNamespace(options.NetworkNamespace).Run(() => new Socket(options.Address.AddressFamily, SocketType.Dgram, ProtocolType.Udp));
         try
         {
-            socket.Bind(new IPEndPoint(options.Address, 0));
+            socket.Bind(new IPEndPoint(options.LocalAddress, 0));
             return false;
         }
         catch (SocketException refused)

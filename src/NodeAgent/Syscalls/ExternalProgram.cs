@@ -48,6 +48,10 @@ static class ExternalProgram
         }
     }
 
+    /// <summary>The path of a program in PATH; null if it is not installed.</summary>
+    public static string? Find(string name) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(each => each.StartsWith('/')).Select(each => Path.Combine(each, name)).FirstOrDefault(File.Exists);
+
     /// <summary>Starts a program whose three streams are the caller's.</summary>
     /// <exception cref="IOException">It can't be started.</exception>
     public static Process Start(IReadOnlyList<string> command)

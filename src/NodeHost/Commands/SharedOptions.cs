@@ -96,7 +96,7 @@ sealed partial class SharedOptions
 
     readonly Option<string> _cgroup = new("--cgroup-root") { Description = "the parent cgroup of this node's containers", DefaultValueFactory = _ => "/orch" };
 
-    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, or 0.0.0.0 for all (default: that of --advertise)");
+    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, or 0.0.0.0 for all (default: that of --advertise; all with --bind-address)");
 
     readonly Option<int> _ingressPort = new("--ingress-port") { Description = "the ingress's HTTP port", DefaultValueFactory = _ => DefaultIngressPort };
 
@@ -116,6 +116,8 @@ sealed partial class SharedOptions
 
     readonly BuildOptions _builds = new();
 
+    readonly NetworkOptions _network = new();
+
     public SharedOptions() => _logFormat.AcceptOnlyFromAmong("text", "json");
 
     public void AddTo(Command command, bool joins = true)
@@ -131,13 +133,14 @@ sealed partial class SharedOptions
         command.Options.Add(_kubeletPort);
         command.Options.Add(_podLogs);
         _builds.AddTo(command);
+        _network.AddTo(command);
     }
 
     /// <exception cref="StartException">An option makes no sense.</exception>
     public NodeSettings Read(ParseResult parsed, IPAddress? fallback = null, IPAddress? vip = null)
     {
         var advertise = parsed.GetValue(_advertise) ?? fallback ?? Machine.FirstAddress(except: vip);
-        return new NodeSettings
+        return _network.With(parsed, new NodeSettings
         {
             Name = parsed.GetValue(_name)!, // has a default
             Advertise = advertise,
@@ -169,7 +172,7 @@ sealed partial class SharedOptions
             CriSocket = parsed.GetValue(_cri) is { Length: > 0 } endpoint ? SocketFrom(endpoint) : null,
             JsonLogs = parsed.GetValue(_logFormat) == "json",
             Verbose = parsed.GetValue(_verbose),
-        };
+        });
     }
 
     static string SocketFrom(string endpoint) =>
@@ -191,11 +194,19 @@ sealed partial class SharedOptions
 
     public T WithIngress<T>(ParseResult parsed, T settings) where T : NodeSettings => settings with
     {
-        Ingress = new IPEndPoint(parsed.GetValue(_ingressAddress) ?? settings.Advertise, InRange("--ingress-port", parsed.GetValue(_ingressPort), MaxPort)),
-        IngressTls = new IPEndPoint(parsed.GetValue(_ingressAddress) ?? settings.Advertise, InRange("--ingress-tls-port", parsed.GetValue(_ingressTlsPort), MaxPort)),
+        Ingress = new IPEndPoint(IngressAddress(parsed, settings), InRange("--ingress-port", parsed.GetValue(_ingressPort), MaxPort)),
+        IngressTls = new IPEndPoint(IngressAddress(parsed, settings), InRange("--ingress-tls-port", parsed.GetValue(_ingressTlsPort), MaxPort)),
         IngressProxyProtocol = Networks(parsed, _ingressProxies),
         IngressProxyHeaders = Networks(parsed, _ingressHeaders),
         IngressAccessLog = parsed.GetValue(_ingressLog) is { } directory ? Path.GetFullPath(directory) : null,
+    };
+
+    // With 1:1 NAT, clients arrive at one address and the machine's own pods at the other.
+    IPAddress IngressAddress(ParseResult parsed, NodeSettings settings) => parsed.GetValue(_ingressAddress) ?? settings.BindAddress?.AddressFamily switch
+    {
+        null => settings.Advertise,
+        System.Net.Sockets.AddressFamily.InterNetworkV6 => IPAddress.IPv6Any,
+        _ => IPAddress.Any,
     };
 
     static IReadOnlyList<IPNetwork> Networks(ParseResult parsed, Option<string[]> option) =>
@@ -248,7 +259,7 @@ sealed partial class SharedOptions
         }
     }
 
-    static Option<IPAddress> Address(string name, string description) => new(name)
+    internal static Option<IPAddress> Address(string name, string description) => new(name)
     {
         Description = description,
         CustomParser = result => Parsed(result.Tokens[0].Value, result),

@@ -87,11 +87,11 @@ static class Joining
         using var listener = new Socket(settings.Advertise.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            listener.Bind(new IPEndPoint(settings.Advertise, settings.Ports.Api));
+            listener.Bind(new IPEndPoint(settings.LocalAddress, settings.Ports.Api));
         }
         catch (SocketException taken) when (!settings.Server && taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
-            listener.Bind(new IPEndPoint(settings.Advertise, 0)); // another program's, which a node does not mind
+            listener.Bind(new IPEndPoint(settings.LocalAddress, 0)); // another program's, which a node does not mind
         }
 
         listener.Listen();
@@ -102,7 +102,9 @@ static class Joining
             Role = Role(settings),
             Name = settings.Name,
             SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
-            ReachedAt = listener.LocalEndPoint!.ToString(), // it is bound
+            ReachedAt = new IPEndPoint(settings.Advertise, ((IPEndPoint)listener.LocalEndPoint!).Port).ToString(), // it is bound
+            BehindNat = settings.BehindNat,
+            CanEncrypt = settings.Agent ? settings.CniConfigurations is null && NodeAgent.Networking.NetworkProbe.HasWireGuardTools : settings.Ingress is null,
         }, deadline: DateTime.UtcNow + AskTimeout, cancellationToken: cancel);
         // The certificate last: with it this machine has joined, and must know the rest.
         if (reply.ClusterKey.Length > 0) server?.SaveClusterKey(files, reply.ClusterKey);

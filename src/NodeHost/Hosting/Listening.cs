@@ -15,8 +15,8 @@ static class Listening
 
     /// <summary>Each with its remedy.</summary>
     public static IEnumerable<string> Problems(NodeSettings settings) =>
-        Try((new IPEndPoint(settings.Advertise, 0), "the others", "--advertise")) is { } noAddress
-            ? [noAddress]
+        (NetworkCheck.Problems(settings).FirstOrDefault() ?? Try((new IPEndPoint(settings.LocalAddress, 0), "the others", "--advertise"))) is { } problem
+            ? [problem]
             : Wanted(settings).Select(Try).OfType<string>();
 
     /// <exception cref="StartException">The port can't be listened on.</exception>
@@ -68,13 +68,13 @@ static class Listening
         const string Ports = "--port";
         if (settings.Server)
         {
-            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Api), "the API", Ports);
-            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Raft), "Raft", Ports);
-            yield return (new IPEndPoint(settings.Advertise, settings.Ports.Silo), "sessions", Ports);
+            yield return (new IPEndPoint(settings.LocalAddress, settings.Ports.Api), "the API", Ports);
+            yield return (new IPEndPoint(settings.LocalAddress, settings.Ports.Raft), "Raft", Ports);
+            yield return (new IPEndPoint(settings.LocalAddress, settings.Ports.Silo), "sessions", Ports);
         }
 
         yield return (settings.Health, "health and metrics", Ports);
-        if (settings is { Agent: true, KubeletPort: { } kubelet }) yield return (new IPEndPoint(settings.Advertise, kubelet), "the kubelet endpoints", "--kubelet-port");
+        if (settings is { Agent: true, KubeletPort: { } kubelet }) yield return (new IPEndPoint(settings.LocalAddress, kubelet), "the kubelet endpoints", "--kubelet-port");
         if (settings.Ingress is not { } ingress) yield break;
         // A running edge process may have the ports. Then only the address is tried, and a successor reports a port that is taken.
         var hasEdge = EdgeProcesses.Find(settings.DataDirectory).Count > 0;
@@ -85,7 +85,7 @@ static class Listening
     static string Explanation(SocketException refused, IPEndPoint endpoint, string what, string option) => refused.SocketErrorCode switch
     {
         SocketError.AddressAlreadyInUse => $"{endpoint}, for {what}, is already in use; stop the program that uses it (see ss -ltnp) or choose another port with {option}",
-        SocketError.AddressNotAvailable => $"this machine has no address {endpoint.Address}; set --advertise to one that `ip address` lists",
+        SocketError.AddressNotAvailable => $"this machine has no address {endpoint.Address}; set --advertise to one that `ip address` lists, or with 1:1 NAT set --bind-address to one",
         SocketError.AccessDenied => $"{endpoint}, for {what}, is a privileged port; start as root or choose another port with {option}",
         _ => $"{endpoint}, for {what}: failed to listen: {refused.Message}",
     };

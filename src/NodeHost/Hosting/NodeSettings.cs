@@ -11,6 +11,22 @@ record NodeSettings
 
     public required IPAddress Advertise { get; init; }
 
+    /// <inheritdoc cref="NodeAgent.NodeAgentOptions.BindAddress"/>
+    public IPAddress? BindAddress { get; init; }
+
+    /// <summary>Where connections from other machines arrive.</summary>
+    public IPAddress LocalAddress => BindAddress ?? Advertise;
+
+    public bool BehindNat { get; init; }
+
+    public TimeSpan WireGuardKeyLifetime { get; init; } = NodeAgent.NodeAgentOptions.UsualKeyLifetime;
+
+    /// <summary>The --pod-encryption of a server, or of <c>orchd check</c>; null if it is not given.</summary>
+    public string? PodEncryption { get; init; }
+
+    /// <summary>As far as this machine's own options tell.</summary>
+    public bool UsesWireGuard => BehindNat || PodEncryption == Model.Nodes.PodEncryption.WireGuard;
+
     public required string DataDirectory { get; init; }
 
     public required string RunDirectory { get; init; }

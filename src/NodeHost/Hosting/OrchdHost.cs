@@ -26,6 +26,7 @@ static class OrchdHost
         Machine.CheckDirectory(settings.DataDirectory);
         Listening.Check(settings);
         using var held = DataDirectoryLock.Take(settings.DataDirectory);
+        NodeAgent.Networking.AdvertisedAddress.Set(settings.RunDirectory, settings.BindAddress is null ? null : settings.Advertise);
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
         using var server = createServer?.Invoke(log, logs);
@@ -109,6 +110,9 @@ static class OrchdHost
     {
         NodeName = settings.Name,
         Address = settings.Advertise,
+        BindAddress = settings.BindAddress,
+        BehindNat = settings.BehindNat,
+        WireGuardKeyLifetime = settings.WireGuardKeyLifetime,
         DataDirectory = Path.Combine(settings.DataDirectory, "agent"),
         RunDirectory = settings.RunDirectory,
         KeyFile = Path.Combine(settings.CredentialDirectory, "agent-cache.key"),
@@ -168,7 +172,7 @@ static class OrchdHost
         if (settings.Server)
         {
             log.Information("listening on {Address} with mutual TLS: API {Api}, Raft {Raft}, sessions {Silo}",
-                settings.Advertise, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
+                settings.LocalAddress, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
         }
 
         if (!NativeProgram.IsUsable) log.Information("{Program} is missing or glibc is older than {Glibc}, so agents use more memory", NativeProgram.Location, NativeProgram.MinGlibc);

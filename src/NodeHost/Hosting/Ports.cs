@@ -9,5 +9,8 @@ sealed record Ports(int Api, int Raft, int Silo, int Http)
 {
     public const int DefaultApi = 6440;
 
+    /// <summary>UDP, and the same on all nodes.</summary>
+    public const int WireGuard = Model.Nodes.PodEncryption.Port;
+
     public static Ports From(int api) => new(api, api + 1, api + 2, api + 3);
 }

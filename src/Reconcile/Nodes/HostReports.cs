@@ -35,7 +35,7 @@ public static class HostReports
             )
             .GroupBy(peer => peer.Tunnelled, peer => peer.Name)
             .OrderBy(peers => peers.Key)
-            .Select(peers => $"its pods can't reach those of {Names([.. peers])}; {Remedy(peers.Key)}")
+            .Select(peers => $"its pods can't reach those of {Names([.. peers])}; {Remedy(node, peers.Key)}")
             .ToList();
         return With(node, HostConditions.PeersUnreachable, problems is [] ? null : string.Join(". ", problems), now);
     }
@@ -53,6 +53,18 @@ public static class HostReports
                 : $"its agent is restarting failed loops ({string.Join("; ", failures.Take(MaxNames))}); see its log",
             now
         );
+
+    /// <summary>Sets or removes <see cref="PodEncryption.Label"/> too.</summary>
+    public static Node WithEncryption(Node node, bool encrypts, string? problem, DateTimeOffset now)
+    {
+        node = With(node, HostConditions.PodEncryptionFailed, problem, now);
+        if (node.Metadata.Labels.GetValueOrDefault(PodEncryption.Label) == (encrypts ? PodEncryption.WireGuard : null))
+            return node;
+        var labels = node.Metadata.Labels.Where(each => each.Key != PodEncryption.Label).ToDictionary();
+        if (encrypts)
+            labels[PodEncryption.Label] = PodEncryption.WireGuard;
+        return node with { Metadata = node.Metadata with { Labels = labels } };
+    }
 
     public static bool HasClone(Node node, DateTimeOffset now) => CloneAge(node, now) < CloneExpiry;
 
@@ -78,12 +90,13 @@ public static class HostReports
     static TimeSpan? CloneAge(Node node, DateTimeOffset now) =>
         now - node.Status.Conditions.Find(HostConditions.DuplicateIdentity)?.LastUpdateTime;
 
-    static string Remedy(bool isTunnelled) =>
-        isTunnelled
-            ? "open UDP port 4789 (VXLAN) between these nodes"
-            : "let pod addresses pass between these nodes, or use --vxlan-mode always and open UDP port 4789";
+    static string Remedy(Node node, bool isTunnelled) =>
+        node.Metadata.Labels.ContainsKey(PodEncryption.Label)
+            ? $"the WireGuard tunnel is down: open UDP port {PodEncryption.Port} on each node that is not behind NAT"
+        : isTunnelled ? "open UDP port 4789 (VXLAN) between these nodes"
+        : "let pod addresses pass between these nodes, or use --vxlan-mode always and open UDP port 4789";
 
-    static string Names(List<string> names) =>
+    public static string Names(IReadOnlyCollection<string> names) =>
         string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNames))
         + (names.Count > MaxNames ? " and others" : "");
 

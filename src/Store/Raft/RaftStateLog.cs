@@ -280,7 +280,7 @@ public sealed partial class RaftStateLog : IStateLog
 
     static RaftCluster.CustomTransportConfiguration Configuration(StoreOptions options, MemberFile members, bool isAlone, ILoggerFactory logs)
     {
-        var transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls);
+        var transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls, options.BindAddress);
         return new RaftCluster.CustomTransportConfiguration(options.RaftEndpoint, transport, transport)
         {
             ConfigurationStorage = members,

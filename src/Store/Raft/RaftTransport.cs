@@ -10,7 +10,7 @@ namespace Orchestrator.Store.Raft;
 /// The connections between members. The library's own have one timeout for all: long enough for a snapshot, it lets one hung member hold up
 /// every election, whose votes are all waited for. These know what is being asked, and break off each kind of request in its own time.
 /// </summary>
-sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls) : IConnectionFactory, IConnectionListenerFactory
+sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bindAddress = null) : IConnectionFactory, IConnectionListenerFactory
 {
     readonly ConcurrentDictionary<EndPoint, MemberPatience> _patience = new();
     readonly Dialing _dialing = new(tls);
@@ -26,7 +26,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls) : IConnection
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            socket.Bind(endpoint);
+            socket.Bind(bindAddress is not null && endpoint is IPEndPoint own ? new IPEndPoint(bindAddress, own.Port) : endpoint);
             socket.Listen();
             return ValueTask.FromResult<IConnectionListener>(new Listener(socket, timeouts, tls));
         }

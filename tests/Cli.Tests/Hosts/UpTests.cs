@@ -84,6 +84,34 @@ public sealed class UpTests
         await work.RejectsAsync(error, () => work.UpAsync(version));
     }
 
+    [Theory]
+    [InlineData("address: 10.0.0.5", "", null, null)]
+    [InlineData("address: 203.0.113.5", "", "wireguard", "10.0.0.5")]
+    [InlineData("address: 203.0.113.5", "options: {pod-encryption: none}", "none", "10.0.0.5")]
+    [InlineData("options: {behind-nat: true}", "", "wireguard", null)]
+    public async Task A_host_on_the_internet_turns_encryption_on_for_good(
+        string host,
+        string options,
+        string? mode,
+        string? bind
+    )
+    {
+        var work = await Workstation.WithClusterAsync();
+        work.More = $"- {{ssh: a5, roles: agent, {host}}}\n{options}";
+
+        await work.UpAsync();
+
+        Assert.All(["s1", "s2", "s3", "a5"], name =>
+            Assert.Equal(mode, work.Hosts[name].Running!.Config["pod-encryption"]?.Text)
+        );
+        Assert.Equal(bind, work.Hosts["a5"].Running!.Config["bind-address"]?.Text);
+        work.Hosts.Effects.Clear();
+        await work.UpAsync();
+        work.More = options;
+        await work.UpAsync();
+        Assert.Empty(work.Hosts.Effects);
+    }
+
     [Fact]
     public async Task A_stopped_cluster_is_started_before_hosts_are_added_but_a_removed_host_is_not()
     {

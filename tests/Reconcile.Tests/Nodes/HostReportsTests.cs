@@ -34,6 +34,28 @@ public sealed class HostReportsTests
     }
 
     [Fact]
+    public void A_node_that_encrypts_names_its_broken_tunnel()
+    {
+        var node = HostReports.WithEncryption(NodeOf("a"), true, null, Start);
+        Assert.Same(node, HostReports.WithEncryption(node, true, null, Start));
+
+        node = HostReports.AfterHeartbeat(
+            ClusterState.Empty.With(NodeOf("b")),
+            node,
+            [("b", false)],
+            false,
+            Start.AddMinutes(1)
+        );
+
+        Assert.Contains(
+            "those of b; the WireGuard tunnel is down: open UDP port 6444",
+            node.Status.Conditions.Find(HostConditions.PeersUnreachable)?.Message,
+            StringComparison.Ordinal
+        );
+        Assert.Empty(HostReports.WithEncryption(node, false, null, Start).Metadata.Labels);
+    }
+
+    [Fact]
     public void A_clone_is_reported_for_as_long_as_it_retries_with_few_writes()
     {
         var node = HostReports.WithClone(NodeOf("a"), "192.0.2.9", Start);

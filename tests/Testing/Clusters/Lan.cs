@@ -19,6 +19,7 @@ public sealed class Lan : IAsyncDisposable
 
     readonly List<LanHost> _hosts = [];
     readonly List<string> _namespaces = [];
+    readonly List<NetworkNamespace> _routers = [];
 
     /// <summary>Keeps the kernel from giving a deleted namespace's id to another test, whose processes would pass for leftovers.</summary>
     readonly List<IDisposable> _namespaceHandles = [];
@@ -64,6 +65,14 @@ public sealed class Lan : IAsyncDisposable
     /// <summary>Puts a host to the network or takes its cable out.</summary>
     public Task ConnectAsync(LanHost host, bool connected) => Outer.RunAsync("ip", "link", "set", host.Cable, connected ? "up" : "down");
 
+    /// <summary>Gives a host's address to a router in front of it. The host then has <see cref="NatRouter.PrivateAddress"/>.</summary>
+    public async Task PutBehindNatAsync(LanHost host, bool oneToOne = false)
+    {
+        var router = await NetworkNamespace.MakeAsync($"oc-{Id}-n{host.Number}");
+        _routers.Add(router);
+        await NatRouter.InsertAsync(router.Path, host.Namespace.Path, host.Address, oneToOne);
+    }
+
     /// <summary>The end of every host's log, for a person who looks at a failed test.</summary>
     public string LogTails() => string.Concat(_hosts.Select(host => $"--- the end of the log of {host.Name}\n{host.LogTail()}"));
 
@@ -78,6 +87,7 @@ public sealed class Lan : IAsyncDisposable
             await Shell.TryAsync("umount", host.RunDirectory);
         }
 
+        foreach (var router in _routers) await router.DeleteAsync();
         await Outer.DeleteAsync();
         Leftovers.RemoveEmptyCgroup(CgroupRoot);
         Leftovers.RemoveEmptyCgroup(CgroupParent);

@@ -41,6 +41,8 @@ public static class Leftovers
         var links = await host.Namespace.RunAsync("ip", "-o", "link", "show");
         left.AddRange(links.Lines.Select(line => line.Split(':')[1].Trim()).Where(name => name != "lo" && !name.StartsWith("eth0@", StringComparison.Ordinal))
             .Select(name => $"{host.Name}: interface {name}"));
+        var addresses = await host.Namespace.RunAsync("ip", "-o", "address", "show", "dev", "lo", "to", host.Address);
+        left.AddRange(addresses.Lines.Select(line => $"{host.Name}: address {line}"));
         var routes = await host.Namespace.RunAsync("ip", "-o", "route", "show");
         left.AddRange(routes.Lines.Where(line => !line.Contains("dev eth0", StringComparison.Ordinal)).Select(line => $"{host.Name}: route {line}"));
         var rules = await host.Namespace.RunAsync("nft", "list", "ruleset");

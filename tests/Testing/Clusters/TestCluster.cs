@@ -77,6 +77,15 @@ public sealed class TestCluster : IAsyncDisposable
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == agents, $"{agents} ready nodes");
     });
 
+    /// <summary>Only the first host is started, with all roles, behind 1:1 NAT.</summary>
+    public static Task<TestCluster> StartBehindNatAsync(int hosts, IReadOnlyList<string> options) => StartAsync(hosts, options, async cluster =>
+    {
+        await cluster.Lan.PutBehindNatAsync(cluster.Hosts[0], oneToOne: true);
+        cluster.Start(cluster.Hosts[0], "--bind-address", NatRouter.PrivateAddress);
+        await cluster._joined.FollowAsync(cluster.Hosts[0]);
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync(cluster.Hosts[0]) == 1, "a ready node");
+    });
+
     static async Task<TestCluster> StartAsync(int hosts, IReadOnlyList<string> options, Func<TestCluster, Task> start)
     {
         var cluster = new TestCluster(await Lan.MakeAsync(hosts), options);

@@ -204,7 +204,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
                 endpoints.AdvertisedIPAddress = endpoint.Address.Address;
                 endpoints.SiloPort = endpoint.Address.Port;
                 endpoints.GatewayPort = 0; // grains are called from inside the silo only
-                endpoints.SiloListeningEndpoint = endpoint.Address;
+                endpoints.SiloListeningEndpoint = new(endpoint.BindAddress ?? endpoint.Address.Address, endpoint.Address.Port);
             }));
         return builder.Build();
     }
@@ -223,4 +223,5 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
 }
 
 /// <summary>Where the silo listens.</summary>
-public sealed record SiloEndpoint(IPEndPoint Address);
+/// <param name="BindAddress">With 1:1 NAT, the local address behind the advertised one.</param>
+public sealed record SiloEndpoint(IPEndPoint Address, IPAddress? BindAddress = null);

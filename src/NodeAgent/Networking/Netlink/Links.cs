@@ -85,6 +85,18 @@ sealed class Links(NetlinkSocket socket)
         return Index(name);
     }
 
+    /// <summary>False if the kernel has no WireGuard.</summary>
+    public bool TryMakeWireGuard(string name)
+    {
+        var message = new NetlinkMessage(RouteType.NewLink, Make).Link(0).Text(IflaIfname, name).Nested(IflaLinkinfo, info => info.Text(IflaInfoKind, "wireguard"));
+        var errno = socket.TrySend(message, $"add wireguard {name}");
+        Tolerate(errno, Errno.Enotsup, $"add wireguard {name}");
+        return errno == 0;
+    }
+
+    public void SetMtu(int index, int mtu) =>
+        socket.Send(new NetlinkMessage(RouteType.NewLink, Change).Link(index).Number(IflaMtu, mtu), $"MTU of interface {index}");
+
     /// <summary>The largest packet of the interface with an address, in bytes; null when none has it.</summary>
     public int? MtuAt(IPAddress address) => IndexAt(address) is { } index && Attribute(index, IflaMtu) is { } mtu ? BinaryPrimitives.ReadInt32LittleEndian(mtu) : null;
 
