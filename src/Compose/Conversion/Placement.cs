@@ -18,6 +18,8 @@ static partial class Placement
         var constraints = placement["constraints"].Items.Select(Read).OfType<Constraint>().ToList();
         if (Platforms.ToSelect(pod) is { } architecture)
             constraints.Add(new(Architectures.Label, architecture, Holds: true));
+        if (Networks.IsEncrypted(pod))
+            constraints.Add(new(PodEncryption.Label, PodEncryption.WireGuard, Holds: true));
         if (constraints.Count > 0)
         {
             var term = Json.Object(("matchExpressions", Json.List(constraints.Select(each => each.ToJson()))));
