@@ -17,6 +17,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   herd      the leader killed under many agents and watches, until all are back   (root; AGENTS=200)
   wan       three servers and an agent behind NAT, encrypted, over links with delay and loss: no pod may stop
             (root; MINUTES=10; DELAY_MS=80 and 1 % loss in each direction)
+  gameday   one realistic cluster through overlapping accidents and operations, with a report in artifacts/gameday
+            (root; MINUTES=25; SEED is random)
   ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)
   images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
   volumes   PostgreSQL of 1 GB under pgbench: downtime of a drain with its volume, pause of a backup to S3   (root; SCALE=64)
@@ -38,10 +40,11 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             of workloads: replicas, agents, churn, cold-starts; or all
   packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10;
             OPENB=DIR adds Alibaba's GPU trace from the CSV files there)
-  all       all of them but the races and the chaos (the default)
+  all       all of them but the races, the chaos and the game day (the default)
 TEXT
 }
 source eng/install.sh
+source eng/sources.sh
 source eng/bench-peers.sh
 mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
@@ -56,6 +59,15 @@ recovery() { # NAME COUNT
 losses() { recovery losses "${ROUNDS:-100}"; }
 herd() { recovery herd "${AGENTS:-200}"; }
 wan() { need wireguard-go wireguard-tools; recovery wan "${MINUTES:-10}"; }
+gameday() {
+  local release
+  need patroni postgresql-15 restic conntrack xfsprogs e2fsprogs btrfs-progs iproute2 nftables busybox-static openssl curl util-linux procps; need_dotnet
+  need_test_programs; ./build.sh
+  release=$(tree_of "$(tail -n 1 tests/Compatibility/Releases/order.txt)")
+  "$release/build.sh"
+  ORCH_PROGRAM=$PWD/artifacts/bin/orch dotnet run --project bench/Gameday -c Release -- \
+    "$PWD/artifacts/bench/gameday.json" "${SEED:-$RANDOM}" "${MINUTES:-25}" "$release/artifacts/bin/orchd"
+}
 ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
 images() {
   need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
@@ -94,6 +106,7 @@ case "${1:-all}" in
   losses) losses ;;
   herd) herd ;;
   wan) wan ;;
+  gameday) gameday ;;
   ingress) ingress ;;
   images) images ;;
   service) service ;;

@@ -1,0 +1,56 @@
+using System.Text.Json.Nodes;
+using Orchestrator.Testing;
+
+namespace Orchestrator.Gameday;
+
+/// <summary>Runs the clients, and records what an operator would see meanwhile.</summary>
+sealed class Observer(Cluster cluster, Timeline timeline, Clients clients, HttpRecorder receiver)
+{
+    public Task RunAsync(CancellationToken stop) =>
+        Task.WhenAll([
+            .. clients.All.Select(each =>
+                RepeatAsync(
+                    each.PeriodSeconds,
+                    () => timeline.RecordAsync(timeline.Requests, each.Name, each.Request),
+                    stop
+                )
+            ),
+            RepeatAsync(5, () => timeline.RecordAsync(timeline.Statuses, "orch status", StatusAsync), stop),
+            RepeatAsync(2, SampleAsync, stop),
+        ]);
+
+    public async Task StatusAsync()
+    {
+        if (await cluster.TryOrchAsync("status") is { ExitCode: not 0 } status)
+            throw new InvalidDataException(status.Output + status.Error);
+    }
+
+    Task SampleAsync()
+    {
+        foreach (var machine in cluster.Machines)
+        {
+            if (machine.RssMebibytes() is { } rss)
+                timeline.Memory.Enqueue((machine.Name, timeline.Now, rss));
+            if (machine.RestartIfExited())
+                timeline.Crashes.Enqueue(new($"orchd exited on {machine.Name}", timeline.Now) { End = timeline.Now });
+        }
+
+        while (receiver.Requests.TryDequeue(out var request))
+        {
+            var body = JsonNode.Parse(request.Body);
+            var name = $"{body?["labels"]?["alertname"]}: {body?["annotations"]?["summary"]}";
+            var alert = timeline.Alerts.GetOrAdd($"{body?["id"]}", new Entry(name, timeline.Now));
+            if ((string?)body?["status"] == "resolved")
+                alert.End = timeline.Now;
+            timeline.Log($"alert {body?["status"]}: {name}");
+        }
+
+        return Task.CompletedTask;
+    }
+
+    static async Task RepeatAsync(double periodSeconds, Func<Task> action, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+            await Task.WhenAll(Task.Delay(TimeSpan.FromSeconds(periodSeconds), CancellationToken.None), action());
+    }
+}
