@@ -8,10 +8,12 @@ usage() {
 usage: ./build.sh [--force]   builds what has changed since the last time, or everything
        ./build.sh PROGRAM     only orch, orchd, orchd-node or orun
        ./build.sh package     Debian packages and an archive with an install script, in artifacts/packages
+       ./build.sh release     those for both architectures, and orch for macOS and Windows, with checksums, SBOM and notices
   --arch amd64|arm64          for that architecture; the programs of a cross build go into artifacts/bin-ARCH
 USAGE
 }
 
+if [ "$*" = release ]; then exec eng/release.sh; fi
 force=no only="" package=no target=$(uname -m)
 while [ $# -gt 0 ]; do
   case $1 in

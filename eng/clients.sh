@@ -13,6 +13,7 @@ done
 need_dotnet
 need_node
 need zip
+eng/notices.sh
 
 out=$PWD/artifacts/clients
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
@@ -29,11 +30,10 @@ for target in "$@"; do
   dotnet publish src/Cli -c Release --no-restore -nologo -o "$out/$name" "${options[@]}"
   rm -f "$out/$name"/*.pdb
   stamp_commit "$out/$name/Orchestrator.Contracts.dll"
-  cp LICENSE "$out/$name/"
+  cp LICENSE artifacts/notices/* "$out/$name/"
   case $target in
     win-*) (cd "$out" && zip -qr "$name.zip" "$name") ;;
     *) tar -C "$out" --owner=0 --group=0 --mode=go+rX -czf "$out/$name.tar.gz" "$name" ;;
   esac
 done
-shopt -s nullglob
-(cd "$out" && sha256sum -- *.zip *.tar.gz | tee SHA256SUMS)
+write_checksums "$out"

@@ -24,10 +24,11 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$out"
 # The other architecture's files stay if they are of this version: a mixed cluster is installed from one directory.
 for file in "$out"/*.deb; do
-  [ ! -e "$file" ] || [ "$(dpkg-deb -f "$file" Version)" = "$package_version" ] || rm -f "$out"/*.deb "$out"/*.tar.xz
+  [ ! -e "$file" ] || [ "$(dpkg-deb -f "$file" Version)" = "$package_version" ] || rm -f "$out"/*
 done
 
 built=$(self_contained_orchd)
+eng/notices.sh
 cp -R "$built" "$work/orchd"
 stamp_commit "$work/orchd/Orchestrator.Contracts.dll"
 install -m755 "$bin/orchd-node" "$work/orchd/"
@@ -41,11 +42,13 @@ man() { # PROGRAM SECTION WHAT ROOT
 
 pack() { # NAME ROOT DEPENDS SUMMARY DETAILS [RECOMMENDS [SUGGESTS]]
   mkdir -p "$2/DEBIAN"
+  install -Dm644 LICENSE "$2/usr/share/doc/$1/copyright"
+  install -m644 artifacts/notices/* "$2/usr/share/doc/$1/"
   cat >"$2/DEBIAN/control" <<CONTROL
 Package: $1
 Version: $package_version
 Architecture: $arch
-Maintainer: The orchestrator's developers <orchestrator@localhost>
+Maintainer: ${DEBFULLNAME:-Orchestrator developers}${DEBEMAIL:+ <$DEBEMAIL>}
 Section: admin
 Priority: optional
 Depends: $3${6:+
@@ -91,8 +94,9 @@ archive=orchestrator-$version-$rid
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"
 cp "$bin/orch" "$bin/orun" "$work/$archive/bin/"
 cp -R "$work/orchd" "$work/$archive/lib/orchd"
-cp -R deploy/systemd deploy/config.yaml deploy/install.sh LICENSE "$work/$archive/"
+cp -R deploy/systemd deploy/config.yaml deploy/install.sh LICENSE artifacts/notices/* "$work/$archive/"
 XZ_OPT='-1 -T0' tar -C "$work" --owner=0 --group=0 -cJf "$out/$archive.tar.xz" "$archive"
-(cd "$out" && sha256sum -- *.deb *.tar.xz >SHA256SUMS)
+cp artifacts/notices/* "$out/"
+write_checksums "$out"
 echo "in $out:"
 (cd "$out" && ls -1)

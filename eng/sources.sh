@@ -43,6 +43,12 @@ stamp_commit() { # FILE
   LC_ALL=C grep -qF "$stamp" "$1" || LC_ALL=C sed -i "s/$placeholder/$stamp/g" "$1"
 }
 
+write_checksums() { # DIRECTORY
+  local sums
+  sums=$(cd "$1" && find . -maxdepth 1 -type f -not -name SHA256SUMS -printf '%P\0' | sort -z | xargs -0 sha256sum --) &&
+    echo "$sums" >"$1/SHA256SUMS"
+}
+
 # Prints where the files of an earlier commit are, outside of this tree.
 tree_of() { # COMMIT
   local tree

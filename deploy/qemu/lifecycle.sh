@@ -48,7 +48,7 @@ upgrade_steps() {
   hold 0 "four containers run" test "$(wc -w <<<"$before")" = 4
   under_load 2 10.79.0.1 cluster upgrade --packages artifacts/packages
   hold 0 "they are the same processes: $before" test "$(containers)" = "$before"
-  hold 0 "all have the new packages" test "$(on_each dpkg-query -W orchd | uniq)" = "$(dpkg-deb -W artifacts/packages/orchd_*.deb)"
+  hold 0 "all have the new packages" test "$(on_each dpkg-query -W orchd | uniq)" = "$(dpkg-deb -W artifacts/packages/orchd_*_amd64.deb)"
 }
 
 reboot_steps() {

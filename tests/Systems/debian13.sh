@@ -8,7 +8,6 @@ mount --bind "$root" "$root"
 tar -C "$root" -xf artifacts/debian13.tar
 mkdir "$root/archive" "$root/old"
 tar -C "$root/archive" --strip-components=1 -xf artifacts/packages/orchestrator-*-linux-x64.tar.xz
-cp deploy/install.sh "$root/archive/"
 cp -R artifacts/packages/*_amd64.deb manifests/hello manifests/hello.yaml "$root/"
 cp "$root/bin/busybox" "$root/hello/"
 for directory in dev proc sys; do mount --rbind /$directory "$root/$directory"; done
