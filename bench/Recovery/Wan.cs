@@ -35,8 +35,12 @@ static class Wan
             failed += await cluster.StatusOfPageAsync(hosts[requests++ % 3], "site.example") == "200" ? 0 : 1;
 
         var stopped = running.Except(hosts.SelectMany(host => host.FirstProcesses())).Count();
-        var log = string.Concat(hosts.Select(host => $"--- {host.Name}\n{host.LogText()[logged[host]..]}"));
-        await File.WriteAllTextAsync(Path.ChangeExtension(file, "log"), log);
+        var log = string.Concat(hosts.Select(host => host.LogText()[logged[host]..]));
+        var (failover, fenced) = await LoseLeaderAsync(cluster);
+        await File.WriteAllLinesAsync(
+            Path.ChangeExtension(file, "log"),
+            hosts.Select(host => $"--- {host.Name}\n{host.LogText()}")
+        );
         foreach (var line in lines)
             await line.DisposeAsync();
         Result.Write(
@@ -47,10 +51,26 @@ static class Wan
                 new($"of {requests} requests through the ingresses, failed", failed, "requests"),
                 new("leader elections", Regex.Count(log, "is the leader from"), "times"),
                 new("agents' sessions reopened", Regex.Count(log, "has opened session"), "times"),
+                new("then the leader is cut off: until the next write", failover, "s"),
+                new("pods stopped on the other hosts", fenced, "pods", Goal: 0),
             ],
             file
         );
-        return stopped == 0;
+        return stopped + fenced == 0;
+    }
+
+    static async Task<(double Seconds, int Stopped)> LoseLeaderAsync(TestCluster cluster)
+    {
+        var leader = await cluster.SomeLeaderAsync();
+        var others = cluster.Hosts.Where(host => host != leader).ToList();
+        var running = others.SelectMany(host => host.FirstProcesses()).ToList();
+        await cluster.Lan.ConnectAsync(leader, connected: false);
+        var clock = Stopwatch.StartNew();
+        const string Write = "{apiVersion: v1, kind: ConfigMap, metadata: {name: after}}";
+        await cluster.HoldsAsync(async () => (await cluster.TryApplyAsync(Write, others[0])).ExitCode == 0, "a write");
+        var seconds = clock.Elapsed.TotalSeconds;
+        await Task.Delay(TimeSpan.FromSeconds(20)); // longer than a fence
+        return (seconds, running.Except(others.SelectMany(host => host.FirstProcesses())).Count());
     }
 
     static async Task DeployAsync(TestCluster cluster)

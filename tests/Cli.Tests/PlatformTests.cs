@@ -58,7 +58,7 @@ public sealed class PlatformTests
         );
         ClusterFacts cluster = new([], state);
         Host host = new(
-            new(new("hosts.yaml", 1, 1), "pi", []),
+            new(new("hosts.yaml", 1, 1), "pi", []) { Options = new Dictionary<string, Setting>() },
             new()
             {
                 HostName = "pi",

@@ -42,7 +42,9 @@ public static class Authorization
 
     /// <summary>Whether a binding of the cluster or of its namespace names a service account itself, and not just its groups.</summary>
     public static bool IsBound(ClusterState state, string @namespace, string account) =>
-        RbacPolicy.GrantsTo(state, Caller.ServiceAccount(@namespace, account), @namespace).Any(grant => grant.Subject.Kind == "User");
+        RbacPolicy
+            .GrantsTo(state, Caller.ServiceAccount(@namespace, account), @namespace)
+            .Any(grant => grant.Subject.Kind == "User");
 
     internal static RbacPolicy.Grant? GrantFor(ClusterState state, Caller caller, RequestAttributes access) =>
         RbacPolicy

@@ -18,7 +18,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var (socket, stream) = await _dialing.ConnectAsync(endpoint, cancellationToken);
-        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts))));
+        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts)), RoundTripTime.Of(socket)));
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
@@ -122,7 +122,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
                     stream = await _tls.Accept(stream, time.Token);
                 }
 
-                await _connections.Writer.WriteAsync(new RaftConnection(socket, new AskedStream(stream, _timeouts)), _unbound.Token);
+                await _connections.Writer.WriteAsync(new RaftConnection(socket, new AskedStream(stream, _timeouts, RoundTripTime.Of(socket))), _unbound.Token);
             }
             catch (Exception cause) when (cause is IOException or SocketException or System.Security.Authentication.AuthenticationException
                 or OperationCanceledException or ObjectDisposedException or ChannelClosedException)

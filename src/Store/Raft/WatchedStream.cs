@@ -107,7 +107,7 @@ abstract class WatchedStream : Stream
 /// The side that asks: what it writes after an answer begins the next request. The first request of a connection has no more time than a
 /// vote: a new leader's first entries wait for all members, and the one that hung as the leader before is among them.
 /// </summary>
-sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience patience) : WatchedStream(inner, timeouts)
+sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience patience, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
 {
     byte _kind;
     long _asked;
@@ -116,10 +116,25 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
 
     TimeSpan Limit => Timeouts.Of(_kind) switch
     {
-        var limit when limit == Timeouts.Vote => patience.Limit < Timeouts.SlowVote ? patience.Limit : Timeouts.SlowVote,
-        var limit when limit == Timeouts.Entries && _new => patience.Limit,
-        var limit => limit,
+        var limit when limit == Timeouts.Vote => (patience.Limit < Timeouts.SlowVote ? patience.Limit : Timeouts.SlowVote) + roundTrip(),
+        var limit when limit == Timeouts.Entries && _new => patience.Limit + roundTrip(),
+        var limit => limit + (roundTrip() * MessageTimeouts.RetransmitRoundTrips),
     };
+
+    /// <summary>
+    /// DotNext's election timeout is fixed, and among distant members one lost packet exceeds it. So a pre-vote is delayed: a heartbeat that
+    /// arrives meanwhile cancels the election. The delay is random, or the votes would split.
+    /// </summary>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _answered && buffer.Span is [MessageTimeouts.PreVote, ..] && roundTrip() is { Ticks: > 0 } distance
+            ? WriteLaterAsync(buffer, distance * MessageTimeouts.RetransmitRoundTrips * Random.Shared.Next(25, 100) / 100, cancellationToken)
+            : base.WriteAsync(buffer, cancellationToken);
+
+    async ValueTask WriteLaterAsync(ReadOnlyMemory<byte> buffer, TimeSpan delay, CancellationToken token)
+    {
+        await Task.Delay(delay, token);
+        await base.WriteAsync(buffer, token);
+    }
 
     protected override TimeSpan? BeforeRead() => Limit;
 
@@ -144,12 +159,14 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
 }
 
 /// <summary>The side that is asked: between requests it waits for as long as nobody asks.</summary>
-sealed class AskedStream(Stream inner, MessageTimeouts timeouts) : WatchedStream(inner, timeouts)
+sealed class AskedStream(Stream inner, MessageTimeouts timeouts, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
 {
     byte _kind;
     bool _asked;
 
-    protected override TimeSpan? BeforeRead() => _asked ? Timeouts.Of(_kind) : null;
+    TimeSpan Limit => Timeouts.Of(_kind) + (roundTrip() * MessageTimeouts.RetransmitRoundTrips);
+
+    protected override TimeSpan? BeforeRead() => _asked ? Limit : null;
 
     protected override void AfterRead(byte first)
     {
@@ -159,6 +176,6 @@ sealed class AskedStream(Stream inner, MessageTimeouts timeouts) : WatchedStream
     protected override TimeSpan? BeforeWrite(byte first)
     {
         _asked = false;
-        return Timeouts.Of(_kind);
+        return Limit;
     }
 }
