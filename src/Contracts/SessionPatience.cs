@@ -9,6 +9,9 @@ public sealed class SessionPatience
     /// <summary>Answered beats after which a session has stood.</summary>
     const int Steady = 10;
 
+    /// <summary>What it takes to open a session across the internet, or to send a lost segment twice.</summary>
+    const int RoundTrips = 10;
+
     /// <summary>So many nodes can all come at once.</summary>
     const int Few = 100;
 
@@ -21,6 +24,7 @@ public sealed class SessionPatience
     static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200), LongestPause = TimeSpan.FromSeconds(1);
 
     TimeSpan? _least;
+    TimeSpan _roundTrip;
     TimeSpan _pause = FirstPause;
     int _silences, _answered;
 
@@ -31,13 +35,14 @@ public sealed class SessionPatience
     public static TimeSpan BeatEvery { get; } = TimeSpan.FromSeconds(1);
 
     /// <summary>For the welcome, and for each word after it.</summary>
-    public TimeSpan Silence => _spread + (_least is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
+    public TimeSpan Silence => _spread + (_roundTrip * RoundTrips) + (_least is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
 
     /// <summary>Takes whatever a server has said.</summary>
     public void Heard(ServerMessage message)
     {
         if (message.Welcome is { } welcome) (_least, _answered, _pause) = (TimeSpan.FromSeconds(Math.Max(welcome.LeaseSeconds / 2, BeatEvery.TotalSeconds * 1.5)), 0, FirstPause);
         if (message.Peers is { } peers) _spread = EachNode * Math.Max(0, peers.Nodes.Count - Few);
+        if (message.Beat is { } beat) _roundTrip = TimeSpan.FromMilliseconds(beat.RoundTripMilliseconds);
         if (message.Beat is not null && ++_answered == Steady) _silences = 0;
     }
 

@@ -14,6 +14,9 @@ public sealed partial class ClusterStore
     /// <summary>Whether this server is the only voter.</summary>
     public bool IsSoleMember => _log.IsSoleMember;
 
+    /// <inheritdoc cref="IStateLog.RoundTrip"/>
+    public TimeSpan RoundTrip => _log.RoundTrip;
+
     /// <summary>A server that is made a member may have to be sent everything first.</summary>
     static readonly TimeSpan MembershipTimeout = TimeSpan.FromMinutes(5);
 

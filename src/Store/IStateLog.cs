@@ -17,6 +17,9 @@ public interface IStateLog : IAsyncDisposable
     /// <summary>Whether <see cref="Members"/> has only this one.</summary>
     bool IsSoleMember => Members is [var only] && only.Equals(Self);
 
+    /// <summary>To the farthest member; zero on a local network.</summary>
+    TimeSpan RoundTrip => TimeSpan.Zero;
+
     /// <summary>The leader as far as this member knows; null while there is none. It may be out of date.</summary>
     IPEndPoint? Leader { get; }
 

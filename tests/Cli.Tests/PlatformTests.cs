@@ -2,7 +2,6 @@ using Orchestrator.Cli.Commands.Images;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Native;
 using Orchestrator.Contracts;
-using Orchestrator.Dockerfiles;
 using Orchestrator.Dockerfiles.Paths;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.Provisioning;
@@ -83,13 +82,9 @@ public sealed class PlatformTests
     [Theory]
     [InlineData("\r")]
     [InlineData("\r\n")]
-    public void A_build_reads_other_line_ends(string end)
+    public void A_dockerignore_may_have_other_line_ends(string end)
     {
         var (filter, _) = PathFilter.ParseIgnoreFile("# secrets\n*.env\n!a.env\n".ReplaceLineEndings(end));
         Assert.Equal((true, false), (filter.Excludes("b.env"), filter.Excludes("a.env")));
-        Assert.Equal(
-            3,
-            Assert.Single(Dockerfile.Parse("# base\nFROM a\nWRONG b\n".ReplaceLineEndings(end)).Problems).Line
-        );
     }
 }

@@ -14,18 +14,27 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// </summary>
 sealed partial class AgentSession
 {
-    /// <summary>After so many beats in vain the fault may be this server's after all: a lost silo's grains have moved by then.</summary>
-    const int MostInVain = 4;
+    /// <summary>After so many beats in vain the fault may be this server's after all: a lost silo's grains have moved by then, which takes longer between distant servers.</summary>
+    int MostInVain => store.RoundTrip > TimeSpan.Zero ? 8 : 4;
 
     static readonly TimeSpan SlowRenewal = TimeSpan.FromMilliseconds(100);
 
     int _inVain;
+    Task _reassuring = Task.CompletedTask;
+
+    /// <summary>Zero on a local network.</summary>
+    public TimeSpan AgentRoundTrip { get; init; }
 
     async Task AnswerAsync(NodeSession session, PodFeed feed, Beat beat, CancellationToken token)
     {
         var renewing = RenewAsync(session, feed, beat, token);
-        await ((Task)renewing).WaitAsync(SlowRenewal, clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain) await ReassureAsync(token);
+        await ((Task)renewing).WaitAsync(SlowRenewal + (store.RoundTrip * 4), clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain && _reassuring.IsCompleted)
+        {
+            await _reassuring;
+            _reassuring = ReassureAsync(token); // not awaited: a slow quorum read would delay the next heartbeats
+        }
+
         _inVain = await renewing ? 0 : _inVain + 1;
     }
 
@@ -42,7 +51,8 @@ sealed partial class AgentSession
                 }
 
                 await feed.TellUpToAsync(revision, token); // else the agent would start again what was given away meanwhile
-                await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence } }, token);
+                var roundTrip = (int)Math.Max(AgentRoundTrip.TotalMilliseconds, store.RoundTrip.TotalMilliseconds);
+                await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence, RoundTripMilliseconds = roundTrip } }, token);
                 return true;
             case BeatAnswer.Superseded:
                 Superseded(session.Node, session.Epoch);
@@ -86,7 +96,7 @@ sealed partial class AgentSession
         try
         {
             await store.ReadAsync(token);
-            await _outgoing.Writer.WriteAsync(new ServerMessage { Renewing = new Renewing() }, token);
+            _outgoing.Writer.TryWrite(new ServerMessage { Renewing = new Renewing() }); // a full queue needs no sign of life
         }
         catch (StoreUnavailableException)
         {

@@ -1,4 +1,6 @@
+using System.Net.Sockets;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
@@ -20,7 +22,10 @@ sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls c
     public override async Task Session(
         IAsyncStreamReader<AgentMessage> requestStream, IServerStreamWriter<ServerMessage> responseStream, ServerCallContext context)
     {
-        var session = new AgentSession(store, sessions, calls, peers, metrics, new PodTokens(tokens, clock), options, clock, logs.CreateLogger<AgentSession>());
+        var session = new AgentSession(store, sessions, calls, peers, metrics, new PodTokens(tokens, clock), options, clock, logs.CreateLogger<AgentSession>())
+        {
+            AgentRoundTrip = context.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket is { ProtocolType: ProtocolType.Tcp } socket ? RoundTripTime.Measure(socket) : TimeSpan.Zero,
+        };
         await session.RunAsync(context.Caller(), requestStream, responseStream, context.CancellationToken);
     }
 

@@ -8,9 +8,7 @@ sealed class DockerfileReader(string text, List<Problem> problems)
     static readonly string[] StandardFrontends = ["docker/dockerfile", "docker/dockerfile-upstream"];
 
     // Scripts in heredocs would not run with the carriage returns of a file that was saved on Windows.
-    readonly string[] _lines = text.TrimStart('\uFEFF')
-        .Replace("\r\n", "\n", StringComparison.Ordinal)
-        .Split(text.Contains('\n', StringComparison.Ordinal) ? '\n' : '\r');
+    readonly string[] _lines = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n');
     int _read;
 
     public char Escape { get; private set; } = '\\';

@@ -27,6 +27,7 @@ public sealed partial class RaftStateLog : IStateLog
     readonly RaftMachine _machine;
     readonly Proposals _proposals;
     readonly RaftLog _log;
+    readonly RaftTransport _transport;
     readonly RaftCluster _cluster;
     readonly CancellationTokenSource _closing = new();
     readonly CancellationTokenSource _broken = new();
@@ -52,7 +53,8 @@ public sealed partial class RaftStateLog : IStateLog
         _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger(LogCategory + nameof(RaftMachine)));
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
-        _cluster = new RaftCluster(Configuration(options, _memberFile, _startedAlone, logs)) { AuditTrail = PersistentState.Of(_log) };
+        _transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls, options.BindAddress);
+        _cluster = new RaftCluster(Configuration(options, _transport, _memberFile, _startedAlone, logs)) { AuditTrail = PersistentState.Of(_log) };
         _log.IsAlone = () => _cluster.Members.Count == 1;
         _cluster.MemberAdded += (_, added) =>
         {
@@ -74,6 +76,9 @@ public sealed partial class RaftStateLog : IStateLog
 
     /// <inheritdoc/>
     public bool IsSoleMember => _cluster.Members is { Count: 1 } members && !members.First().IsRemote;
+
+    /// <inheritdoc/>
+    public TimeSpan RoundTrip => _transport.RoundTrip(_cluster.Members.Select(member => member.EndPoint));
 
     /// <inheritdoc/>
     public IPEndPoint? Leader => (IPEndPoint?)_cluster.Leader?.EndPoint;
@@ -278,9 +283,8 @@ public sealed partial class RaftStateLog : IStateLog
         _lock.Dispose();
     }
 
-    static RaftCluster.CustomTransportConfiguration Configuration(StoreOptions options, MemberFile members, bool isAlone, ILoggerFactory logs)
+    static RaftCluster.CustomTransportConfiguration Configuration(StoreOptions options, RaftTransport transport, MemberFile members, bool isAlone, ILoggerFactory logs)
     {
-        var transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls, options.BindAddress);
         return new RaftCluster.CustomTransportConfiguration(options.RaftEndpoint, transport, transport)
         {
             ConfigurationStorage = members,

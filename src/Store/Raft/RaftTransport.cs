@@ -13,12 +13,17 @@ namespace Orchestrator.Store.Raft;
 sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bindAddress = null) : IConnectionFactory, IConnectionListenerFactory
 {
     readonly ConcurrentDictionary<EndPoint, MemberPatience> _patience = new();
+    readonly ConcurrentDictionary<IPAddress, TimeSpan> _roundTrips = new();
     readonly Dialing _dialing = new(tls);
+
+    /// <summary>To the farthest of these members, as of their latest connections.</summary>
+    public TimeSpan RoundTrip(IEnumerable<EndPoint> members) =>
+        members.OfType<IPEndPoint>().Select(member => _roundTrips.GetValueOrDefault(member.Address.MapToIPv6())).DefaultIfEmpty().Max();
 
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var (socket, stream) = await _dialing.ConnectAsync(endpoint, cancellationToken);
-        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts)), RoundTripTime.Of(socket)));
+        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts)), Measure(socket)));
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
@@ -28,13 +33,20 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
         {
             socket.Bind(bindAddress is not null && endpoint is IPEndPoint own ? new IPEndPoint(bindAddress, own.Port) : endpoint);
             socket.Listen();
-            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, timeouts, tls));
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, timeouts, tls, Measure));
         }
         catch
         {
             socket.Dispose();
             throw;
         }
+    }
+
+    Func<TimeSpan> Measure(Socket socket)
+    {
+        var roundTrip = RoundTripTime.Of(socket);
+        if (socket.RemoteEndPoint is IPEndPoint member) _roundTrips[member.Address.MapToIPv6()] = roundTrip();
+        return roundTrip;
     }
 
     sealed class Listener : IConnectionListener
@@ -48,13 +60,14 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
         readonly Socket _socket;
         readonly MessageTimeouts _timeouts;
         readonly RaftTls? _tls;
+        readonly Func<Socket, Func<TimeSpan>> _measure;
         readonly Channel<ConnectionContext> _connections = Channel.CreateBounded<ConnectionContext>(Greeted);
         readonly CancellationTokenSource _unbound = new();
         readonly Task _accepting;
 
-        public Listener(Socket socket, MessageTimeouts timeouts, RaftTls? tls)
+        public Listener(Socket socket, MessageTimeouts timeouts, RaftTls? tls, Func<Socket, Func<TimeSpan>> measure)
         {
-            (_socket, _timeouts, _tls) = (socket, timeouts, tls);
+            (_socket, _timeouts, _tls, _measure) = (socket, timeouts, tls, measure);
             _accepting = AcceptAllAsync();
         }
 
@@ -122,7 +135,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
                     stream = await _tls.Accept(stream, time.Token);
                 }
 
-                await _connections.Writer.WriteAsync(new RaftConnection(socket, new AskedStream(stream, _timeouts, RoundTripTime.Of(socket))), _unbound.Token);
+                await _connections.Writer.WriteAsync(new RaftConnection(socket, new AskedStream(stream, _timeouts, _measure(socket))), _unbound.Token);
             }
             catch (Exception cause) when (cause is IOException or SocketException or System.Security.Authentication.AuthenticationException
                 or OperationCanceledException or ObjectDisposedException or ChannelClosedException)

@@ -139,7 +139,12 @@ public sealed class PlatformPlacementTests : MixedCluster
         var leading = Servers[0].Get<ManifestArchitectures>().RunAsync(new(), stop.Token);
         await written;
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leading);
+        // A write is visible just before it is acknowledged.
+        Assert.True(
+            await Xunit.Record.ExceptionAsync(() => leading)
+                is OperationCanceledException
+                    or Orchestrator.Store.OutcomeUnknownException
+        );
         Assert.Equal(["arm64"], (await Servers.Grpc().GetAsync(new() { Name = "web:1" })).Architectures);
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Store;
 using Orchestrator.Store.Raft;
 using Orchestrator.Testing.Clusters;
 

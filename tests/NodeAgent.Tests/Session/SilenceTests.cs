@@ -50,6 +50,14 @@ public sealed class SilenceTests
         Assert.Equal(1.5, patience.Silence.TotalSeconds);
     }
 
+    [Fact]
+    public void Distant_servers_get_ten_round_trips_more()
+    {
+        var patience = Welcomed(leaseSeconds: 3);
+        patience.Heard(new ServerMessage { Beat = new Beat { RoundTripMilliseconds = 150 } });
+        Assert.Equal(3, patience.Silence.TotalSeconds);
+    }
+
     static SessionPatience Welcomed(int leaseSeconds, int nodes = 3)
     {
         SessionPatience patience = new();

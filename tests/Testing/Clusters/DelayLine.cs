@@ -114,7 +114,7 @@ public sealed partial class DelayLine : IAsyncDisposable
     {
         foreach (var (frame, at) in _line.GetConsumingEnumerable())
         {
-            if (delay - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } left)
+            while (delay - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } left)
                 Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
             _tap.Write(frame);
         }

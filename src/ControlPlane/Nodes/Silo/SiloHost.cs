@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.State;
@@ -120,7 +121,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
             _members = host.Services.GetRequiredService<IClusterMembershipService>();
             await SwitchToAsync(host.Services.GetRequiredService<IGrainFactory>(), fatal.Token);
             Started(endpoint.Address.ToString());
-            await Task.Delay(Timeout.InfiniteTimeSpan, fatal.Token);
+            await AdaptProbesAsync(host.Services.GetRequiredService<IOptionsMonitor<ClusterMembershipOptions>>().CurrentValue, fatal.Token);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
@@ -132,6 +133,15 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
             table.CancelAfter(Goodbye);
             await host.StopAsync(table.Token);
         }
+    }
+
+    /// <summary>Between distant servers, two lost packets would be enough to declare a silo dead. Orleans reads these options for each probe.</summary>
+    async Task AdaptProbesAsync(ClusterMembershipOptions membership, CancellationToken token)
+    {
+        var near = (membership.MinProbeTimeout, membership.NumMissedProbesLimit);
+        using PeriodicTimer timer = new(Again, clock);
+        do (membership.MinProbeTimeout, membership.NumMissedProbesLimit) = store.RoundTrip > TimeSpan.Zero ? (membership.MaxProbeTimeout, near.NumMissedProbesLimit + 1) : near;
+        while (await timer.WaitForNextTickAsync(token));
     }
 
     /// <summary>A silo joins when all active ones of the table hear it; meanwhile it is looked after that somebody declares those dead that never will.</summary>
