@@ -88,10 +88,17 @@ public sealed class UserNamespaceTests
         sandbox.Linux["cgroupsPath"] = $"/{sandbox.Name}/d";
         sandbox.Config.Remove("hostname");
         sandbox.Shell("hostname; id -u; readlink /proc/self/ns/user; ls /sys/class/net; echo x >/dev/null && echo devices; echo $$; head -c 2 /proc/uptime");
+        var hasOffsets = Environment.OSVersion.Version >= new Version(6, 2);
+        if (!hasOffsets)
+        {
+            Assert.Contains("needs Linux 6.2", sandbox.Do("run", "-b", sandbox.Directory, "d").Errors, StringComparison.Ordinal);
+            sandbox.Linux.Remove("timeOffsets");
+        }
+
         var output = sandbox.Do("run", "-b", sandbox.Directory, "d").Succeeds().Output.Split('\n');
         Assert.Equal(["first", "0", new FileInfo($"/proc/{pid}/ns/user").LinkTarget!, "lo", "devices"], output[..5]);
         Assert.Equal(!sharesPids, output[5] == "1");
-        Assert.Equal("10", output[6]); // 1000000000 s and what the host is up
+        if (hasOffsets) Assert.Equal("10", output[6]); // 1000000000 s and what the host is up
     }
 
     [Fact]
@@ -162,7 +169,7 @@ public sealed class UserNamespaceTests
         using var sandbox = new Sandbox().OtherUser();
         var data = Directory.CreateDirectory(sandbox.Directory + "/data").FullName;
         Directory.CreateDirectory(data + "/below");
-        Orun.Run("/bin/mount", "-t", "tmpfs", "tmpfs", data + "/below").Succeeds();
+        Orun.Run("/bin/mount", "--bind", data + "/below", data + "/below").Succeeds(); // a tmpfs would need Linux 6.3
         try
         {
             sandbox.Mounts.Add(new JsonObject { ["destination"] = "/data", ["type"] = "bind", ["source"] = data, ["options"] = new JsonArray("rbind", "ridmap") });

@@ -9,6 +9,8 @@ static class NamespaceSettings
 {
     public static void Write(int pid, ContainerConfig config)
     {
+        // Earlier kernels do not switch to the new time namespace at exec, and the program could run without its offsets.
+        if (config.Linux.TimeOffsets.Count > 0 && Environment.OSVersion.Version < new Version(6, 2)) throw new ConfigException("linux.timeOffsets", "needs Linux 6.2 or later");
         if (config.Linux.TimeOffsets.Count > 0) Write(pid, config.Linux.TimeOffsets);
         if (config.Linux.Namespace(CloneFlags.NEWUSER) is not { Path.Length: 0 }) return;
         Write(pid, config.Linux.Ids);
