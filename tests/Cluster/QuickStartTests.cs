@@ -13,7 +13,7 @@ public sealed partial class QuickStartTests
         ["orch get nodes"] = " Ready ",
         ["curl "] = "Hello from pod hello-",
         ["orch status"] = "hello:2",
-        ["orch why"] = "rollout undo",
+        ["orch why"] = "to undo it",
     };
 
     [CondaFact("helm")]
