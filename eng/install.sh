@@ -2,7 +2,7 @@
 # Sourced by the entry points: installs Debian packages that are missing, and says which.
 
 need() { # PACKAGE...
-  local missing=() policy=/usr/sbin/policy-rc.d own=no status=0
+  local package missing=() policy=/usr/sbin/policy-rc.d own=no status=0
   for package in "$@"; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
   done
