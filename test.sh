@@ -96,7 +96,7 @@ trap 'exit 130' INT TERM
 
 if [ $level != extended ]; then
   dotnet tool restore >/dev/null || build_failed
-  dotnet csharpier check . || { echo "\`dotnet csharpier format .\` formats them"; build_failed; }
+  dotnet csharpier check src tests bench eng || { echo "\`dotnet csharpier format src tests bench eng\` formats them"; build_failed; }
   need_conda conda-lint actionlint=1.7 || build_failed
   [ ! -d artifacts/conda-lint ] || artifacts/conda-lint/bin/actionlint .github/workflows/*.yml || build_failed
   eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
