@@ -27,7 +27,8 @@ static partial class Leaks
         foreach (var host in cluster.Lan.Hosts)
             leaks.AddRange(
                 from rule in (await host.Namespace.RunAsync("nft", "list", "ruleset")).Lines
-                where PodAddress().Matches(rule).Any(address => !addresses.Contains(address.Value))
+                where
+                    PodAddress().Matches(Hairpin().Replace(rule, "")).Any(address => !addresses.Contains(address.Value))
                 select $"{host.Name}: rule {rule.Trim()}"
             );
         return leaks;
@@ -38,6 +39,10 @@ static partial class Leaks
 
     [GeneratedRegex("(?<!pvc-)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")]
     private static partial Regex PodUid();
+
+    /// <summary>One set pairs every address of the node with itself, in use or not.</summary>
+    [GeneratedRegex(@"\b([\d.]+) \. \1\b")]
+    private static partial Regex Hairpin();
 
     /// <summary>Without a range's first, gateway and last address.</summary>
     [GeneratedRegex(@"\b10\.244\.\d+\.(?!(0|1|255)\b)\d+\b")]
