@@ -56,7 +56,9 @@ public sealed class FuzzTests
                 )
             );
             var (filter, problems) = PathFilter.ParseIgnoreFile(text);
-            Assert.All(problems, problem => Assert.InRange(problem.Line, 1, text.Split('\n').Length));
+            Assert.All(problems, problem =>
+                Assert.InRange(problem.Line, 1, text.ReplaceLineEndings("\n").Split('\n').Length)
+            );
             var directory = RandomPath(random);
             if (filter.Excludes(directory) && !filter.Excludes($"{directory}/{RandomPath(random)}"))
                 Assert.True(filter.HasExceptionsBelow(directory));
