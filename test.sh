@@ -106,7 +106,8 @@ dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMo
 echo "--- compiled after $SECONDS s"
 
 # Tests without a deadline run beside the compilers, and no others: a starved process loses elections and probes.
-start_lane run_projects Simulation Reconcile.Tests Scheduler.Tests Model.Tests Manifests.Tests Dockerfiles.Tests Architecture
+untimed=(Simulation Reconcile.Tests Scheduler.Tests Model.Tests Manifests.Tests Dockerfiles.Tests Architecture)
+start_lane run_projects "${untimed[@]}"
 ./build.sh || build_failed
 if [ $level != quick ] && { selected ControlPlane.Tests || selected Faults; }; then
   ORCH_MEMBER=$(native_member) || build_failed
@@ -116,6 +117,7 @@ for commit in "${upgrades[@]}"; do
   { tree=$(tree_of "$commit") && "$tree/build.sh"; } || build_failed
 done
 echo "--- built the programs after $SECONDS s"
+start_lane run_projects "${untimed[@]}"
 wait
 
 # One lane for each core takes the projects from a queue, longest first.
