@@ -101,7 +101,7 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         Task<VersionReply> VersionAsync(Uri server) => new Cluster.ClusterClient(At(server)).VersionAsync(new(), cancellationToken: token).ResponseAsync;
     }
 
-    /// <summary>A new certificate for who asks, from the server that answered last.</summary>
+    /// <summary>A new certificate for the caller.</summary>
     /// <returns>Null where there is none to replace.</returns>
     /// <exception cref="RpcException">It is not given.</exception>
     public async Task<(string Certificate, string Key, string Roots)?> RenewAsync(CancellationToken token)
@@ -109,7 +109,7 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         if (credential is null) return null;
         using var key = CredentialFiles.NewKey();
         var request = new RenewRequest { SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)) };
-        var reply = await new Certificates.CertificatesClient(At(servers[_first])).RenewAsync(request, cancellationToken: token);
+        var reply = await AskCertificatesAsync(client => client.RenewAsync(request, cancellationToken: token));
         return (reply.Certificate, key.ExportPkcs8PrivateKeyPem(), reply.Roots);
     }
 
