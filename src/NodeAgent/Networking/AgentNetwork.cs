@@ -83,7 +83,7 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
         try
         {
             // A route that can't be set was complained of when it was told.
-            if (_told is { } told) await ConfigureAsync(told, anew: !ReferenceEquals(told, _current), cancel);
+            if (_told is { } told) await ConfigureAsync(told, force: !ReferenceEquals(told, _current), cancel);
         }
         finally
         {
@@ -97,7 +97,7 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
         try
         {
             _told = told; // what fails now is tried again
-            return await ConfigureAsync(told, anew: true, cancel);
+            return await ConfigureAsync(told, force: true, cancel);
         }
         finally
         {
@@ -105,10 +105,10 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
         }
     }
 
-    async Task<IReadOnlyList<string>> ConfigureAsync(ClusterNetwork told, bool anew, CancellationToken cancel)
+    async Task<IReadOnlyList<string>> ConfigureAsync(ClusterNetwork told, bool force, CancellationToken cancel)
     {
-        var problems = await network.ConfigureAsync(told, cancel, anew);
-        if (!anew) return problems;
+        var problems = await network.ConfigureAsync(told, cancel, force);
+        if (!force) return problems;
         Volatile.Write(ref _current, told);
         return problems;
     }

@@ -71,9 +71,9 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// Makes bridge, routes, forwarding and masquerading what they should be. Hands back a sentence for each route that
     /// the kernel refuses, because one node's bad address must not cost the others theirs.
     /// </summary>
-    /// <param name="anew">False to leave the tables of the packet filter as they are while they stand.</param>
+    /// <param name="force">False to leave the tables of the packet filter as they are while they stand.</param>
     /// <exception cref="IOException">The kernel refuses more than a route.</exception>
-    public async Task<IReadOnlyList<string>> ConfigureAsync(ClusterNetwork network, CancellationToken cancel, bool anew = true)
+    public async Task<IReadOnlyList<string>> ConfigureAsync(ClusterNetwork network, CancellationToken cancel, bool force = true)
     {
         List<string> problems = [];
         if (network.Ipv6 is not null && !Ipv6.IsThere)
@@ -82,7 +82,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             network = network with { Ipv6 = null };
         }
 
-        if (Mesh is not null) await Mesh.ConfigureAsync(network, bridgeName, anew, cancel);
+        if (Mesh is not null) await Mesh.ConfigureAsync(network, bridgeName, force, cancel);
         lock (_lock)
         {
             home.Run(() =>
@@ -113,7 +113,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             });
         }
 
-        if (anew || !Masquerade.Stands(home, network))
+        if (force || !Masquerade.Stands(home, network))
         {
             try
             {
@@ -133,7 +133,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
             AddressRange[] ipv6 = network.Ipv6 is { } plan ? [new(plan.Prefix)] : [];
             await Firewalld.TrustAsync([network.ClusterRange, .. ipv6], cancel);
         }
-        catch (IOException e) when (anew) // the periodic resync reports exceptions only
+        catch (IOException e) when (force) // the periodic resync reports exceptions only
         {
             problems.Add(e.Message);
         }

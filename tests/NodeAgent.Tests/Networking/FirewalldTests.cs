@@ -71,7 +71,7 @@ public sealed class FirewalldTests : IDisposable
             Assert.Empty(await network.ConfigureAsync(cluster, default));
             AssertReachable();
             await Given.RunAsync([.. command, "--reload"]);
-            await network.ConfigureAsync(cluster, default, anew: false);
+            await network.ConfigureAsync(cluster, default, force: false);
             AssertReachable();
 
             await network.CleanUpAsync(default);

@@ -113,7 +113,7 @@ public sealed class NodeNetworkTests : IDisposable
         // With their numbers, which are others for a table that is made anew.
         Task<string> TablesAsync() => machine.RunAsync("nft", "-a", "list", "ruleset");
 
-        async Task MendAsync() => Assert.Empty(await node.Network.ConfigureAsync(new ClusterNetwork(Cluster, node.Range, [peer]), CancellationToken.None, anew: false));
+        async Task MendAsync() => Assert.Empty(await node.Network.ConfigureAsync(new ClusterNetwork(Cluster, node.Range, [peer]), CancellationToken.None, force: false));
     }
 
     [Fact]

@@ -111,7 +111,7 @@ sealed class NodeUnderTest
     {
         await _policies.MendAsync(CancellationToken.None);
         await _maps.MendAsync(_objects, CancellationToken.None);
-        Assert.Empty(await _network.ConfigureAsync(_cluster, CancellationToken.None, anew: false));
+        Assert.Empty(await _network.ConfigureAsync(_cluster, CancellationToken.None, force: false));
     }
 
     public async Task RemoveAsync(Resource resource)

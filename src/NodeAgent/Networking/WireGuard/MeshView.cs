@@ -37,7 +37,7 @@ public sealed record MeshView(bool Encrypts, MeshNode Self, IReadOnlyList<MeshNo
     }
 
     /// <summary>
-    /// A node that encrypts goes on until it is told to stop. A server of an earlier release, or one that was restored
+    /// A node that encrypts continues until it is told to stop. A server of an earlier release, or one that was restored
     /// from an earlier backup, knows neither the mode nor the keys.
     /// </summary>
     internal static NetworkEntry KeepEncrypting(NetworkEntry? before, NetworkEntry told)

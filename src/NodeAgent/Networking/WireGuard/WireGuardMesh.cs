@@ -50,8 +50,8 @@ sealed partial class WireGuardMesh(NetworkNamespace home, MeshOptions options, T
     public int Mtu => MeshPlanner.Mtu(_linkMtu, options.BehindNat);
 
     /// <summary>Before the routes are set. A failure is reported and not thrown, so that the cleartext routes still go.</summary>
-    /// <param name="isNew">False to leave the packet filter as it is while it stands.</param>
-    public async Task ConfigureAsync(ClusterNetwork network, string bridge, bool isNew, CancellationToken cancel)
+    /// <param name="force">False to leave the packet filter as it is while it stands.</param>
+    public async Task ConfigureAsync(ClusterNetwork network, string bridge, bool force, CancellationToken cancel)
     {
         if (network.Mesh is null && _isRemoved)
             return;
@@ -59,7 +59,7 @@ sealed partial class WireGuardMesh(NetworkNamespace home, MeshOptions options, T
         try
         {
             _view = network.Mesh;
-            if (isNew)
+            if (force)
                 Volatile.Write(ref _toldAt, time.GetTimestamp());
             if (network.Mesh is { } view)
                 await SyncAsync(view, mayRotate: false, cancel);
@@ -75,7 +75,7 @@ sealed partial class WireGuardMesh(NetworkNamespace home, MeshOptions options, T
 
         try
         {
-            if (network.Mesh is { Encrypts: true } && (isNew || !CleartextGuard.Stands(home)))
+            if (network.Mesh is { Encrypts: true } && (force || !CleartextGuard.Stands(home)))
                 await CleartextGuard.SetAsync(home, network, bridge, _device.Name, cancel);
             _guardFailure = null;
         }
