@@ -68,6 +68,9 @@ sealed partial class QuorumWatch(
             tracker.Step(new(problems, new HashSet<AlertKey>()), AlertRecords.Settings(state), now, problem =>
                 AlertText.Describe(problem)
             );
+            // A server that was cut off could not send the alert. Now that it is over, only the resolution is news.
+            if (problems.Count == 0 && tracker.Firing().Count > 0)
+                continue;
             var inherited = problems.Count > 0 && isFiring ? AlertRecords.Alerts(state) : [];
             await dispatcher.DeliverAsync(state, sendsHeartbeat: false, inherited, token).ToListAsync(token);
         }

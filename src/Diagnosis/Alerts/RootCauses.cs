@@ -22,6 +22,9 @@ public sealed class RootCauses
     /// <summary>How long a container that has crashed repeatedly must run before its alert is resolved.</summary>
     static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long a cordoned machine may be off after a clean shutdown.</summary>
+    static readonly TimeSpan RebootGrace = TimeSpan.FromMinutes(5);
+
     readonly Diagnoser _diagnoser;
     readonly IReadOnlySet<AlertKey> _firing;
     readonly List<Node> _lost;
@@ -43,10 +46,17 @@ public sealed class RootCauses
             where !finding.InProgress
             from root in causes.RootsOf(finding).Distinct()
             group finding by root into same
+            where !causes.IsPlannedReboot(same.Key) || same.Any(each => each.HasLasted)
             select new Problem(same.Key, [.. same]);
         var unsettled = checks.Where(each => each.InProgress).Select(causes.KeyOf);
         return new([.. problems], (firing.Count == 0 ? [] : unsettled.Concat(causes.Unsettled())).ToHashSet());
     }
+
+    bool IsPlannedReboot(AlertKey key) =>
+        key.Name == AlertNames.NodeDown
+        && !_firing.Contains(key)
+        && View.Find(key.Subject) is Node { Spec.Unschedulable: true } node
+        && _diagnoser.Now - node.Status.Conditions.Find(HostConditions.ShuttingDown)?.LastTransitionTime < RebootGrace;
 
     IEnumerable<AlertKey> RootsOf(Finding finding)
     {

@@ -94,6 +94,35 @@ public sealed class RootCauseTests
         Assert.Equal(fires ? [Web] : [], tracker.Firing().ToList());
     }
 
+    [Theory]
+    [InlineData(true, 60, false, false)]
+    [InlineData(true, 60, true, true)]
+    [InlineData(true, 300, false, true)]
+    [InlineData(false, 60, false, true)]
+    public void A_planned_reboot_is_a_problem_only_if_it_lasts_or_takes_a_Service_down(
+        bool isCordoned,
+        int offFor,
+        bool hasService,
+        bool isProblem
+    )
+    {
+        var node = Manifest(
+            "v1",
+            "Node",
+            "name: n1",
+            $"spec: {{unschedulable: {(isCordoned ? "true" : "false")}}}, status: {{conditions: [{{type: Ready, status: Unknown}}, "
+                + $"{{type: ShuttingDown, status: 'True', lastTransitionTime: {Ago(offFor)}}}]}}"
+        );
+        Resource[] objects = [node, Workload("web"), PodOf("web", "n1", "")];
+
+        var seen = Observe(
+            hasService ? [.. objects, ServiceOf("web")] : objects,
+            [.. ServerFindings.Failures([new("n1", true, null, [])])]
+        );
+
+        Assert.Equal(isProblem ? [NodeDown] : [], seen.Problems.Select(each => each.Key).ToList());
+    }
+
     static Observation Observe(Resource[] objects, params Finding[] checks) =>
         RootCauses.Observe(new(ClusterView.Of(ClusterState.Of(objects)), Now), checks, new HashSet<AlertKey> { Web });
 }
