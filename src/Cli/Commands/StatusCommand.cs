@@ -46,13 +46,12 @@ static class StatusCommand
                     return 0;
                 }
 
-                var (scope, found) = await LoadAsync(
-                    cluster,
-                    shared.GivenNamespace(parsed),
-                    shared.Namespace(parsed),
-                    token
-                );
-                var (servers, serverProblems) = await ServerHealth.ReadAsync(cluster, scope, token);
+                // Health first: objects that were read before the servers recovered may be stale.
+                var given = shared.GivenNamespace(parsed);
+                var (servers, serverProblems) = await ServerHealth.ReadAsync(cluster, given ?? "", token);
+                var (scope, found) = await LoadAsync(cluster, given, shared.Namespace(parsed), token);
+                if (scope != (given ?? ""))
+                    (servers, serverProblems) = await ServerHealth.ReadAsync(cluster, scope, token);
                 var backups = scope.Length == 0 ? await BackupHealth.ReadAsync(cluster, token) : null;
                 List<Finding> findings =
                 [

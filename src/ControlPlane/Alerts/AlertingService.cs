@@ -137,6 +137,9 @@ sealed class AlertingService(
             foreach (var finding in await checks.ForClientsAsync(context.CancellationToken))
             {
                 var home = finding.Subject.Namespace;
+                // It names no node, and concerns everybody's pods.
+                var isPublic =
+                    finding.Subject == ServerFindings.Cluster && finding.AlertName == AlertNames.ServerUnhealthy;
                 var (group, resource) = finding.AlertName switch
                 {
                     _ when home is "" => ("", "nodes"),
@@ -146,11 +149,14 @@ sealed class AlertingService(
                 };
                 var isInScope = request.Namespace is "" || home is "" || home == request.Namespace;
                 if (
-                    isInScope
-                    && Authorization.Allows(
-                        store.Current,
-                        context.User(),
-                        new RequestAttributes("list", group, resource, home)
+                    isPublic
+                    || (
+                        isInScope
+                        && Authorization.Allows(
+                            store.Current,
+                            context.User(),
+                            new RequestAttributes("list", group, resource, home)
+                        )
                     )
                 )
                     reply.Problems.Add(AlertMessages.Of(finding));

@@ -1,6 +1,7 @@
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Backups;
+using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Store;
@@ -12,6 +13,7 @@ sealed class ClusterChecks(
     ClusterStore store,
     ServerProbes probes,
     IClusterMetrics metrics,
+    SiloHost silo,
     ControlPlaneOptions options,
     TimeProvider clock
 ) : IClusterProblems
@@ -28,6 +30,7 @@ sealed class ClusterChecks(
         var (usage, servers) = (metrics.GatherAsync(token), probes.AllAsync(token));
         return
         [
+            .. ServerChecks.StaleStatus(store.Current, await usage, silo.Uptime, clock.GetUtcNow()),
             .. ServerChecks
                 .Of(store.Current, await usage, await servers, clock.GetUtcNow())
                 .Where(each => !each.InProgress),

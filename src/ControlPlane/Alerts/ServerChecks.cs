@@ -18,6 +18,9 @@ namespace Orchestrator.ControlPlane.Alerts;
 /// <summary>The findings that need what only servers have: measurements, Secrets and records.</summary>
 static class ServerChecks
 {
+    /// <summary>By then a node has reconnected, or the leader has marked it as not ready.</summary>
+    static readonly TimeSpan ReconnectWindow = TimeSpan.FromSeconds(30);
+
     static readonly ConditionalWeakTable<Resource, Validity?> Parsed = [];
 
     public static IEnumerable<Finding> Of(
@@ -44,6 +47,36 @@ static class ServerChecks
                     )
             )
             .OfType<Finding>();
+
+    /// <summary>After a power loss of all servers, the stored state says that everything runs until nodes report again.</summary>
+    /// <param name="uptime">How long this server has accepted agents' sessions.</param>
+    public static IEnumerable<Finding> StaleStatus(
+        ClusterState state,
+        MetricsReply usage,
+        TimeSpan uptime,
+        DateTimeOffset now
+    )
+    {
+        if (uptime >= ReconnectWindow)
+            yield break;
+        var reported = usage.Nodes.Select(each => each.Node).ToHashSet();
+        var count = state
+            .All<Node>(Node.KindName)
+            .Count(node =>
+                node.IsReady()
+                && !reported.Contains(node.Name)
+                && node.Status.Conditions.Find(NodeConditions.Ready)?.LastTransitionTime < now - uptime
+            );
+        if (count > 0)
+            yield return new(
+                ServerFindings.Cluster,
+                $"{(count == 1 ? "1 node has" : $"{count} nodes have")} not reconnected to the servers, so the status of pods may be stale"
+            )
+            {
+                AlertName = AlertNames.ServerUnhealthy,
+                Advice = "this is normal for some seconds after a restart; if it lasts, see the servers' logs",
+            };
+    }
 
     static IEnumerable<Finding?> Disks(ClusterState state, MetricsReply usage, IReadOnlyList<ServerProbe> servers)
     {

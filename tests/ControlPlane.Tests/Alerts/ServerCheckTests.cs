@@ -12,6 +12,25 @@ namespace Orchestrator.ControlPlane.Tests.Alerts;
 public sealed class ServerCheckTests
 {
     [Theory]
+    [InlineData(0, "2 nodes have")]
+    [InlineData(10, "1 node has")]
+    [InlineData(30, null)]
+    public void Status_is_stale_after_a_restart_until_the_ready_nodes_report(int uptime, string? expected)
+    {
+        var state = ClusterState.Of([
+            NodeOf("reported", true),
+            NodeOf("silent", true),
+            NodeOf("lost", false),
+            NodeOf("joined", true, since: 5),
+        ]);
+        MetricsReply usage = new() { Nodes = { new NodeMetrics { Node = "reported" } } };
+
+        var findings = ServerChecks.StaleStatus(state, usage, TimeSpan.FromSeconds(uptime), Now);
+
+        Assert.Equal(expected, findings.SingleOrDefault()?.Summary.Split(" not reconnected")[0]);
+    }
+
+    [Theory]
     [InlineData(84, "")]
     [InlineData(86, "unsettled; unsettled")]
     [InlineData(null, "unsettled; unsettled")]

@@ -30,6 +30,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     volatile IGrainFactory? _grains;
     volatile IClusterMembershipService? _members;
     volatile LocalLeases? _local;
+    long _availableSince;
     readonly TaskCompletionSource _shared = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The leases of a server that started alone. Permanently null once its silo has started.</summary>
@@ -40,6 +41,9 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
 
     /// <summary>Null while the silo is not up.</summary>
     public IGrainFactory? Grains => _grains;
+
+    /// <summary>How long leases have been renewable through this server; zero while they are not.</summary>
+    public TimeSpan Uptime => _local is null && _grains is null ? TimeSpan.Zero : clock.GetElapsedTime(Volatile.Read(ref _availableSince));
 
     /// <summary>Whether there was a server of this name, and the others have declared it dead.</summary>
     public bool IsDead(string server) =>
@@ -52,6 +56,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
             // No lease runs before the API listens.
             using var started = CancellationTokenSource.CreateLinkedTokenSource(life.ApplicationStarted, stoppingToken);
             await Task.Delay(Timeout.InfiniteTimeSpan, started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Volatile.Write(ref _availableSince, clock.GetTimestamp());
             _local = new(options.NodeLease, clock);
             for (var state = store.Current; IsAlone(state); state = store.Current)
                 await store.ChangeAsync(state.Revision, static change => ServerInfo.Is(change.Key), stoppingToken);
@@ -82,6 +87,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         }
 
         await Task.WhenAll(copies).WaitAsync(token);
+        if (local is null) Volatile.Write(ref _availableSince, clock.GetTimestamp());
         _grains = grains; // first, so that readers always find one of the two
         _local = null;
         local?.Dispose();
