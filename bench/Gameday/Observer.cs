@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Orchestrator.Testing;
 
@@ -6,16 +7,14 @@ namespace Orchestrator.Gameday;
 /// <summary>Runs the clients, and records what an operator would see meanwhile.</summary>
 sealed class Observer(Cluster cluster, Timeline timeline, Clients clients, HttpRecorder receiver)
 {
+    readonly ConcurrentDictionary<string, bool> _isFailing = [];
+
     public Task RunAsync(CancellationToken stop) =>
         Task.WhenAll([
             .. clients.All.Select(each =>
-                RepeatAsync(
-                    each.PeriodSeconds,
-                    () => timeline.RecordAsync(timeline.Requests, each.Name, each.Request),
-                    stop
-                )
+                RepeatAsync(each.PeriodSeconds, () => ObserveAsync(timeline.Requests, each.Name, each.Request), stop)
             ),
-            RepeatAsync(5, () => timeline.RecordAsync(timeline.Statuses, "orch status", StatusAsync), stop),
+            RepeatAsync(5, () => ObserveAsync(timeline.Statuses, "orch status", StatusAsync), stop),
             RepeatAsync(2, SampleAsync, stop),
         ]);
 
@@ -23,6 +22,14 @@ sealed class Observer(Cluster cluster, Timeline timeline, Clients clients, HttpR
     {
         if (await cluster.TryOrchAsync("status") is { ExitCode: not 0 } status)
             throw new InvalidDataException(status.Output + status.Error);
+    }
+
+    async Task ObserveAsync(ConcurrentQueue<Entry> entries, string name, Func<Task> request)
+    {
+        var error = (await timeline.RecordAsync(entries, name, request)).Error?.ReplaceLineEndings(" ");
+        if (_isFailing.GetValueOrDefault(name) != error is not null)
+            timeline.Log(error is null ? $"  {name} recovered" : $"  {name} fails: {error}");
+        _isFailing[name] = error is not null;
     }
 
     Task SampleAsync()

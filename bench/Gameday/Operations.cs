@@ -105,6 +105,8 @@ sealed class Operations(Cluster cluster, Timeline timeline, Applications applica
     async Task RestartAsync(Machine machine, Func<Task> restart)
     {
         await RetryAsync(cluster.AwaitMachinesAsync);
+        var session = "";
+        await RetryAsync(async () => session = (await SessionOfAsync(machine)).Succeeded().Output);
         await machine.PowerSwitch.WaitAsync();
         try
         {
@@ -115,7 +117,15 @@ sealed class Operations(Cluster cluster, Timeline timeline, Applications applica
             machine.PowerSwitch.Release();
         }
 
-        await Task.Delay(TimeSpan.FromSeconds(10)); // until then its old lease may show it as ready
+        // Until then its old lease may show it as ready.
+        await RetryAsync(() =>
+            Cluster.AwaitAsync($"a new session of {machine.Name}", async () =>
+                await SessionOfAsync(machine) is { ExitCode: 0 } current && current.Output != session
+            )
+        );
         await RetryAsync(cluster.AwaitMachinesAsync);
     }
+
+    Task<ShellResult> SessionOfAsync(Machine machine) =>
+        cluster.TryOrchAsync($"get node {machine.Name} -o jsonpath={{.status.sessionEpoch}}");
 }
