@@ -40,6 +40,10 @@ static class PodFindings
             ?? (pod.IsReady() ? null : NotReady(diagnoser, pod));
     }
 
+    /// <summary>A reboot, a power loss and a fence count as restarts too, but are not the container's fault.</summary>
+    public static bool IsCrash(TerminatedState? end) =>
+        end is { Reason: not ("NodeShutdown" or "ContainerStatusUnknown" or "Fenced") };
+
     static Finding Unscheduled(Diagnoser diagnoser, Pod pod)
     {
         var reason = pod.Status.Conditions.Find(PodConditions.PodScheduled)?.Message;
@@ -97,7 +101,7 @@ static class PodFindings
         }
 
         // Between two crashes a container may be running, and even ready.
-        var restartsOften = container.RestartCount > 1 && diagnoser.IsRecent(last?.FinishedAt);
+        var restartsOften = container.RestartCount > 1 && IsCrash(last) && diagnoser.IsRecent(last?.FinishedAt);
         var hasExited =
             container.State.Terminated is { } end
             && (end.ExitCode != 0 || pod.Spec.RestartPolicy == RestartPolicy.Always);

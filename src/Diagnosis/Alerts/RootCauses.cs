@@ -141,6 +141,8 @@ public sealed class RootCauses
 
     bool CrashedLately(Pod pod) =>
         pod.Status.ContainerStatuses.Any(each =>
-            each.RestartCount > 1 && _diagnoser.Now - each.LastState.Terminated?.FinishedAt < StableAfter
+            each.RestartCount > 1
+            && PodFindings.IsCrash(each.LastState.Terminated)
+            && _diagnoser.Now - each.LastState.Terminated?.FinishedAt < StableAfter
         );
 }

@@ -65,6 +65,21 @@ public sealed class RootCauseTests
         Assert.Equal(isUnsettled, seen.Unsettled.Contains(Web));
     }
 
+    [Theory]
+    [InlineData("Error", true)]
+    [InlineData("NodeShutdown", false)]
+    [InlineData("ContainerStatusUnknown", false)]
+    [InlineData("Fenced", false)]
+    public void A_restart_that_the_node_caused_is_no_crash_loop(string reason, bool isCrashLoop)
+    {
+        var status =
+            $$"""{{Ready}}, containerStatuses: [{name: c, image: i, restartCount: 2, lastState: {terminated: {exitCode: 137, reason: {{reason}}, finishedAt: {{Ago(30)}} } } }]""";
+
+        var seen = Observe([Workload("web", ready: 1), PodOf("web", "n1", status)]);
+
+        Assert.Equal((isCrashLoop, isCrashLoop), (seen.Problems.Count > 0, seen.Unsettled.Contains(Web)));
+    }
+
     [Fact]
     public void A_crash_loop_is_not_over_because_its_pod_is_replaced_or_its_node_is_lost()
     {
