@@ -51,7 +51,8 @@ public sealed class ConfigurationTests
     [InlineData("label:\n\u00A0\u00A0zone: a\n", "2: has a non-breaking space")]
     [InlineData("name: s1\ndata-dir: /srv\u00A0\n", "2: data-dir has a non-breaking space")]
     [InlineData("# note:\u00A0harmless\nnmae: s1\n", "2: unknown setting nmae")]
-    public void A_non_breaking_space_is_named_if_it_is_the_cause(string text, string problem)
+    [InlineData("name: s1\nlabel:\n\tzone: a\n", "3: While scanning a mapping, found invalid tab")]
+    public void Invalid_white_space_is_named_with_its_line_if_it_is_the_cause(string text, string problem)
     {
         var file = Path.GetTempFileName();
         File.WriteAllText(file, text);

@@ -119,10 +119,11 @@ static class Configuration
     {
         List<(string, string, long)> settings = [];
         List<Mistake> mistakes = [];
+        var scanner = new Scanner(new StringReader(text));
         try
         {
             var yaml = new YamlStream();
-            yaml.Load(new StringReader(text));
+            yaml.Load(new Parser(scanner));
             if (yaml.Documents.Count == 0) return (settings, mistakes);
             if (yaml.Documents[0].RootNode is not YamlMappingNode pairs) return (settings, [new Mistake(file, 1, "expected one `name: value` per line")]);
             foreach (var (key, value) in pairs.Children)
@@ -135,7 +136,8 @@ static class Configuration
         }
         catch (YamlException broken)
         {
-            mistakes.Add(new Mistake(file, broken.Start.Line, broken.Message));
+            // YamlDotNet gives some errors, such as a tab, no position.
+            mistakes.Add(new Mistake(file, (broken.End.Index == 0 ? scanner.CurrentPosition : broken.Start).Line, broken.Message));
         }
 
         return (settings, mistakes);
