@@ -3,7 +3,7 @@
 set -eu
 orun() { command orun --root /run/orchd/runtime "$@"; }
 
-directory=$(dirname "$(grep -rl '^62914560$' /sys/fs/cgroup/orch --include=memory.max | grep -v '/pod[^/]*/memory.max' | head -n 1)")
+directory=$(dirname "$(grep -rl '^62914560$' /sys/fs/cgroup/orch --include=memory.max | grep '/main/memory.max' | head -n 1)")
 cd "$directory"
 echo "memory.max $(cat memory.max), cpu.max $(cat cpu.max), pids.max $(cat pids.max)"
 
