@@ -31,6 +31,9 @@ case $verb in
     ;;
   crash) xfs_io -x -c shutdown "$data" ;; # drops all that was not flushed; ext4 has the same ioctl
   boot)
+    # A crashed ext4 writes old metadata when its last user is gone, which may be after this boot: leave it the old file.
+    cp --sparse=always "$data.img" "$data.new"
+    mv "$data.new" "$data.img"
     unmount
     mount_disk
     nft flush ruleset
