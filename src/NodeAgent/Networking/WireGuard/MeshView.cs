@@ -37,8 +37,8 @@ public sealed record MeshView(bool Encrypts, MeshNode Self, IReadOnlyList<MeshNo
     }
 
     /// <summary>
-    /// A node that encrypts continues until it is told to stop. A server of an earlier release, or one that was restored
-    /// from an earlier backup, knows neither the mode nor the keys.
+    /// Fails closed: encryption stays on until it is explicitly disabled. A downgraded server, or one restored from an
+    /// older backup, knows neither the mode nor the keys.
     /// </summary>
     internal static NetworkEntry KeepEncrypting(NetworkEntry? before, NetworkEntry told)
     {
