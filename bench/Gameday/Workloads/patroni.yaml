@@ -78,8 +78,17 @@ spec:
             - {name: PATRONI_RESTAPI_CONNECT_ADDRESS, value: "$(POD_IP):8008"}
           resources:
             requests: {cpu: 200m, memory: 128Mi}
+          # Patroni 3.0's /readiness passes for whoever holds the leader lock, also during crash recovery, and while
+          # commits block for lack of a synchronous standby.
           readinessProbe:
-            httpGet: {path: /readiness, port: 8008}
+            exec:
+              command:
+                - /usr/lib/postgresql/15/bin/psql
+                - host=/tmp user=postgres
+                - -Xc
+                - >-
+                  do 'begin assert exists (select from pg_stat_wal_receiver where status = ''streaming'')
+                  or exists (select from pg_stat_replication where sync_state = ''sync''); end'
             timeoutSeconds: 5
           volumeMounts:
             - {name: data, mountPath: /data}
