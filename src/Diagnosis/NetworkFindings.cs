@@ -29,7 +29,13 @@ static class NetworkFindings
             {
                 Advice = "make the Service's targetPort match the name of a container port",
             };
-        if (view.SlicesOf(service).Any(slice => slice.Endpoints.Any(endpoint => endpoint.Conditions.Ready != false)))
+        var isPublished = view.SlicesOf(service)
+            .Any(slice => slice.Endpoints.Any(endpoint => endpoint.Conditions.Ready != false));
+        var publishesOnlyUnready =
+            service.Spec.PublishNotReadyAddresses
+            && selected.Count > 0
+            && !selected.Exists(pod => pod.IsReady() || pod.IsStoppedOnPurpose());
+        if (isPublished && !publishesOnlyUnready)
             return WithoutAddress(diagnoser, service);
         if (service.Spec.Selector.Count == 0)
             return new(service.Key, "no endpoints: it has no selector, and no EndpointSlice with a ready address");
@@ -49,21 +55,32 @@ static class NetworkFindings
         if (selected.Count == 0 && workloads.Count == 0)
             return NoMatch(service, [.. view.In<Pod>(Pod.KindName, service.Namespace).Where(pod => !pod.IsTerminal())]);
         var causes = diagnoser.Causes(selected.Select(view.RootOf).Concat(workloads).DistinctBy(each => each.Key));
+        var isStarting = causes.All(cause => cause.InProgress);
+        // A Compose service has clients too, but no ports, and it publishes unready pods. Its workload reports
+        // most outages, but not a slow start, and one after a reboot only from the node's return.
+        var refusesClients = service.Spec.Ports.Count > 0 && !isPublished;
         var isOutage =
             causes.Count > 0
-            && service.Spec.Ports.Count > 0
+            && (refusesClients || (workloads.Count > 0 && (isStarting || selected.Exists(WasStoppedByNode))))
             && !diagnoser.IsRecent(service.Metadata.CreationTimestamp)
             && diagnoser.Now - DownSince(selected, workloads) >= OutageGrace;
+        if (isPublished && !isOutage)
+            return WithoutAddress(diagnoser, service);
         return new(
             service.Key,
             causes.Count + selected.Count == 0 ? "no endpoints: its workload is scaled to zero" : "no ready endpoints"
         )
         {
             Causes = causes,
-            InProgress = !isOutage && causes.All(cause => cause.InProgress),
+            InProgress = !isOutage && isStarting,
             HasLasted = isOutage,
         };
     }
+
+    static bool WasStoppedByNode(Pod pod) =>
+        pod.Status.ContainerStatuses.Any(each =>
+            (each.State.Terminated ?? each.LastState.Terminated) is { } end && !PodFindings.IsCrash(end)
+        );
 
     // When the last pod stopped being ready; a Deployment also remembers that of pods that are gone.
     static DateTimeOffset? DownSince(List<Pod> pods, List<Resource> workloads) =>

@@ -12,7 +12,7 @@ static class PodFindings
     {
         if (pod.Status.Phase == PodPhase.Succeeded || pod.IsStoppedOnPurpose())
             return null;
-        if (pod.Status.Phase == PodPhase.Failed)
+        if (pod.Status.Phase == PodPhase.Failed && !pod.IsBeingDeleted()) // SIGTERM fails many a healthy pod
             return Failed(pod);
         if (pod.Spec.NodeName is not { } name)
             return Unscheduled(diagnoser, pod);

@@ -4,6 +4,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Diagnosis.Alerts;
 
@@ -46,7 +47,7 @@ public sealed class RootCauses
             where !finding.InProgress
             from root in causes.RootsOf(finding).Distinct()
             group finding by root into same
-            where !causes.IsPlannedReboot(same.Key) || same.Any(each => each.HasLasted)
+            where !causes.IsPlannedReboot(same.Key) || same.Any(causes.IsOutage)
             select new Problem(same.Key, [.. same]);
         var unsettled = checks.Where(each => each.InProgress).Select(causes.KeyOf);
         return new([.. problems], (firing.Count == 0 ? [] : unsettled.Concat(causes.Unsettled())).ToHashSet());
@@ -57,6 +58,16 @@ public sealed class RootCauses
         && !_firing.Contains(key)
         && View.Find(key.Subject) is Node { Spec.Unschedulable: true } node
         && _diagnoser.Now - node.Status.Conditions.Find(HostConditions.ShuttingDown)?.LastTransitionTime < RebootGrace;
+
+    // Clients may also use a host port, or a Service that publishes unready pods.
+    bool IsOutage(Finding finding) =>
+        finding.HasLasted
+        || View.Find(finding.Subject)
+            is Deployment { Status.ReadyReplicas: 0 }
+                or StatefulSet { Status.ReadyReplicas: 0 }
+                or ReplicaSet { Status.ReadyReplicas: 0 }
+                or DaemonSet { Status.NumberReady: 0 }
+                or Pod;
 
     IEnumerable<AlertKey> RootsOf(Finding finding)
     {
@@ -137,7 +148,7 @@ public sealed class RootCauses
             .Concat(_lost.Select(node => new AlertKey(AlertNames.NodeUnhealthy, node.Key)));
 
     // A CronJob whose every run fails looks healthy during each run.
-    static bool IsRunOfJob(Pod pod) => pod.Metadata.Controller()?.Kind == Model.Workloads.Job.KindName;
+    static bool IsRunOfJob(Pod pod) => pod.Metadata.Controller()?.Kind == Job.KindName;
 
     bool CrashedLately(Pod pod) =>
         pod.Status.ContainerStatuses.Any(each =>

@@ -110,13 +110,71 @@ public sealed class RootCauseTests
     }
 
     [Theory]
-    [InlineData(true, 60, false, false)]
-    [InlineData(true, 60, true, true)]
-    [InlineData(true, 300, false, true)]
-    [InlineData(false, 60, false, true)]
-    public void A_planned_reboot_is_a_problem_only_if_it_lasts_or_takes_a_Service_down(
+    [InlineData(19, true, null, false)]
+    [InlineData(20, true, null, true)]
+    [InlineData(20, false, null, true)]
+    [InlineData(90, true, "NodeShutdown", true)]
+    [InlineData(90, true, "Completed", false)] // `orch compose start` after a stop
+    public void A_Compose_service_that_starts_slowly_fires_at_once(
+        int downFor,
+        bool hasAddress,
+        string? lastExit,
+        bool fires
+    )
+    {
+        var service = Manifest(
+            "v1",
+            "Service",
+            $"name: web, namespace: shop, creationTimestamp: {Ago(3600)}",
+            "spec: {selector: {app: web}, clusterIP: None, publishNotReadyAddresses: true}"
+        );
+        var slice = Manifest(
+            "discovery.k8s.io/v1",
+            "EndpointSlice",
+            "name: web-0, namespace: shop, labels: {kubernetes.io/service-name: web}",
+            "addressType: IPv4, endpoints: [{addresses: [10.0.0.1], conditions: {ready: true, serving: false}}]"
+        );
+        var status = lastExit is null
+            ? ""
+            : $$"""containerStatuses: [{name: c, image: i, lastState: {terminated: {exitCode: 0, reason: {{lastExit}} } } }]""";
+        Resource[] objects = [Workload("web"), service, PodOf("web", "n1", status, downFor)];
+
+        var seen = Observe(hasAddress ? [.. objects, slice] : objects);
+
+        var firing = seen.Problems.Where(problem => problem.Findings.Any(each => each.HasLasted));
+        Assert.Equal(fires ? [Web] : [], firing.Select(each => each.Key).ToList());
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(1, false)]
+    [InlineData(60, true)]
+    public void A_pod_that_fails_as_it_is_deleted_is_a_problem_only_if_it_stays(int? deletedFor, bool isProblem)
+    {
+        var pod = PodOf("web", "n1", "phase: Failed");
+        var deletedAt = deletedFor is { } seconds ? Now.AddSeconds(-seconds) : (DateTimeOffset?)null;
+
+        var seen = Observe([
+            Workload("web"),
+            pod with
+            {
+                Metadata = pod.Metadata with { DeletionTimestamp = deletedAt },
+            },
+        ]);
+
+        Assert.Equal(isProblem ? [Web] : [], seen.Problems.Select(each => each.Key).ToList());
+    }
+
+    [Theory]
+    [InlineData(true, 60, 1, false, false)]
+    [InlineData(true, 60, 0, false, true)]
+    [InlineData(true, 60, 1, true, true)]
+    [InlineData(true, 300, 1, false, true)]
+    [InlineData(false, 60, 1, false, true)]
+    public void A_planned_reboot_is_a_problem_only_if_it_lasts_or_takes_a_workload_or_Service_down(
         bool isCordoned,
         int offFor,
+        int readyElsewhere,
         bool hasService,
         bool isProblem
     )
@@ -128,7 +186,7 @@ public sealed class RootCauseTests
             $"spec: {{unschedulable: {(isCordoned ? "true" : "false")}}}, status: {{conditions: [{{type: Ready, status: Unknown}}, "
                 + $"{{type: ShuttingDown, status: 'True', lastTransitionTime: {Ago(offFor)}}}]}}"
         );
-        Resource[] objects = [node, Workload("web"), PodOf("web", "n1", "")];
+        Resource[] objects = [node, Workload("web", readyElsewhere), PodOf("web", "n1", "")];
 
         var seen = Observe(
             hasService ? [.. objects, ServiceOf("web")] : objects,
