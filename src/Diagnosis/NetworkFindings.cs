@@ -44,7 +44,7 @@ static class NetworkFindings
         // Without ports it is only a name, such as that of a Compose service that has done its work.
         var isAtRest =
             all.Count > 0 && all.TrueForAll(pod => pod.IsStoppedOnPurpose() || pod.Status.Phase == PodPhase.Succeeded);
-        if (isAtRest && service.Spec.Ports.Count == 0)
+        if (service.Spec.Ports.Count == 0 && (isAtRest || (selected.Count == 0 && NamesJob(view, service))))
             return null;
         if (isAtRest && selected.Count > 0)
             return new(service.Key, "no endpoints: its containers are stopped") { Advice = "orch compose start" };
@@ -76,6 +76,10 @@ static class NetworkFindings
             HasLasted = isOutage,
         };
     }
+
+    // A drain deletes the pods of a finished Job, and a failed one has a finding of its own.
+    static bool NamesJob(ClusterView view, Service service) =>
+        view.In<Job>(Job.KindName, service.Namespace).Any(job => Selects(service, job));
 
     static bool WasStoppedByNode(Pod pod) =>
         pod.Status.ContainerStatuses.Any(each =>
@@ -182,6 +186,7 @@ static class NetworkFindings
             Deployment each => each.Spec.Template,
             StatefulSet each => each.Spec.Template,
             DaemonSet each => each.Spec.Template,
+            Job each => each.Spec.Template,
             _ => null,
         }
             is { } template

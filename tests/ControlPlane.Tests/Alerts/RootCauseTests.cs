@@ -146,6 +146,31 @@ public sealed class RootCauseTests
     }
 
     [Theory]
+    [InlineData("schema", "Complete", null)]
+    [InlineData("schema", "Failed", "Job")]
+    [InlineData("typo", "Complete", "Service")]
+    public void The_name_of_a_Job_needs_no_pod(string selector, string outcome, string? problemKind)
+    {
+        var seen = Observe([
+            Manifest(
+                "v1",
+                "Service",
+                "name: schema, namespace: shop",
+                $"spec: {{selector: {{app: {selector}}}, clusterIP: None}}"
+            ),
+            Manifest(
+                "batch/v1",
+                "Job",
+                "name: schema, namespace: shop",
+                "spec: {template: {metadata: {labels: {app: schema}}, spec: {containers: [{name: c, image: i}]}}}, "
+                    + $"status: {{conditions: [{{type: {outcome}, status: 'True'}}]}}"
+            ),
+        ]);
+
+        Assert.Equal(problemKind, seen.Problems.SingleOrDefault()?.Key.Subject.Kind);
+    }
+
+    [Theory]
     [InlineData(null, true)]
     [InlineData(1, false)]
     [InlineData(60, true)]
