@@ -90,6 +90,7 @@ public static class ControlPlaneHosting
             .AddSingleton<IClusterProblems, ClusterChecks>()
             .AddSingleton<AlertEvidence>()
             .AddSingleton<ILeaderTask, AlertTask>()
+            .AddSingleton<ILeaderTask, FullDiskStepDown>()
             .AddHostedService<QuorumWatch>()
             .AddSingleton<StateBackups>()
             .AddSingleton<ILeaderTask, ClusterBackupTask>()

@@ -95,6 +95,9 @@ public sealed partial class ClusterStore
         }
     }
 
+    /// <inheritdoc cref="IStateLog.StepDownAsync"/>
+    public Task StepDownAsync(CancellationToken token) => _log.StepDownAsync(token);
+
     /// <summary>For the leader's Peer service.</summary>
     internal Task ChangeMembersHereAsync(IPEndPoint member, bool add, CancellationToken token) =>
         add ? _log.AddMemberAsync(member, token) : _log.RemoveMemberAsync(member, token);

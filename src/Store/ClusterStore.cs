@@ -56,6 +56,9 @@ public sealed partial class ClusterStore : IAsyncDisposable
     /// <summary>Completes, with the reason, when the log here failed: this server then serves nothing until it is opened anew.</summary>
     public Task<Exception> Failed => _log.Failed;
 
+    /// <inheritdoc cref="StoreOptions.MinFreeBytes"/>
+    public long MinFreeBytes => _options.MinFreeBytes;
+
     internal IStateLog Log => _log;
 
     /// <summary>Opens this server's store over Raft.</summary>

@@ -83,6 +83,8 @@ sealed class ScriptedLog(IReplicatedState state) : IStateLog
 
     public Task RemoveMemberAsync(IPEndPoint member, CancellationToken token) => throw new NotSupportedException();
 
+    public Task StepDownAsync(CancellationToken token) => throw new NotSupportedException();
+
     public void WantSnapshot() => throw new NotSupportedException();
 
     public SnapshotOnDisk? OpenSnapshot() => null;

@@ -22,7 +22,7 @@ public sealed partial class RaftStateLog
         ThrowIfFailed();
         if (member.Equals(Self) && Members.Count > 1 && Equals(Leader, Self))
         {
-            await LetAnotherLeadAsync(token);
+            await StepDownAsync(token);
             throw new NotLeaderException(Leader);
         }
 
@@ -36,7 +36,7 @@ public sealed partial class RaftStateLog
     /// Stops leading and stands back until another member leads. Who only stops is often elected again, and again: the library draws the time after which
     /// a member stands for election once, so that the most impatient one stays so, and entries that it had no time to replicate make it the only one to vote for.
     /// </summary>
-    async Task LetAnotherLeadAsync(CancellationToken token)
+    public async Task StepDownAsync(CancellationToken token)
     {
         await ReadIndexAsync(token); // a majority has all there is, and each of them can be elected
         await ((ICluster)_cluster).ResignAsync(token);

@@ -80,6 +80,8 @@ sealed class InstantLog(
 
     public Task RemoveMemberAsync(IPEndPoint member, CancellationToken token) => throw new NotSupportedException();
 
+    public Task StepDownAsync(CancellationToken token) => throw new NotSupportedException();
+
     public void WantSnapshot() => throw new NotSupportedException();
 
     public SnapshotOnDisk? OpenSnapshot() => null;

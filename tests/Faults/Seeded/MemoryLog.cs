@@ -87,6 +87,8 @@ sealed class MemoryLog : IStateLog
 
     public Task RemoveMemberAsync(IPEndPoint member, CancellationToken token) => throw new NotSupportedException();
 
+    public Task StepDownAsync(CancellationToken token) => throw new NotSupportedException();
+
     public void WantSnapshot() => throw new NotSupportedException();
 
     public SnapshotOnDisk? OpenSnapshot() => null;
