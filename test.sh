@@ -12,7 +12,7 @@ usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COM
   --full            all tests with more repetitions and random seeds, and a live upgrade from each release
   --conformance     other projects' suites and engines on our runtime, our conformance tests on real kubelets, and the long soaks
   --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
-  --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: about an hour
+  --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: over an hour
   --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
   --vm=lifecycle    only `orch cluster up`, `upgrade` from the last release, and `reboot`, under load
   --vm=vagrant      deploy/vagrant on libvirt, with two machines
