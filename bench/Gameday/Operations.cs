@@ -57,13 +57,17 @@ sealed class Operations(Cluster cluster, Timeline timeline, Applications applica
             catch (Exception failure)
                 when (failure is ShellException or TimeoutException
                     && timeline.Now < deadline
-                    && Invariants.IsDuringAccident(timeline, start, timeline.Now)
+                    && Invariants.IsDuringAccident(timeline, start - AftereffectSeconds(failure), timeline.Now)
                 )
             {
                 timeline.Log($"will retry: {failure.Message.Trim()}");
             }
         }
     }
+
+    // A node keeps this taint for five minutes after it has space again, as a kubelet does.
+    static int AftereffectSeconds(Exception failure) =>
+        failure.Message.Contains("taint node.kubernetes.io/disk-pressure", StringComparison.Ordinal) ? 300 : 0;
 
     Task OrchAsync(string words) => RetryAsync(() => cluster.OrchAsync(words));
 
