@@ -135,6 +135,30 @@ public sealed class StorageTests
         Assert.Equal((404, "NotFound"), (await server.Api.SendAsync("GET", $"{ConfigMaps}/a")).Failure);
     }
 
+    [Theory]
+    [InlineData("helm")]
+    [InlineData("kubectl")]
+    public async Task Rollback_returns_fields_to_their_manager(string changedBy)
+    {
+        await using var server = await TestApiServer.StartAsync();
+        await ApplyAsync("helm", "1");
+        var before = new Contracts.Moment { Revision = server.Store.Current.Revision };
+        await ApplyAsync($"{changedBy}&force=true", "2");
+
+        await server.Grpc.Rollback(new() { Namespace = "default", To = before }, new DirectCall());
+
+        Assert.Equal(
+            (409, "Conflict"),
+            (await server.Api.SendAsync("PATCH", Url("kubectl"), ConfigMap("a", "3"), ApiClient.ApplyPatch)).Failure
+        );
+        await ApplyAsync("helm", "3");
+
+        static string Url(string manager) => $"{ConfigMaps}/a?fieldManager={manager}";
+
+        Task ApplyAsync(string manager, string value) =>
+            server.Api.PatchAsync(Url(manager), ConfigMap("a", value), ApiClient.ApplyPatch);
+    }
+
     [Fact]
     public async Task Rollback_leaves_Leases_Events_and_Helm_releases_alone()
     {

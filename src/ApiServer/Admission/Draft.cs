@@ -109,6 +109,9 @@ public sealed record WriteStep(int Index, Operation? Operation)
     /// <summary>The object comes from the history. It was valid under the rules of its API and release, which may not be these.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>Restored fields return to their managers of that time, so that Helm's next apply does not conflict.</summary>
+    public bool RestoresFieldManagers { get; init; }
+
     /// <summary>A webhook or a policy has looked at it.</summary>
     public bool WasReviewed { get; init; }
 

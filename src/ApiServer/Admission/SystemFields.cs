@@ -63,7 +63,7 @@ static class SystemFields
                 Behavior = live.Metadata.Behavior,
             },
         };
-        if (step.IsWhole)
+        if (step.IsWhole || step.RestoresFieldManagers)
             return updated;
 
         // A released client reads an object into its own records and puts that back, without the fields it does not know.

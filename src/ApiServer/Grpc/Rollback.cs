@@ -40,7 +40,7 @@ static class Rollback
     public sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims)
     {
         public IEnumerable<WriteStep> WriteSteps() =>
-            Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true })
+            Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true, RestoresFieldManagers = true })
                 .Concat(Claims.Reservations.Count == 0 ? [] : [new WriteStep(Operations.Count, null) { Before = Claims.Reservations }]);
     }
 

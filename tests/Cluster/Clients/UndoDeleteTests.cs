@@ -56,6 +56,11 @@ public sealed class UndoDeleteTests(SharedCluster shared)
         Assert.Contains("from the trash", (await OrchAsync($"rollback --to {then}")).Error);
         await HelmAsync($"upgrade notes {ns.PathOf("chart")}");
         Assert.Equal("2", await ns.GetAsync("deploy/notes", "{.metadata.labels.revision}"));
+
+        await OrchAsync($"rollback deploy/notes --to {then}");
+        Assert.Equal("1", await ns.GetAsync("deploy/notes", "{.metadata.labels.revision}"));
+        await HelmAsync($"upgrade notes {ns.PathOf("chart")}");
+        Assert.Equal("3", await ns.GetAsync("deploy/notes", "{.metadata.labels.revision}"));
         Assert.Equal("kept", await ns.KubectlAsync("exec deploy/notes -- cat /data/note"));
 
         await HelmAsync("uninstall notes");
