@@ -86,6 +86,20 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output) : I
         Assert.Contains(refusal ?? "", error ?? "");
     }
 
+    [Theory]
+    [InlineData("links")]
+    [InlineData("volumes_from")]
+    public void Implied_dependencies_are_added_in_linear_space(string key)
+    {
+        var names = string.Join(", ", Enumerable.Range(1, 10_000).Select(i => $"s{i}"));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var error = Convert($"services:\n  a: {{image: a}}\n  b: {{image: a, profiles: [unused], {key}: [{names}]}}");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100 << 20);
+        Assert.Null(error);
+    }
+
     string? Convert(string document)
     {
         _project.Write("compose.yaml", document);

@@ -97,6 +97,7 @@ static class Defaults
     {
         if (service.Get("network_mode") is null && service.Get("networks").Entries().Count == 0)
             service = service.With("networks", Mapping(service.Place, ("default", Mapping(service.Place))));
+        List<MappingEntry> implied = [];
         foreach (var link in service.Get("links").Items())
             Depend(link, link.Text()?.Split(':')[0], restart: true);
         foreach (
@@ -105,6 +106,13 @@ static class Defaults
             Depend(mode, mode.Text()?.Split(':') is ["service", var other] ? other : null, restart: true);
         foreach (var from in service.Get("volumes_from").Items())
             Depend(from, from.Text()?.Split(':') is [not "container" and var other, ..] ? other : null, restart: false);
+        if (implied is [var first, ..])
+        {
+            var known = service.Get("depends_on") ?? Mapping(first.Value.Place);
+            List<MappingEntry> entries = [.. known.Entries().UnionBy(implied, each => each.Key)];
+            service = service.With("depends_on", new MappingNode(known.Place, entries) { Tag = known.Tag });
+        }
+
         return service
             .Change("pull_policy", policy =>
                 policy.Text() == "if_not_present" ? Scalar(policy.Place, "missing") : policy
@@ -131,11 +139,13 @@ static class Defaults
 
         void Depend(Node cause, string? other, bool restart)
         {
-            var known = service.Get("depends_on") ?? Mapping(cause.Place);
-            if (other is not null && known.Get(other) is null)
-                service = service.With(
-                    "depends_on",
-                    known.With(other, Mapping(cause.Place, ("restart", restart ? Scalar(cause.Place, true) : null)))
+            if (other is not null)
+                implied.Add(
+                    new(
+                        cause.Place,
+                        other,
+                        Mapping(cause.Place, ("restart", restart ? Scalar(cause.Place, true) : null))
+                    )
                 );
         }
     }
