@@ -51,6 +51,7 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output) : I
         Growth growth = new(root, Convert);
 
         growth.Run(pairs: Cases.Or(20, 2000));
+        growth.Run("$.services", "$.services[].networks[].aliases");
 
         output.WriteLine($"{growth.Accepted} accepted; refused:\n{string.Join('\n', growth.Refusals)}");
         Assert.True(growth.Failures.Count == 0, string.Join('\n', growth.Failures));

@@ -62,6 +62,10 @@ sealed class Growth(Part root, Func<string, string?> process)
             Check(pair);
     }
 
+    /// <summary>One pair, whatever the seed.</summary>
+    public void Run(string path, string otherPath) =>
+        Check(root.All().Single(part => part.Path == path), root.All().Single(part => part.Path == otherPath));
+
     void Check(params Part[] grown)
     {
         var name = string.Join(" and ", grown.Select(part => part.Path));

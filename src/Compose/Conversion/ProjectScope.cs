@@ -72,6 +72,8 @@ sealed class ProjectScope
 
     public IReadOnlyDictionary<string, ServiceShape> Services { get; }
 
+    public ILookup<string, ServiceShape> ServicesByHostName => field ??= ServiceNames.ByHostName(this);
+
     /// <summary>The aliases that <c>links</c> give each service.</summary>
     public ILookup<string, string> Links { get; }
 

@@ -18,10 +18,7 @@ static class ServiceNames
         var aliases = AliasesOf(project, service).Where(each => each != service.ObjectName).ToList();
         // Where a Service can have the name, it works on any cluster.
         var plain = aliases.FindAll(alias =>
-            ComposeNames.ObjectName(alias) == alias
-            && project.Services.Values.All(other =>
-                other == service || (other.ObjectName != alias && !AliasesOf(project, other).Contains(alias))
-            )
+            ComposeNames.ObjectName(alias) == alias && project.ServicesByHostName[alias].All(other => other == service)
         );
         foreach (var other in project.Selected.Where(other => other != service && aliases.Contains(other.ObjectName)))
             service.Source.Warn(
@@ -52,6 +49,14 @@ static class ServiceNames
                 );
         }
     }
+
+    public static ILookup<string, ServiceShape> ByHostName(ProjectScope project) =>
+        project
+            .Services.Values.SelectMany(
+                service => AliasesOf(project, service).Append(service.ObjectName),
+                (service, name) => (service, name)
+            )
+            .ToLookup(each => each.name, each => each.service);
 
     /// <summary>All names under which others may look for a service.</summary>
     static List<string> AliasesOf(ProjectScope project, ServiceShape service)
