@@ -102,6 +102,14 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
         ["HTTPRoute"] = "'parentRefs':[{'name':'a1'}],'rules':[{'backendRefs':[{'name':'a1','port':80}]}]",
     };
 
+    /// <summary>Pairs that are easily multiplied with each other, so every run has them.</summary>
+    static readonly (string Kind, string Path, string OtherPath)[] FixedPairs =
+    [
+        ("Pod", "spec.initContainers", "spec.resources.requests"),
+        ("HTTPRoute", "metadata.annotations", "spec.hostnames"),
+        ("HTTPRoute", "metadata.annotations", "spec.rules"),
+    ];
+
     static readonly ClusterState Cluster = Apply(
         ClusterState.Empty,
         "{'apiVersion':'v1','kind':'Namespace','metadata':{'name':'default'}}",
@@ -193,6 +201,8 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
         );
 
         growth.Run(pairs: Cases.Or(name is "Pod" or "Ingress" or "HTTPRoute" ? 10 : 2, 500));
+        foreach (var (_, path, otherPath) in FixedPairs.Where(each => each.Kind == name))
+            growth.Run($"{name}.{path}", $"{name}.{otherPath}");
 
         output.WriteLine($"{growth.Accepted} accepted; refused:\n{string.Join('\n', growth.Refusals)}");
         Assert.True(growth.Failures.Count == 0, string.Join('\n', growth.Failures));
@@ -353,6 +363,6 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output)
         && (
             (type == typeof(PodSpec) && path != "Pod.spec")
             || (type == typeof(Container) && path != "Pod.spec.containers[]")
-            || (type == typeof(Model.Meta.ObjectMeta) && !path.StartsWith("Deployment.", StringComparison.Ordinal))
+            || (type == typeof(Model.Meta.ObjectMeta) && path.Split('.')[0] is not ("Deployment" or "HTTPRoute"))
         );
 }

@@ -16,15 +16,15 @@ static class PodResourceValidation
         foreach (var name in own.Requests.Keys.Union(own.Limits.Keys))
         {
             var at = $"{path}.resources.{(own.Requests.ContainsKey(name) ? "requests" : "limits")}.{name}";
-            var needed = spec.ContainerRequests(name);
             if (name.StartsWith("hugepages-", StringComparison.Ordinal))
                 findings.Supported(false, at, "is stored but not enforced");
-            else
-                findings.Require(
-                    ResourceNames.Compute.Contains(name),
-                    at,
-                    "only cpu and memory can be set for a whole pod"
-                );
+            else if (!ResourceNames.Compute.Contains(name))
+            {
+                findings.Add(at, "only cpu and memory can be set for a whole pod");
+                continue;
+            }
+
+            var needed = spec.ContainerRequests(name);
             findings.Require(
                 own.RequestOf(name) >= needed,
                 at,

@@ -30,6 +30,9 @@ static class RouteRestrictions
 
     static readonly ConditionalWeakTable<Service, Cause[]> OfServices = [];
 
+    /// <summary>Every rule and host of an HTTPRoute needs these, and they depend on its annotations alone.</summary>
+    static readonly ConditionalWeakTable<HttpRoute, List<Cause>> OfHttpRoutes = [];
+
     /// <summary>Those of an Ingress or HTTPRoute itself.</summary>
     public static List<Cause> Of(ClusterState state, Resource route)
     {
@@ -110,7 +113,8 @@ static class RouteRestrictions
     public static IEnumerable<Cause> Of(ClusterState state, HttpRoute route, HttpRouteRule rule) =>
         rule.WhyUnsupported() is { } why
             ? [new Cause(route, new Restriction("", why, WholeHost: false)) { IsInSpec = true }]
-            : Of(state, route)
+            : OfHttpRoutes
+                .GetValue(route, each => Of(state, each))
                 .Concat(
                     from backend in GatewayBackends.ReferencesOf(rule)
                     where GatewayBackends.IsAllowed(state, route, backend)
