@@ -8,12 +8,13 @@ namespace Orchestrator.Faults.Seeded;
 /// <summary>A whole store in this process over a <see cref="SharedLog"/>. Answers get lost and watches break, as they do.</summary>
 sealed class MemoryMember : IMember, IAsyncDisposable
 {
+    readonly SharedLog _log;
     readonly Bug _bug;
     readonly Chance _chance;
     long _watched;
     ClusterStore? _store;
 
-    MemoryMember(int number, Bug bug, Chance chance) => (Name, _bug, _chance) = ($"member {number}", bug, chance);
+    MemoryMember(int number, SharedLog log, Bug bug, Chance chance) => (Name, _log, _bug, _chance) = ($"member {number}", log, bug, chance);
 
     public string Name { get; }
 
@@ -24,7 +25,7 @@ sealed class MemoryMember : IMember, IAsyncDisposable
 
     public static async Task<MemoryMember> OpenAsync(int number, SharedLog log, Bug bug, Chance chance)
     {
-        var member = new MemoryMember(number, bug, chance);
+        var member = new MemoryMember(number, log, bug, chance);
         member._store = await ClusterStore.OpenAsync(
             new StoreOptions("/nowhere", new(System.Net.IPAddress.Loopback, number + 1), []),
             _ => throw new InvalidOperationException("there is no other server"),
@@ -37,11 +38,15 @@ sealed class MemoryMember : IMember, IAsyncDisposable
     public async Task<Reply?> DoAsync(Transaction transaction)
     {
         await Task.Yield();
+        var powerCuts = _log.PowerCuts;
         try
         {
             var reply = transaction.IsRead
                 ? Translation.Reply(transaction, StoreText.Of(await Store.ReadAsync()))
                 : Translation.Reply(await Store.WriteAsync(Translation.Command(transaction)));
+
+            // A real member dies with its requests. This one survives, and a read could see its half-replayed state.
+            if (_log.PowerCuts != powerCuts) return null;
             return _chance.OneIn(15) ? null : _bug.Shown(reply);
         }
         catch (OutcomeUnknownException)

@@ -16,6 +16,7 @@ sealed class SharedLog(Bug bug, Chance chance)
     readonly List<MemoryLog> _members = [];
 
     int _proposals;
+    int _powerCuts;
     int _nextPowerCut = ProposalsBeforeFirstPowerCut;
 
     public long Length
@@ -23,6 +24,15 @@ sealed class SharedLog(Bug bug, Chance chance)
         get
         {
             lock (_access) return _entries.Count;
+        }
+    }
+
+    /// <summary>Waits for a power cut in progress, so equal counts mean that none overlapped the time between them.</summary>
+    public int PowerCuts
+    {
+        get
+        {
+            lock (_access) return _powerCuts;
         }
     }
 
@@ -63,6 +73,7 @@ sealed class SharedLog(Bug bug, Chance chance)
 
     void CutPower()
     {
+        _powerCuts++;
         _nextPowerCut *= 2; // each replays everything, so that more would cost more than they show
         var lost = Math.Min(bug.EntriesNotFlushed, _entries.Count);
         _entries.RemoveRange(_entries.Count - lost, lost);
