@@ -55,6 +55,7 @@ fi
 
 source eng/install.sh
 source eng/sources.sh
+source eng/test-build.sh
 source eng/test-levels.sh
 source eng/test-run.sh
 mapfile -t releases <tests/Compatibility/Releases/order.txt
@@ -101,8 +102,7 @@ if [ $level != extended ]; then
   [ ! -d artifacts/conda-lint ] || artifacts/conda-lint/bin/actionlint .github/workflows/*.yml || build_failed
   eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
 fi
-# In Release, so that the programs are published from the same compilation.
-dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true -p:RestoreLockedMode=true -v quiet -nologo || build_failed
+build_solution || build_failed
 echo "--- compiled after $SECONDS s"
 
 # Tests without a deadline run beside the compilers, and no others: a starved process loses elections and probes.
