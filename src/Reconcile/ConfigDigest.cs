@@ -24,7 +24,7 @@ static class ConfigDigest
         {
             foreach (var (key, value) in ContentOf(state.Find(source.First().Source)))
             {
-                if (source.Any(use => use.Key is null || use.Key == key))
+                if (source.Any(use => use.Reads(key)))
                     text.Append($"\n{source.Key}/{key}={Convert.ToBase64String(value)}");
             }
         }

@@ -57,6 +57,19 @@ public sealed class ConfigRolloutTests
         true,
         false
     )]
+    [InlineData(
+        "volumeMounts: [{name: v, mountPath: /a, subPath: a}, {name: v, mountPath: /b, subPath: b}]",
+        WholeVolume,
+        true,
+        true
+    )]
+    [InlineData(
+        "volumeMounts: [{name: v, mountPath: /a, subPath: a}, {name: v, mountPath: /v}]",
+        WholeVolume,
+        true,
+        true
+    )]
+    [InlineData("volumeMounts: [{name: v, mountPath: /a, subPath: a/x}]", WholeVolume, false, false)]
     public void A_key_counts_if_a_container_can_see_it(string container, string podSpec, bool readsA, bool readsB)
     {
         _cluster.Apply(
