@@ -54,8 +54,10 @@ public static class YamlWriter
     static Scalar Text(string text)
     {
         var style = text.Length == 0 || Scalars.KindOf(text) != ScalarKind.Text ? ScalarStyle.DoubleQuoted
-            : text.Contains('\r') ? ScalarStyle.DoubleQuoted // which a block would turn into plain line ends
+            : text.AsSpan().ContainsAny("\r\u0085\u2028\u2029") ? ScalarStyle.DoubleQuoted // which a block would turn into plain line ends
+            : text.AsSpan().TrimStart('\n') is [] or ['\t', ..] ? ScalarStyle.DoubleQuoted // a block drops a lone newline, and can't start with a tab
             : text.Contains('\n') ? ScalarStyle.Literal
+            : text.Contains('\t') ? ScalarStyle.DoubleQuoted // YamlDotNet leaves tabs unquoted, and readers trim them
             : ScalarStyle.Any;
         return new Scalar(AnchorName.Empty, TagName.Empty, text, style, isPlainImplicit: true, isQuotedImplicit: true);
     }
