@@ -7,6 +7,21 @@ public sealed class DataModelTests
     const int Length = 12,
         MaxShown = 5;
 
+    [Theory]
+    [InlineData(1708768869)]
+    [InlineData(1708770678)]
+    public void A_node_that_was_away_until_a_newer_volume_was_deleted_serves_no_old_data_after_a_restore(int seed)
+    {
+        using DataSequence sequence = new(seed);
+
+        sequence.Run(Length);
+
+        Assert.Superset(
+            new HashSet<string> { "kill", "delete workload", "restore cluster" },
+            sequence.Done.ToHashSet()
+        );
+    }
+
     [Fact]
     public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
     {

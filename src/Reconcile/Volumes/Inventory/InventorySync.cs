@@ -23,9 +23,11 @@ public sealed record InventorySync(
     {
         if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeInventory))
             return new([], [], [], null);
-        var volumes = KnownVolume
-            .All(state)
-            .Where(each => RestoreEpoch.HasReported(state, each.Node) && NodeOf(state, each.Node)?.IsReady() == true)
+        var all = KnownVolume.All(state).ToList();
+        var newest = NewestByClaim(state, all);
+        var volumes = all.Where(each =>
+                RestoreEpoch.HasReported(state, each.Node) && NodeOf(state, each.Node)?.IsReady() == true
+            )
             .ToList();
         var phantoms = volumes
             .Where(each => each.Identity?.Bound == false && each.StateIn(state) == VolumeState.Missing)
@@ -38,7 +40,7 @@ public sealed record InventorySync(
                 NodeInventory.In(each) is { Volumes: [] } && NodeOf(state, NodeInventory.NodeOf(each.Key)) is null
             );
         return new(
-            [.. volumes.Select(each => UpdateOf(state, each)).OfType<IdentityUpdate>()],
+            [.. volumes.Select(each => UpdateOf(state, each, newest)).OfType<IdentityUpdate>()],
             volumes.FindAll(each => each.Expiry(state) <= now),
             [
                 .. phantoms
@@ -53,7 +55,29 @@ public sealed record InventorySync(
 
     static Node? NodeOf(ClusterState state, string name) => state.Find<Node>(Node.KindName, "", name);
 
-    static IdentityUpdate? UpdateOf(ClusterState state, KnownVolume known)
+    /// <summary>For each claim name, the volume on a disk that it had last, even if the claim is deleted.</summary>
+    static Dictionary<ResourceKey, KnownVolume> NewestByClaim(ClusterState state, List<KnownVolume> volumes)
+    {
+        Dictionary<ResourceKey, KnownVolume> newest = [];
+        foreach (var known in volumes.OrderBy(each => each.Identity?.Generation))
+        {
+            if (
+                known
+                    is {
+                        Held: not null,
+                        Identity: { Ephemeral: false, Claim.Length: > 0 } identity,
+                        Volume: null or { Status.Usage: VolumeUsage.Used }
+                    }
+                && known.Volume?.Annotation(VolumeAnnotations.Recovery) is null
+                && known.StateIn(state) is not (VolumeState.Copying or VolumeState.Foreign)
+            )
+                newest[identity.ClaimKey()] = known;
+        }
+
+        return newest;
+    }
+
+    static IdentityUpdate? UpdateOf(ClusterState state, KnownVolume known, Dictionary<ResourceKey, KnownVolume> newest)
     {
         var standing = known.StateIn(state);
         if (
@@ -75,6 +99,14 @@ public sealed record InventorySync(
                 Successor = VolumeOwnership.PlaceOf(current),
                 Replaced = VolumeIdentity.Of(current).Lineage == identity.Lineage,
             };
+        // Its node may have been away for the whole life of a later claim, whose data a cluster restore brings back.
+        if (
+            identity is { Successor: null, Bound: false }
+            && newest.TryGetValue(identity.ClaimKey(), out var last)
+            && last.Identity?.Generation > identity.Generation
+            && last.Identity.Lineage != identity.Lineage // of diverged copies, the operator may have kept the older
+        )
+            identity = identity with { Successor = last.Place };
         var isWanted = standing is VolumeState.Bound or VolumeState.Released;
         return identity != held.Identity || (isWanted && held.TrashedAt is not null)
             ? new(known, identity, isWanted)
