@@ -38,9 +38,10 @@ sealed class DataModel(DataCluster cluster)
     public List<Dataset> Of(PersistentVolumeClaim claim)
     {
         if (!_expected.TryGetValue(claim.Metadata.Uid!, out var expected))
-            _expected[claim.Metadata.Uid!] = expected = _survivors.Remove(claim.Name, out var survivor)
-                ? survivor
-                : [new()];
+            _expected[claim.Metadata.Uid!] = expected = _survivors.GetValueOrDefault(claim.Name) ?? [new()];
+        // A claim that is deleted while pending never had the data.
+        if (claim.IsBound())
+            _survivors.Remove(claim.Name);
         return expected;
     }
 
