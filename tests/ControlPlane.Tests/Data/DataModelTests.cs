@@ -23,6 +23,19 @@ public sealed class DataModelTests
     }
 
     [Fact]
+    public void A_pod_that_a_rollback_restores_waits_until_its_claim_has_the_earlier_volume()
+    {
+        using DataSequence sequence = new(77001715);
+
+        sequence.Run(Length);
+
+        Assert.Superset(
+            new HashSet<string> { "delete claim", "delete workload", "rollback" },
+            sequence.Done.ToHashSet()
+        );
+    }
+
+    [Fact]
     public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
     {
         List<string> failures = [];

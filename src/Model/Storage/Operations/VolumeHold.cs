@@ -16,6 +16,17 @@ public static class VolumeHold
     public static string? HolderOf(PersistentVolume? volume) =>
         volume?.Metadata.Annotations.GetValueOrDefault(Annotation);
 
+    /// <summary>The volumes that a rollback or an adoption has reserved for existing claims, until the switch.</summary>
+    public static IEnumerable<(PersistentVolumeClaim Claim, PersistentVolume Volume)> Reservations(
+        ClusterState state
+    ) =>
+        from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
+        where volume.Spec.ClaimRef is { Uid: null } && volume.IsBuiltIn() && !volume.IsBeingDeleted()
+        let claim = state.Find(volume.Spec.ClaimRef!.Key) as PersistentVolumeClaim // checked above
+        where
+            claim is not null && volume.Annotation(VolumeAnnotations.AdoptedBy) is { } uid && uid == claim.Metadata.Uid
+        select (claim, volume);
+
     /// <summary>Why no pod may start on the claim, to follow "claim NAME"; null if pods may.</summary>
     public static string? Reason(ClusterState state, PersistentVolumeClaim claim)
     {

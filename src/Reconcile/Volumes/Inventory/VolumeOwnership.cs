@@ -91,17 +91,11 @@ public static class VolumeOwnership
     /// <summary>Completes one reservation for an existing claim; null if there is none.</summary>
     public static Plan? Adopt(ClusterState state) =>
         (
-            from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
-            where volume.Spec.ClaimRef is { Uid: null } && volume.IsBuiltIn() && !volume.IsBeingDeleted()
-            let claim = state.Find(volume.Spec.ClaimRef!.Key) as PersistentVolumeClaim // checked above
-            where
-                claim is not null
-                && volume.Annotation(VolumeAnnotations.AdoptedBy) is { } uid
-                && uid == claim.Metadata.Uid
-            orderby volume.DataGeneration()
+            from each in VolumeHold.Reservations(state)
+            orderby each.Volume.DataGeneration()
             select new Plan(
-                [.. Switch(state, claim, volume.AsNewest(state, claim.Key, null), recovery: null)],
-                $"{claim.Key} adopts {volume.Name}"
+                [.. Switch(state, each.Claim, each.Volume.AsNewest(state, each.Claim.Key, null), recovery: null)],
+                $"{each.Claim.Key} adopts {each.Volume.Name}"
             )
         ).FirstOrDefault();
 
