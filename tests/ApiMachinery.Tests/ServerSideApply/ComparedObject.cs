@@ -113,7 +113,7 @@ sealed class ComparedObject(HttpClient http, ResourceDefinition resource)
             if (code < 300)
             {
                 AssertEqual(Content(response), Content(expected.Body), context);
-                var tracked = Compute(write, TimeOf(write, response));
+                var tracked = AsStored(Compute(write, TimeOf(write, response)), expected.Body);
                 AssertEqual(response["metadata"]!["managedFields"], tracked["metadata"]!["managedFields"], context);
             }
         }
@@ -160,8 +160,14 @@ sealed class ComparedObject(HttpClient http, ResourceDefinition resource)
         if (ManagedFields.ListIn(raw) is [])
             result["metadata"]!["managedFields"] = new JsonArray(); // asks for a reset, but decoding drops it
         UpstreamDefaults.Apply(result, resource.Schema);
-        if (write.Verb != Verb.Apply)
-            result = FieldTracking.Update(Live, result, resource, owner);
+        return write.Verb == Verb.Apply ? result : FieldTracking.Update(Live, result, resource, owner);
+    }
+
+    /// <summary>A no-op is detected after the server has reset what the write may not change, such as the status.</summary>
+    JsonObject AsStored(JsonObject computed, JsonObject dryRun)
+    {
+        var result = dryRun.DeepClone().AsObject();
+        result["metadata"]!["managedFields"] = computed["metadata"]!["managedFields"]?.DeepClone();
         // The server, unlike us, does store a new time if that changes the order of the entries.
         return Live is null || Order(Live) != Order(result)
             ? result

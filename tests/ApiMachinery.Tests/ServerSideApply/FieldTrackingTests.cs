@@ -180,6 +180,27 @@ public sealed class FieldTrackingTests(ReferenceServer server)
     }
 
     [CondaFact(ReferenceApiServer.Program)]
+    public async Task An_apply_that_differs_only_in_an_ignored_status_keeps_its_time()
+    {
+        const string Past = "2020-01-01T00:00:00Z";
+        var budget = await NewAsync("PodDisruptionBudget");
+        await budget.WriteAsync(Verb.Apply, "{'spec':{'minAvailable':1}}");
+        await budget.WriteAsync(
+            Verb.JsonPatch,
+            $"[{{'op':'replace','path':'/metadata/managedFields/0/time','value':'{Past}'}},"
+                + "{'op':'add','path':'/metadata/labels','value':{'a':'b'}}]",
+            "other"
+        );
+
+        Assert.Equal(
+            200,
+            await budget.WriteAsync(Verb.Apply, "{'spec':{'minAvailable':1},'status':{'expectedPods':3}}")
+        );
+
+        Assert.Equal(Past, (string?)budget.Live!["metadata"]!["managedFields"]![0]!["time"]);
+    }
+
+    [CondaFact(ReferenceApiServer.Program)]
     public async Task An_entry_of_another_version_survives()
     {
         const string Target = "'scaleTargetRef':{'apiVersion':'apps/v1','kind':'Deployment','name':'web'}";
