@@ -56,6 +56,15 @@ sealed partial class DataCluster : TimeProvider, IDisposable
 
     public PersistentVolumeClaim? Claim(string name) => State.Find(KeyOf(name)) as PersistentVolumeClaim;
 
+    /// <summary>Whether the state keeps a volume for the next claim of this name.</summary>
+    public bool AwaitsClaim(string name) =>
+        State
+            .All<PersistentVolume>(PersistentVolume.KindName)
+            .Any(volume =>
+                volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
+                && volume.Spec.ClaimRef?.Key == KeyOf(name)
+            );
+
     public DataNode? NodeOf(string claim) => Nodes.Find(node => node.Name == Claim(claim)?.NodeName());
 
     /// <summary>The file of the claim's running pod; null without one.</summary>

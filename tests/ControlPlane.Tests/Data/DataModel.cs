@@ -119,6 +119,9 @@ sealed class DataModel(DataCluster cluster)
             else if (inUse is [_, ..])
                 _survivors[name] =
                     inUse.Count == (lost.GetValueOrDefault(name) ?? earlier)?.Count ? inUse : [.. inUse, new()];
+            // The backup predates the claim that took this survivor, and so its deletion too.
+            else if (given is [.., { IsDestroyed: false } newest] && cluster.AwaitsClaim(name))
+                _survivors[name] = [newest, new()];
         }
     }
 

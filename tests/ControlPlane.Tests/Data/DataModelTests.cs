@@ -36,6 +36,16 @@ public sealed class DataModelTests
     }
 
     [Fact]
+    public void A_volume_that_awaited_a_claim_in_the_backup_goes_to_the_next_claim_after_a_restore()
+    {
+        using DataSequence sequence = new(492547639);
+
+        sequence.Run(Length);
+
+        Assert.True(sequence.Done.Count(step => step == "restore cluster") >= 2);
+    }
+
+    [Fact]
     public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
     {
         List<string> failures = [];
