@@ -32,6 +32,8 @@ public sealed class ReleasedDataTests
         await AssertMarkersAsync(cluster, release);
         var recorded = JsonNode.Parse(await File.ReadAllTextAsync($"{files}/objects.json"))?["items"]?.AsArray() ?? [];
         var kept = recorded.Where(each => $"{each?["kind"]}" is "Pod" or "PersistentVolumeClaim").Select(Identity);
+        // As at the recording. The test cluster has imported it, and Compose deploys a registry's image by its digest.
+        await cluster.OrchAsync("image", "rm", "--force", "hello:1");
         await cluster.OrchAsync("compose", "up", "-n", "shop", "-f", $"{files}/compose/compose.yaml", "--wait");
         (await cluster.KubectlAsync("apply", "-n", "team", "-f", $"{release}/kubectl-manifests.yaml")).Succeeded();
         await HelmAsync(cluster, "upgrade", "greeter", $"{files}/chart", "--reuse-values", "--no-hooks", "--wait");
@@ -39,7 +41,10 @@ public sealed class ReleasedDataTests
         await AssertMetricsAsync(cluster, release);
         Assert.Equal(kept.Order(), (await cluster.ListAsync("pods,pvc", "-A")).Select(Identity).Order());
 
-        Assert.Single(Directory.GetFiles($"{cluster.Hosts[0].DataDirectory}/snapshots", "upgrade-*"));
+        // Right after a recording, the programs are still the release's own.
+        var released = recorded.Single(each => $"{each?["kind"]}" == "Node");
+        if (VersionOf(released) != VersionOf(Assert.Single(await cluster.ListAsync("nodes"))))
+            Assert.Single(Directory.GetFiles($"{cluster.Hosts[0].DataDirectory}/snapshots", "upgrade-*"));
 
         await HelmAsync(cluster, "rollback", "greeter", "1", "--no-hooks");
         Assert.Contains(
@@ -66,6 +71,8 @@ public sealed class ReleasedDataTests
     }
 
     static string Identity(JsonNode? resource) => $"{resource?["metadata"]?["name"]} {resource?["metadata"]?["uid"]}";
+
+    static string VersionOf(JsonNode? node) => node!["status"]!["nodeInfo"]!["agentVersion"]!.GetValue<string>();
 
     static async Task HelmAsync(TestCluster cluster, params string[] arguments) =>
         await cluster.Lan.Outer.RunAsync([

@@ -32,8 +32,19 @@ public sealed class KubernetesApiTests
         Assert.Contains(files.KubernetesObjects, each => $"{each["kind"]}" == "Widget");
         release.AssertNoProblems(
             "objects are served differently.",
-            JsonLoss.Between(files.KubernetesObjects.Select(WithDefaultTolerations), served)
+            JsonLoss.Between(files.KubernetesObjects.Select(WithDefaultTolerations).Select(WithoutHeartbeats), served)
         );
+    }
+
+    // They are not stored: the server derives them from the time of the request.
+    static JsonNode WithoutHeartbeats(JsonNode released)
+    {
+        var expected = released.DeepClone();
+        if ($"{expected["kind"]}" != "Node")
+            return expected;
+        foreach (var condition in expected["status"]!["conditions"]!.AsArray())
+            condition!.AsObject().Remove("lastHeartbeatTime");
+        return expected;
     }
 
     // 0.2 left out the two that upstream appends. Every released toleration must keep its index.

@@ -4,14 +4,22 @@ using Orchestrator.ApiMachinery.Registry;
 
 namespace Orchestrator.Compatibility;
 
-/// <summary>Lists the kinds or the gRPC definitions in a release's assemblies, for eng/release-fixtures.sh.</summary>
+/// <summary>The steps of eng/release-fixtures.sh that use a release's assemblies.</summary>
 static class Program
 {
-    static int Main(string[] args)
+    static async Task<int> Main(string[] args)
     {
+        if (args is ["formats", var programs, var work])
+        {
+            await Recording.FormatWriter.RunWithReleaseAsync(programs, work);
+            return 0;
+        }
+
         if (args is not [("kinds" or "grpc") and var what, var directory])
         {
-            Console.Error.WriteLine("usage: Compatibility kinds|grpc DIRECTORY_WITH_THE_PROGRAMS");
+            Console.Error.WriteLine(
+                "usage: Compatibility kinds PROGRAMS | grpc PROGRAMS | formats PROGRAMS WORK_DIRECTORY"
+            );
             return 2;
         }
 

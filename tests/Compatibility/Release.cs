@@ -15,6 +15,9 @@ public sealed record Release(string Name)
     /// <summary>All but 0.1, which had no Kubernetes API, users, encryption or registry.</summary>
     public static TheoryData<string> NamesAfterFirst => [.. File.ReadLines(Path.Combine(Root, "order.txt")).Skip(1)];
 
+    /// <summary>From 0.3 on, a release has features.tar.gz.</summary>
+    public static TheoryData<string> NamesWithFeatures => [.. File.ReadLines(Path.Combine(Root, "order.txt")).Skip(2)];
+
     /// <summary>The time at which tests run controllers and agent, so that the fixtures do not age.</summary>
     public DateTimeOffset RecordedAt => DateTimeOffset.Parse(Lines("recorded-at.txt")[0], CultureInfo.InvariantCulture);
 
@@ -27,11 +30,11 @@ public sealed record Release(string Name)
         return lines;
     }
 
-    /// <summary>Extracts a private copy of files.tar.gz.</summary>
-    internal ReleaseFiles Extract()
+    /// <summary>Extracts a private copy of an archive.</summary>
+    internal ReleaseFiles Extract(string archiveName = "files.tar.gz")
     {
         var directory = Directory.CreateTempSubdirectory("orch-release-").FullName;
-        using var file = File.OpenRead(Path.Combine(Root, Name, "files.tar.gz"));
+        using var file = File.OpenRead(Path.Combine(Root, Name, archiveName));
         using var archive = new GZipStream(file, CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, directory, overwriteFiles: false);
         return new ReleaseFiles(directory);

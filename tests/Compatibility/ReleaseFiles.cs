@@ -46,6 +46,6 @@ sealed class ReleaseFiles(string root) : IDisposable
 
     public void Dispose() => Directory.Delete(root, recursive: true);
 
-    static List<JsonNode> Items(string file) =>
+    public static List<JsonNode> Items(string file) =>
         [.. JsonNode.Parse(File.ReadAllText(file))!["items"]!.AsArray().OfType<JsonNode>()];
 }
