@@ -12,7 +12,7 @@ need qemu-system-x86 iproute2 openssh-client busybox-static dpkg-dev faketime
 ./build.sh package
 packages=artifacts/packages
 if [ "${1:-}" != storage ]; then
-  release=$(tree_of 3f96ad3e)
+  release=$(tree_of "$(tail -n 1 tests/Compatibility/Releases/order.txt)")
   packages=$release/artifacts/packages
   [ -e "$packages/SHA256SUMS" ] || "$release/build.sh" package
 fi

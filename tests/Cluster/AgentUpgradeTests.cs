@@ -9,7 +9,7 @@ namespace Orchestrator.Cluster;
 public sealed class AgentUpgradeTests
 {
     [Fact]
-    public async Task An_agent_becomes_native_and_is_rolled_back_without_a_restarted_pod_or_a_failed_request()
+    public async Task An_agent_is_upgraded_and_rolled_back_without_a_restarted_pod_or_a_failed_request()
     {
         var earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER")
             ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");

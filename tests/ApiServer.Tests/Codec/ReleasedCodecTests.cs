@@ -20,18 +20,6 @@ public sealed class ReleasedCodecTests
             ?? throw new InvalidOperationException("ORCH_EARLIER must name the orchd of a release")
     );
 
-    /// <summary>Where this release shows what Kubernetes shows, and 0.2 did not. Templates have none of them.</summary>
-    static readonly string[] ShownDifferently =
-    [
-        "Pod.spec.tolerations",
-        "Pod.status.conditions",
-        "Node.spec.taints",
-        "PersistentVolume.metadata.finalizers",
-        "PersistentVolumeClaim.metadata.finalizers",
-        "Namespace.spec.finalizers", // if a manifest has an empty list
-        "Service.spec.externalTrafficPolicy", // if a manifest has empty externalIPs
-    ];
-
     readonly List<string> _differences = [];
 
     [Fact]
@@ -55,7 +43,7 @@ public sealed class ReleasedCodecTests
                 Compare($"{where}, shown", Shown(Released, stored), Shown(Current, stored));
                 if (kind.Kind is "Deployment" or "StatefulSet" or "DaemonSet")
                     Compare($"{where}, hash", Released.TemplateHash(stored), Current.TemplateHash(stored));
-                var other = WithoutChanged(objects.Next(kind));
+                var other = objects.Next(kind);
                 for (var edit = seed; edit < seed + 3; edit++)
                     IsStored(
                         $"{where}, edit {edit}",
@@ -118,18 +106,7 @@ public sealed class ReleasedCodecTests
     }
 
     static string Shown(LoadedCodec codec, string stored) =>
-        ApiMachinery.Patching.JsonValues.Canonical(WithoutChanged(codec.Present(stored)));
-
-    static JsonObject WithoutChanged(JsonObject document)
-    {
-        foreach (var path in ShownDifferently.Select(each => each.Split('.')))
-        {
-            if (path[0] == (string?)document["kind"])
-                document[path[1]]?.AsObject().Remove(path[2]);
-        }
-
-        return document;
-    }
+        ApiMachinery.Patching.JsonValues.Canonical(codec.Present(stored));
 
     bool IsStored(string where, string released, string current)
     {
