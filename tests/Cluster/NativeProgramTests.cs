@@ -12,4 +12,8 @@ public sealed class NativeProgramTests
         foreach (var program in (string[])[Programs.Orch, Programs.Orun])
             Assert.Equal("1 0\n", (await Shell.TryAsync("sh", "-c", count, program)).Succeeded().Output);
     }
+
+    [Fact]
+    public async Task The_node_daemon_is_position_independent_for_ASLR() =>
+        Assert.Matches(@"Type: +DYN ", (await Shell.RunAsync("readelf", "--file-header", $"{Programs.Orchd}-node")).Output);
 }
