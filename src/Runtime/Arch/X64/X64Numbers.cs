@@ -34,7 +34,7 @@ static class X64Numbers
         name_to_handle_at open_by_handle_at clock_adjtime syncfs sendmmsg setns getcpu process_vm_readv process_vm_writev kcmp
         finit_module sched_setattr sched_getattr renameat2 seccomp getrandom memfd_create kexec_file_load bpf execveat
         userfaultfd membarrier mlock2 copy_file_range preadv2 pwritev2 pkey_mprotect pkey_alloc pkey_free statx io_pgetevents
-        rseq
+        rseq uretprobe
         """;
 
     // Where x32 has a call of its own for structures of another layout; all others have the number of x86-64 (syscall_64.tbl, "x32").
