@@ -99,8 +99,9 @@ public sealed class CommandLineTests
         sandbox.Do("create", "-b", sandbox.Directory, "c").Succeeds();
         sandbox.Do("start", "c").Succeeds();
         sandbox.Do("start", "c").Fails("cannot start an already running container");
+        var pid = sandbox.Pid();
         sandbox.Do("kill", "c", "KILL").Succeeds();
-        Sandbox.Until("it stops", () => sandbox.Status() == "stopped");
+        Sandbox.Until("it stops and is reaped", () => sandbox.Status() == "stopped" && !Directory.Exists($"/proc/{pid}"));
         sandbox.Do("start", "c").Fails("cannot start a container that has stopped");
         sandbox.Do("kill", "c", "TERM").Fails("container not running");
         sandbox.Do("exec", "c", "true").Fails("cannot exec in a stopped container");

@@ -28,8 +28,8 @@ static class EventsCommand
 
     static int Follow(ContainerState state, long interval)
     {
-        using var process = Kernel.PidFd(state.Pid);
-        if (!ProcessClock.IsAlive(state)) return 0;
+        using var process = ProcessClock.OpenIfAlive(state);
+        if (process is null) return 0;
         var kills = state.Cgroups.OomKills();
         PollFd[] ended = [new PollFd(process.Number, PollFd.In)];
         for (long since = 0; Kernel.Poll(ended, (int)Math.Min(LookMilliseconds, interval)) == 0;)

@@ -46,8 +46,7 @@ static class ExecCommand
         var state = around.States.Load(options.Operands[0]);
         var config = around.States.LoadConfig(state.Id);
         var spec = Process(options, said is null ? null : ConfigReader.ReadProcess(said, []), config, around);
-        using var init = Kernel.PidFd(state.Pid);
-        if (!ProcessClock.IsAlive(state)) throw new ContainerException($"cannot exec in a stopped container (container not running: {state.Id})");
+        using var init = ProcessClock.OpenIfAlive(state) ?? throw new ContainerException($"cannot exec in a stopped container (container not running: {state.Id})");
         if (!options.Has("ignore-paused") && CgroupFreezer.IsFrozen(state.Cgroups)) throw new ContainerException("cannot exec in a paused container (use --ignore-paused to override)");
         var cgroups = SubCgroup.Of(state.Cgroups, options.Values("cgroup"));
         spec = HomeDirectory.Complete(spec, $"/proc/{state.Pid}/root");

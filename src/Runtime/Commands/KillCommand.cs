@@ -20,12 +20,11 @@ static class KillCommand
             return 0;
         }
 
-        if (!ProcessClock.IsAlive(state)) throw NotRunning(state);
-        using var process = Kernel.PidFd(state.Pid);
-        if (!ProcessClock.IsAlive(state)) throw NotRunning(state);
+        using var process = ProcessClock.OpenIfAlive(state) ?? throw NotRunning(state);
         var errno = Kernel.Signal(process, signal);
         // A frozen process of cgroup v1 does not even die.
         if (signal == Signals.Kill && CgroupFreezer.IsFrozen(state.Cgroups)) CgroupFreezer.Thaw(state.Cgroups);
+        if (errno == Errno.ESRCH) throw NotRunning(state);
         return errno == Errno.None ? 0 : throw new SyscallException("pidfd_send_signal", errno, $"container {state.Id}");
     }
 

@@ -33,8 +33,7 @@ static class StartCommand
         if (config.Hooks.StartContainer.Count == 0) return;
         HostProbe.StartProtected();
         HostProbe.ProtectOwnProgram();
-        using var init = Kernel.PidFd(state.Pid);
-        if (!ProcessClock.IsAlive(state)) throw new ContainerException($"container not running: {state.Id}");
+        using var init = ProcessClock.OpenIfAlive(state) ?? throw new ContainerException($"container not running: {state.Id}");
         var variables = config.Process is { } process ? HomeDirectory.Complete(process, state.Rootfs).Env : null;
         OrKill(state, () => HookRunner.RunInside(config.Hooks.StartContainer, state, ContainerStatus.Created, init, variables));
     }

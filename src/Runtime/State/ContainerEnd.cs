@@ -16,10 +16,8 @@ static class ContainerEnd
     public static void Kill(ContainerState state)
     {
         CgroupEnd.Signal(state.Cgroups, KillSignal);
-        if (!ProcessClock.IsAlive(state)) return;
-        using var process = Kernel.PidFd(state.Pid);
-        // Between the check and the descriptor the number may have passed to another process.
-        if (!ProcessClock.IsAlive(state)) return;
+        using var process = ProcessClock.OpenIfAlive(state);
+        if (process is null) return;
         Kernel.Signal(process, KillSignal);
         if (Kernel.Poll([new PollFd(process.Number, PollFd.In)], MostMilliseconds) == 0)
             throw new ContainerException($"container {state.Id}: process {state.Pid} did not end within {MostMilliseconds} ms of SIGKILL");

@@ -28,4 +28,23 @@ static class ProcessClock
     }
 
     public static bool IsAlive(ContainerState state) => StartTime(state.Pid) == state.StartTime;
+
+    /// <summary>A pidfd of the container's first process; null if that has exited, whether or not it has been reaped.</summary>
+    public static Fd? OpenIfAlive(ContainerState state)
+    {
+        Fd process;
+        try
+        {
+            process = Kernel.PidFd(state.Pid);
+        }
+        catch (SyscallException) when (!IsAlive(state))
+        {
+            return null;
+        }
+
+        // Checked after the open, because the pid may have been reused before it.
+        if (IsAlive(state)) return process;
+        process.Dispose();
+        return null;
+    }
 }
