@@ -187,7 +187,12 @@ sealed class Pebble : IAsyncDisposable
         foreach (var (name, values) in original.Headers.Where(each => each.Key is "Replay-Nonce" or "Location"))
             response.Headers[name] = values.First();
         if (path == "/dir" && Window is not null)
-            text = $$"""{"renewalInfo": "https://{{context.Request.Host}}/ari",{{text.TrimStart('{')}}""";
+        {
+            var directory = JsonNode.Parse(text)!;
+            directory["renewalInfo"] = $"https://{context.Request.Host}/ari"; // later versions have their own
+            text = directory.ToJsonString();
+        }
+
         if (text.Length > 0)
             await response.WriteAsync(text);
     }
