@@ -4,12 +4,13 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Containers don't depend on the daemon that started them.</summary>
-public sealed class AgentRestartTests
+[Collection(nameof(SingleHostCluster))]
+public sealed class AgentRestartTests(SingleHostCluster reusable)
 {
     [Fact]
     public async Task Containers_outlive_a_killed_orchd_are_taken_up_again_and_an_end_meanwhile_is_noticed()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         var host = cluster.Hosts[0];
         await cluster.ApplyAsync(Given.Site("staying", replicas: 2));
         await cluster.ApplyAsync(Given.Pod("ending", "echo again; exec sleep 1000", restart: "Always"));

@@ -7,7 +7,8 @@ using Xunit.Abstractions;
 namespace Orchestrator.Cluster;
 
 /// <summary>Pods come fifty at a time and end in every way there is. ORCH_CASES says how many in all.</summary>
-public sealed class ChurnTests(ITestOutputHelper output)
+[Collection(nameof(SingleHostCluster))]
+public sealed class ChurnTests(SingleHostCluster reusable, ITestOutputHelper output)
 {
     const int OfEachWay = 10;
 
@@ -69,7 +70,7 @@ public sealed class ChurnTests(ITestOutputHelper output)
     public async Task A_fork_bomb_is_stopped_at_its_limit_keeps_no_pod_from_starting_and_leaves_nothing()
     {
         const int Limit = 4096;
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         var host = cluster.Hosts[0];
         // It doubles twelve times, to twice the limit: were there none, this machine would live.
         await cluster.ApplyAsync(Given.Pod("bomb", "f() { if [ $1 -gt 0 ]; then f $(($1 - 1)) & f $(($1 - 1)) & fi; exec sleep 1000; }; f 12", labels: "{app: bomb}"));

@@ -3,12 +3,13 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>A machine whose orchd is stopped for good, or for a while.</summary>
-public sealed class DrainOnStopTests
+[Collection(nameof(PatientCluster))]
+public sealed class DrainOnStopTests(PatientCluster reusable)
 {
     [Fact]
     public async Task A_stop_that_drains_has_the_pods_replaced_first_without_a_failed_request_and_the_next_start_takes_the_cordon_back()
     {
-        await using var cluster = await TestCluster.StartAsync(3, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         var (entrance, leaving) = (cluster.Hosts[0], cluster.Hosts[2]);
         await leaving.StopAsync();
         // Or its readiness of before the stop would be taken for that of after the start.

@@ -5,13 +5,15 @@ using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
 
-public sealed class HangUpTests
+[Collection(nameof(SingleHostCluster))]
+public sealed class HangUpTests(SingleHostCluster reusable)
 {
     [Fact]
     public async Task Watchers_that_leave_in_the_midst_of_a_list_are_no_errors_of_the_server()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         var host = cluster.Hosts[0];
+        var logStart = host.LogText().Length;
         await cluster.ApplyAsync(string.Join("\n---\n", Enumerable.Range(0, 200).Select(number => $"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: listed-{number}}}}}")));
         using var channel = Intruder.WithContext(cluster.Lan.Outer, "a user", Path.Combine(host.DataDirectory, "admin.json")).Channel(new IPEndPoint(IPAddress.Parse(host.Address), 6440));
         await Parallel.ForAsync(0, Cases.Or(500, 2_000), new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (_, token) =>
@@ -21,7 +23,7 @@ public sealed class HangUpTests
             Assert.True(await watch.ResponseStream.MoveNext(token));
         });
 
-        Assert.DoesNotContain(host.LogText().Split('\n'), line => line.Contains(" ERR ", StringComparison.Ordinal));
+        Assert.DoesNotContain(host.LogText()[logStart..].Split('\n'), line => line.Contains(" ERR ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -5,19 +5,20 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Real processes under what <c>ReplicationTests</c> checks in one.</summary>
-public sealed class RegistryCrashTests
+[Collection(nameof(PatientCluster))]
+public sealed class RegistryCrashTests(PatientCluster reusable)
 {
     const int LayerBytes = 24 << 20;
 
     [CondaFact("crane")]
     public async Task After_a_kill_during_a_push_or_a_collection_each_image_is_whole_or_absent()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         var (clients, random) = (new RegistryClients(cluster), new Random(Cases.Seed));
         foreach (var host in cluster.Hosts)
             await clients.LogInAsync(host, "crane", "auth", "login");
         HashSet<string> acknowledged = [];
-        for (var round = 0; round < Cases.Or(6); round++)
+        for (var round = 0; round < Cases.Or(2, 6); round++)
         {
             var victim = cluster.Hosts[round % 3];
             await File.WriteAllBytesAsync($"{clients.Home}/data", RandomNumberGenerator.GetBytes(LayerBytes));

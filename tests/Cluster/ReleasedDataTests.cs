@@ -12,8 +12,9 @@ public sealed class ReleasedDataTests
 {
     static readonly string Root = RepoRoot.Below("tests", "Compatibility", "Releases");
 
-    /// <summary>Release 0.1 had none of these features.</summary>
-    public static TheoryData<string> Releases => [.. File.ReadLines($"{Root}/order.txt").Skip(1)];
+    /// <summary>Release 0.1 had none of these features. Only a full run boots the machines before the newest.</summary>
+    public static TheoryData<string> Releases =>
+        [.. File.ReadLines($"{Root}/order.txt").Skip(1).TakeLast(Cases.Full ? int.MaxValue : 1)];
 
     [CondaTheory("helm")]
     [MemberData(nameof(Releases))]

@@ -3,8 +3,8 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>
-/// Three hosts for tests that break them, one test after the other. Repairing a cluster restarts one daemon; a new
-/// cluster starts three.
+/// Hosts for tests that break them, one test after the other. Repairing a cluster restarts one daemon; a new cluster
+/// starts all.
 /// </summary>
 public abstract class ReusableCluster(params IReadOnlyList<string> options) : IAsyncLifetime
 {
@@ -23,6 +23,8 @@ public abstract class ReusableCluster(params IReadOnlyList<string> options) : IA
 
     TestCluster? _cluster;
 
+    protected virtual int HostCount => 3;
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -31,7 +33,7 @@ public abstract class ReusableCluster(params IReadOnlyList<string> options) : IA
     public async Task<TestCluster> ResetAsync()
     {
         if (_cluster is not { } cluster)
-            return _cluster = await TestCluster.StartAsync(hosts: 3, options);
+            return _cluster = await TestCluster.StartAsync(HostCount, options);
 
         foreach (var host in cluster.Hosts)
         {
@@ -86,3 +88,16 @@ public sealed class OnTheReusableCluster : ICollectionFixture<DefaultCluster>
 {
     public const string Name = "reusable cluster";
 }
+
+public sealed class PatientCluster() : ReusableCluster(TestCluster.Patient);
+
+[CollectionDefinition(nameof(PatientCluster))]
+public sealed class OnThePatientCluster : ICollectionFixture<PatientCluster>;
+
+public sealed class SingleHostCluster() : ReusableCluster(TestCluster.Patient)
+{
+    protected override int HostCount => 1;
+}
+
+[CollectionDefinition(nameof(SingleHostCluster))]
+public sealed class OnTheSingleHostCluster : ICollectionFixture<SingleHostCluster>;

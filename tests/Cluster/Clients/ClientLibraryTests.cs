@@ -3,15 +3,16 @@ using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster.Clients;
 
-/// <summary>On a cluster of its own, because a minute of waiting would hold up the shared one.</summary>
-public sealed class ClientLibraryTests
+/// <summary>Not on the shared cluster, which a minute of waiting would hold up.</summary>
+[Collection(nameof(SingleHostCluster))]
+public sealed class ClientLibraryTests(SingleHostCluster reusable)
 {
     const int SilentSeconds = 61;
 
     [CondaFact(CondaPrograms.Python)]
     public async Task Watches_execs_and_port_forwards_of_the_dotnet_and_Python_clients_outlast_a_silent_minute()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        var cluster = await reusable.ResetAsync();
         await cluster.ApplyAsync(
             Given.Pod("echo", "exec busybox nc -ll -p 7000 -e busybox cat", labels: "{app: echo}")
         );

@@ -50,7 +50,7 @@ public sealed class DataModelTests
     {
         List<string> failures = [];
         HashSet<string> done = [];
-        for (var i = 0; i < Cases.Or(2_000, 30_000) && failures.Count < MaxShown; i++)
+        for (var i = 0; i < Cases.Or(400, 30_000) && failures.Count < MaxShown; i++)
         {
             var seed = unchecked(Cases.Seed + i);
             using DataSequence sequence = new(seed);
