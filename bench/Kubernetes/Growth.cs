@@ -12,6 +12,7 @@ static class Growth
     static readonly Dictionary<string, Func<Task<Result[]>>> Parts = new()
     {
         ["agent"] = IdleAgentAsync,
+        ["servers"] = IdleServersAsync,
         ["delete"] = DeleteAsync,
         ["churn"] = ChurnAsync,
         ["nodes"] = NodesAsync,
@@ -36,6 +37,19 @@ static class Growth
             new("an idle agent, RSS", idle.Rss, "MiB", Goal: 60),
             new("an idle agent, PSS", idle.Pss, "MiB"),
             new("an idle agent, CPU", idle.CpuSeconds * 100, "% of a core"),
+        ];
+    }
+
+    /// <summary>The advised cluster: three servers, each with an agent and an ingress, and default options.</summary>
+    static async Task<Result[]> IdleServersAsync()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var idle = await Task.WhenAll(cluster.Hosts.Select(host => Usage.IdleAsync(host, settleSeconds: 240)));
+        return
+        [
+            new("three idle servers, least RSS", idle.Min(each => each.Rss), "MiB"),
+            new("three idle servers, most RSS", idle.Max(each => each.Rss), "MiB"),
+            new("three idle servers, mean CPU", idle.Average(each => each.CpuSeconds) * 100, "% of a core"),
         ];
     }
 
