@@ -31,7 +31,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             parts: writes-1, writes-16, clients, custom, idle, rollouts
   kubelet   that Kubernetes node with orun below containerd   (root)
   growth [PART ...]
-            ours alone: an idle agent, delete -f, memory under pod churn, 1,000 hollow nodes   (root; agent, delete, churn, nodes)
+            ours alone: an idle agent, three idle servers, delete -f, memory under pod churn, 1,000 hollow nodes
+            (root; agent, servers, delete, churn, nodes)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
@@ -50,10 +51,10 @@ mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
 races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; }
 store() { need etcd-server iproute2 util-linux; need_dotnet; ./build.sh; bench/store.sh; }
-failover_store() { need nftables iproute2 util-linux; need_dotnet; ./build.sh; bench/failover-store.sh; }
-failover() { need docker.io iproute2 nftables curl busybox-static skopeo umoci util-linux; need_dotnet; need_test_programs; ./build.sh; bench/failover.sh; }
+failover_store() { need nftables netbase iproute2 util-linux; need_dotnet; ./build.sh; bench/failover-store.sh; }
+failover() { need docker.io iptables iproute2 nftables netbase curl busybox-static skopeo umoci util-linux; need_dotnet; need_test_programs; ./build.sh; bench/failover.sh; }
 recovery() { # NAME COUNT
-  need iproute2 nftables curl busybox-static util-linux; need_dotnet; ./build.sh
+  need iproute2 nftables netbase curl busybox-static util-linux; need_dotnet; ./build.sh
   dotnet run --project bench/Recovery -c Release -- "$1" "$PWD/artifacts/bench/$1.json" "$2"
 }
 losses() { recovery losses "${ROUNDS:-100}"; }
@@ -61,31 +62,31 @@ herd() { recovery herd "${AGENTS:-200}"; }
 wan() { need wireguard-go wireguard-tools; recovery wan "${MINUTES:-10}"; }
 gameday() {
   local release
-  need patroni postgresql-15 restic conntrack xfsprogs e2fsprogs btrfs-progs iproute2 nftables busybox-static openssl curl util-linux procps; need_dotnet
+  need patroni postgresql tzdata restic conntrack xfsprogs e2fsprogs btrfs-progs iproute2 nftables netbase busybox-static openssl curl util-linux procps; need_dotnet
   need_test_programs; ./build.sh
   release=$(tree_of "$(tail -n 1 tests/Compatibility/Releases/order.txt)")
   "$release/build.sh"
   ORCH_PROGRAM=$PWD/artifacts/bin/orch dotnet run --project bench/Gameday -c Release -- \
     "$PWD/artifacts/bench/gameday.json" "${SEED:-$RANDOM}" "${MINUTES:-25}" "$release/artifacts/bin/orchd"
 }
-ingress() { need nginx-light haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
+ingress() { need nginx haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
 images() {
-  need buildah podman docker-registry busybox-static iproute2 nftables curl util-linux; need_dotnet; ./build.sh
+  need buildah podman docker-registry busybox-static iproute2 nftables netbase curl util-linux; need_dotnet; ./build.sh
   dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"
 }
-volumes() { need postgresql-15 restic busybox-static iproute2 nftables curl util-linux; need_dotnet; need_conda conda-s3 seaweedfs=4; ./build.sh; bench/volumes.sh; }
-service() { need nginx-light wrk nftables iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
+volumes() { need postgresql tzdata restic busybox-static iproute2 nftables netbase curl util-linux; need_dotnet; need_conda conda-s3 seaweedfs=4; ./build.sh; bench/volumes.sh; }
+service() { need nginx wrk nftables netbase iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
 load() {
-  need iproute2 nftables busybox-static curl openssl util-linux; need_dotnet; ./build.sh
+  need iproute2 nftables netbase busybox-static curl openssl util-linux gcc libc6-dev; need_dotnet; ./build.sh
   dotnet build tests/Load -c Release -v quiet -nologo
   dotnet exec tests/Load/bin/Release/net10.0/Load.dll --output artifacts/load --results artifacts/bench/load.json "$@"
 }
 dashboard() {
-  need chromium iproute2 nftables util-linux; need_dotnet; ./build.sh; eng/dashboard.sh check
+  need chromium nodejs npm iproute2 nftables netbase util-linux; need_dotnet; ./build.sh; eng/dashboard.sh check
   dotnet run --project bench/Dashboard -c Release -- "$PWD/artifacts/bench/dashboard.json" "${ROUNDS:-7}"
 }
 whole_system() { # MODE NAME ARGUMENT...
-  need containerd runc containernetworking-plugins musl-tools iptables nftables iproute2 busybox-static openssl curl util-linux; need_dotnet
+  need containerd runc containernetworking-plugins musl-tools iptables nftables netbase iproute2 busybox-static openssl curl util-linux; need_dotnet
   need_test_programs
   [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
   dotnet run --project bench/Kubernetes -c Release -- "$1" "$PWD/artifacts/bench/$2.json" "${@:3}"
@@ -95,7 +96,7 @@ kubelet() { unpack_trixie; whole_system orun kubelet; }
 growth() { whole_system growth growth "$@"; }
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }
 scheduler() { need_dotnet; dotnet run --project bench/Placing -c Release -- "$PWD/artifacts/bench/scheduler.json"; }
-chaos() { need iproute2 nftables faketime e2fsprogs util-linux gcc libc6-dev busybox-static curl skopeo umoci; need_dotnet; bench/chaos.sh "$@"; }
+chaos() { need iproute2 nftables netbase faketime e2fsprogs util-linux gcc libc6-dev busybox-static curl skopeo umoci; need_dotnet; bench/chaos.sh "$@"; }
 packing() { need_dotnet; dotnet run --project bench/Packing -c Release -- "$PWD/artifacts/bench/packing.json"; }
 case "${1:-all}" in
   runtime) runtime ;;
@@ -120,7 +121,11 @@ case "${1:-all}" in
   scheduler) scheduler ;;
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
-  all) runtime; store; failover_store; failover; losses; herd; wan; ingress; images; volumes; service; load; dashboard; kubernetes; kubelet; growth; pure; scheduler; packing ;;
+  all) # each in a process of its own, which `need` may restart
+    for name in runtime store failover-store failover losses herd wan ingress images volumes service load dashboard kubernetes kubelet growth pure scheduler packing; do
+      ./bench.sh "$name"
+    done
+    ;;
   -h | --help) usage ;;
   *) usage >&2; exit 2 ;;
 esac

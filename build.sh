@@ -35,6 +35,7 @@ source eng/architecture.sh
 use_architecture "$target"
 need_dotnet
 need_toolchain
+[[ -n $only && $only != orch ]] || need_node
 
 out=$bin
 mkdir -p "$out"

@@ -21,10 +21,12 @@ esac
 [ "$(id -u)" = 0 ] || { echo "the demo makes network namespaces and containers: run it as root" >&2; exit 1; }
 
 source eng/install.sh
-need iproute2 nftables busybox-static curl gcc libc6-dev
-./build.sh
+source eng/sources.sh
+source eng/jobs.sh
+need_dotnet
+need iproute2 nftables busybox-static curl gcc libc6-dev musl-tools
 
-bin=$PWD/artifacts/bin
+bin=$PWD/artifacts/bin-minimal
 lan=${ORCH_DEMO:-orch-demo} # another name lets two demos run at once
 hosts=(1 2 3)
 data=/var/lib/$lan
@@ -34,7 +36,7 @@ declare -A pid=()
 
 on() { nsenter --net="/run/netns/$1" "${@:2}"; }
 orch() { on "$lan" env ORCH_SERVER="$servers" ORCH_CONFIG="$data/h1/admin.json" "$bin/orch" "$@"; }
-say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
+say() { printf '\n\033[1m[%d:%02d] %s\033[0m\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 fail() { echo "demo: $*" >&2; for i in "${hosts[@]}"; do echo "--- the end of the log of host $i" >&2; tail -n 15 "$data/log.$i" >&2 || true; done; exit 1; }
 
 # Repeats a command until it succeeds.
@@ -43,23 +45,27 @@ wait_for() { # SECONDS WHAT COMMAND...
   shift 2
   until "$@" >/dev/null 2>&1; do
     [ "$SECONDS" -lt "$until" ] || fail "gave up waiting for $what"
-    sleep 0.1
+    sleep 0.5
   done
 }
 
 tear_down() {
-  local i
+  local i output enter
   for i in "${!pid[@]}"; do kill "${pid[$i]}" 2>/dev/null || true; done
   for i in "${!pid[@]}"; do wait "${pid[$i]}" 2>/dev/null || true; done
   pid=()
   for i in "${hosts[@]}"; do
     [ -e "/run/netns/$lan-h$i" ] || continue
-    on "$lan-h$i" "$bin/orchd" reset --yes --data-dir "$data/h$i" --run-dir "$run/h$i" --cgroup-root "/$lan/h$i" || echo "demo: host $i was not cleaned up wholly" >&2
+    # A killed run may have had its network namespaces mounted where only it could see them.
+    if mountpoint -q "/run/netns/$lan-h$i"; then enter=(on "$lan-h$i"); else enter=(unshare --net); fi
+    output=$("${enter[@]}" "$bin/orchd" reset --yes --data-dir "$data/h$i" --run-dir "$run/h$i" --cgroup-root "/$lan/h$i" 2>&1) ||
+      echo "demo: host $i was not cleaned up: $output" >&2
     ip netns delete "$lan-h$i"
   done
   [ ! -e "/run/netns/$lan" ] || ip netns delete "$lan"
   for i in "/sys/fs/cgroup/"*"/$lan" "/sys/fs/cgroup/$lan"; do [ ! -d "$i" ] || rmdir "$i" 2>/dev/null || true; done
   rm -rf "$data" "$run"
+  ! grep -qsF "$data/" artifacts/demo/orch || rm -rf artifacts/demo
 }
 
 start_host() {
@@ -88,14 +94,26 @@ make_network() {
   done
 }
 
+# For other terminals, which may see neither the unpacked programs nor the demo's network namespaces.
+write_wrapper() { # NAME COMMAND...
+  # shellcheck disable=SC2016
+  printf '#!/usr/bin/env bash\nexec nsenter --target %d --mount env --chdir="$PWD" %s"$@"\n' $$ \
+    "$(printf '%q ' nsenter --net="/run/netns/$lan" "${@:2}")" | install /dev/stdin "artifacts/demo/$1"
+}
+
 new_token() { (umask 077 && orch token create --role server -q >"$data/token" 2>/dev/null); }
 all_vote() { orch cluster status | grep -q '3 of 3 servers'; }
 ready_nodes() { [ "$(orch get nodes --no-headers | grep -c ' Ready ')" = "$1" ]; }
 page() { on "$lan" curl -sf -m 5 -H 'Host: hello.example' "http://10.88.0.$1/"; }
 
-tear_down 2>/dev/null # whatever an interrupted run has left
-trap 'tear_down' EXIT
-trap 'exit 130' INT TERM
+trap 'exit 130' INT TERM HUP
+trap stop_jobs EXIT
+start_job build_minimal "$bin" say
+wait $!
+stop_jobs # the build servers
+
+tear_down 2>/dev/null # whatever a killed run has left
+trap 'trap "" INT TERM HUP; tear_down' EXIT
 mkdir -p "$data" "$run"
 
 say "Starting three hosts: 10.88.0.1, 10.88.0.2 and 10.88.0.3"
@@ -124,17 +142,18 @@ page 1
 
 if [ "$check" = no ]; then
   mkdir -p artifacts/demo
-  printf '#!/bin/sh\nexec nsenter --net=/run/netns/%s env ORCH_SERVER=%s ORCH_CONFIG=%s %s/orch "$@"\n' "$lan" "$servers" "$data/h1/admin.json" "$bin" >artifacts/demo/orch
-  chmod +x artifacts/demo/orch
+  write_wrapper orch env ORCH_SERVER="$servers" ORCH_CONFIG="$data/h1/admin.json" "$bin/orch"
+  write_wrapper curl curl
   say "The cluster is up. Try, in another terminal:"
   cat <<TRY
   artifacts/demo/orch get pods -o wide -w
   artifacts/demo/orch describe deployment hello
-  nsenter --net=/run/netns/$lan curl -H 'Host: hello.example' http://10.88.0.1/
+  artifacts/demo/curl -H 'Host: hello.example' http://10.88.0.1/
 
 Ctrl-C ends it and cleans everything up. The hosts' logs are $data/log.1 to log.3.
 TRY
   sleep infinity &
+  pid[sleep]=$!
   wait $!
 fi
 

@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds, and runs them. The last line is the sum.
+# Fetches what the tests need, builds, and runs them. The last line is the sum.
 set -uo pipefail
 cd "$(dirname "$0")" || exit
+source eng/install.sh
 
 usage() {
   cat <<'USAGE'
-usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COMMIT | --vm[=PART] | --systems] [PROJECT ...]
+usage: ./test.sh [--golden] [--filter=NAME] [--extended | --all | --full | --conformance | --upgrade=COMMIT | --vm[=PART] | --systems] [PROJECT ...]
   (no option)       the linters, the tests that need no cluster, and one real cluster through the main features
-  --extended        all other tests, and a live upgrade from the last release; CI runs both
+  --extended        all other tests, and a live upgrade from the last release
+  --all             both in one run, as CI does
+  --filter=NAME     only the tests that have this in their name; may be repeated
+  --clean           remove the cache of unpacked and compiled programs, and run nothing
   --golden          rewrite the expected outputs; their diff is the review
   --full            all tests with more repetitions and random seeds, and a live upgrade from each release
   --conformance     other projects' suites and engines on our runtime, our conformance tests on real kubelets, and the long soaks
@@ -23,11 +27,14 @@ usage: ./test.sh [--golden] [--extended | --full | --conformance | --upgrade=COM
 USAGE
 }
 
-projects=() upgrades=() level=quick full=false conformance=false
+projects=() upgrades=() level=quick full=false conformance=false named=false name_filter=""
 for argument in "$@"; do
   case $argument in
     --golden) export ORCH_GOLDEN=1 ;;
     --extended) level=extended ;;
+    --all) level=all ;;
+    --filter=?*) name_filter+="|FullyQualifiedName~${argument#*=}" ;;
+    --clean) rm -rf --one-file-system "$cache" artifacts/conda* && echo "removed $cache"; exit ;;
     --full) full=true ;;
     --conformance) conformance=true ;;
     --upgrade=?*) upgrades+=("${argument#*=}") ;;
@@ -42,99 +49,98 @@ for argument in "$@"; do
     *) [ -f "tests/$argument/$argument.csproj" ] || { echo "there is no test project $argument" >&2; exit 2; }; projects+=("$argument") ;;
   esac
 done
-if $full || $conformance || [[ $level = quick && ${#projects[@]} -gt 0 ]]; then level=all; fi
+[ -z "$name_filter" ] || name_filter="&(${name_filter:1})"
 if $conformance; then
   projects=(Conformance Runtime.Tests Kubernetes.Conformance)
   export ORCH_CASES=100000 ORCH_CONFORMANCE_KUBELET=1
-elif [ ${#projects[@]} -eq 0 ] && [ ${#upgrades[@]} -eq 0 ]; then
+fi
+if [ ${#projects[@]} -gt 0 ] || [ ${#upgrades[@]} -gt 0 ]; then
+  named=true
+else
   for file in tests/*/*.csproj; do
     project=$(basename "$file" .csproj)
     [[ $project =~ ^(Testing|Conformance|Load|Backend|ClientLibraries|StoreHost|Load.NBomber)$ ]] || projects+=("$project")
   done
 fi
 
-source eng/install.sh
-source eng/sources.sh
-source eng/test-build.sh
-source eng/test-levels.sh
-source eng/test-run.sh
+# CI upgrades from a minimal build of the last release; --full and --upgrade from the programs as they are shipped.
 mapfile -t releases <tests/Compatibility/Releases/order.txt
-if $full; then
-  export ORCH_FULL=1
-  ! selected Cluster || upgrades+=("${releases[@]}")
-elif [ $level = extended ] && selected Cluster; then
-  upgrades+=("${releases[-1]}")
+release_bin=bin only_upgrade=false everything=false
+if [ ${#projects[@]} -eq 0 ]; then
+  only_upgrade=true projects=(Cluster)
+elif [[ " ${projects[*]} " = *" Cluster "* ]] && $full; then
+  upgrades+=("${releases[@]}")
+elif [[ " ${projects[*]} " = *" Cluster "* && $level != quick && ${#upgrades[@]} -eq 0 ]]; then
+  upgrades=("${releases[-1]}") release_bin=bin-minimal
 fi
+if $full; then export ORCH_FULL=1; fi
+if $full || { $named && [ $level = quick ]; }; then level=all; fi
+# shellcheck disable=SC2034 # for test-build.sh
+if ! $named && [ $level = all ]; then everything=true; fi
 
-need_dotnet || exit 1
-need procps iproute2 nftables busybox-static skopeo umoci docker-registry curl gcc binutils libc6-dev musl-tools util-linux openssl shellcheck systemd dbus vagrant faketime tcpdump containernetworking-plugins iptables e2fsprogs nginx-light haproxy nodejs xmlstarlet postgresql-15 tmux dnsmasq-base bind9-dnsutils pebble restic btrfs-progs xfsprogs attr openssh-server openssh-client sudo prometheus-alertmanager wireguard-go wireguard-tools || exit 1
-need gcc-aarch64-linux-gnu libc6-dev-arm64-cross linux-libc-dev-armhf-cross || exit 1
-need_test_programs || exit 1
-if [ $level != quick ]; then
-  need qemu-system-x86 cpio python3-firewall python3-nftables gir1.2-nm-1.0 buildah podman docker.io containerd runc chromium || exit 1
-  need_conda conda-helm3 kubernetes-helm=3.19 || exit 1
-  need_conda conda-s3 seaweedfs=4 || exit 1
-  need_conda conda-python python=3.12 python-kubernetes=35 kr8s=0.20.14 ruff || exit 1
-  [ ! -d artifacts/conda-python ] || artifacts/conda-python/bin/ruff check --quiet --no-cache tests/ClientLibraries || exit 1
-  unpack firewalld || exit 1
-  eng/vm-kernel.sh || exit 1
+for part in sources jobs test-{levels,needs,build,sandbox,run}; do
+  # shellcheck disable=SC1090
+  source "eng/$part.sh"
+done
+need_dotnet || build_failed
+# shellcheck disable=SC2046 # a list of names
+provide_needs $(! $conformance || eng/suites.sh --packages) || build_failed
+# shellcheck disable=SC2154 # provide_needs sets them
+if [[ ${#skips[@]} -gt 0 && (${CI:-} = true || ${level_of[*]} != *[a-z]*) ]]; then
+  printf 'cannot run %s\n' "${skips[@]}" >&2
+  build_failed
 fi
-if $conformance; then
-  need podman containerd runc || exit 1
-  need_conda conda-dns coredns=1.8 || exit 1
-  eng/suites.sh || exit 1
-fi
+[[ ${level_of[Cluster]:-} =~ all|extended ]] || upgrades=()
+[ ${#upgrades[@]} -eq 0 ] || needs+=(project:tests/ApiServer.Tests)
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # Hundreds of processes live for seconds and share the cores, so none should profile itself or spin. A full run keeps
 # the runtime's settings as users have them.
 $full || export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # what people run, and it starts in a twentieth of the time
-rm -rf artifacts/leftovers.log "$reports"
+! needed build:orch || export ORCH_PROGRAM=${ORCH_PROGRAM:-$PWD/artifacts/bin/orch} # it starts in a twentieth of the time
+lanes=$(($(nproc) < 4 ? $(nproc) : 4))
+"${own_network[@]}" true 2>/dev/null || own_network=() lanes=1
+rm -rf artifacts/leftovers.log "${reports:?}"
 mkdir -p "$reports"
-trap stop_lanes EXIT
-trap 'exit 130' INT TERM
+trap 'trap "" INT TERM HUP; stop_jobs; close_sandbox' EXIT
+trap 'interrupted=true; exit 130' INT TERM HUP
+open_sandbox || build_failed
 
-if [ $level != extended ]; then
-  dotnet tool restore >/dev/null || build_failed
-  dotnet csharpier check src tests bench eng || { echo "\`dotnet csharpier format src tests bench eng\` formats them"; build_failed; }
-  need_conda conda-lint actionlint=1.7 || build_failed
-  [ ! -d artifacts/conda-lint ] || artifacts/conda-lint/bin/actionlint .github/workflows/*.yml || build_failed
-  eng/dashboard.sh check || build_failed # TypeScript: types, lint and format
-fi
-build_solution || build_failed
-echo "--- compiled after $SECONDS s"
+prepare() {
+  step "fetch programs" fetch_programs || return
+  ! $conformance || eng/suites.sh || return
+  $named || [ $level = extended ] || step lint lint
+}
+start_job prepare
+start_job step compile build_solution
+wait_for_jobs || build_failed
 
 # Tests without a deadline run beside the compilers, and no others: a starved process loses elections and probes.
-untimed=(Simulation Reconcile.Tests Scheduler.Tests Model.Tests Manifests.Tests Dockerfiles.Tests Architecture)
-start_lane run_projects "${untimed[@]}"
-./build.sh || build_failed
-if [ $level != quick ] && { selected ControlPlane.Tests || selected Faults; }; then
-  ORCH_MEMBER=$(native_member) || build_failed
-  export ORCH_MEMBER
+untimed_after() { "$@" && run_projects Simulation Reconcile.Tests Scheduler.Tests Model.Tests Manifests.Tests Dockerfiles.Tests Architecture; }
+start_job untimed_after build_programs
+start_job untimed_after build_others
+wait_for_jobs || build_failed
+stop_jobs # the build servers
+if needed build:member; then ORCH_MEMBER=$(native_member) && export ORCH_MEMBER; fi
+
+if ! $only_upgrade; then
+  # One lane for each core takes the projects from a queue, longest first.
+  for ((lane = 0; lane < lanes; lane++)); do
+    start_job run_projects Cluster NodeAgent.Tests ApiServer.Tests ControlPlane.Tests Faults Ingress.Tests Runtime.Tests \
+      Kubernetes.Conformance ApiMachinery.Tests Cli.Tests Compatibility Compose.Tests
+  done
+  wait_for_jobs
+
+  # The rest has the machine to itself, which the thresholds of Load.Tests and an election timeout of 200 ms need.
+  if [[ ${level_of[Cluster]:-} =~ all|extended ]]; then start_job run_tests Cluster-alone Cluster Run=alone && wait_for_jobs; fi
+  start_job run_projects "${projects[@]}" && wait_for_jobs
 fi
 for commit in "${upgrades[@]}"; do
-  { tree=$(tree_of "$commit") && "$tree/build.sh"; } || build_failed
-done
-echo "--- built the programs after $SECONDS s"
-start_lane run_projects "${untimed[@]}"
-wait
-
-# One lane for each core takes the projects from a queue, longest first.
-for ((lane = 0; lane < $(nproc) && lane < 4; lane++)); do
-  start_lane run_projects Cluster NodeAgent.Tests ApiServer.Tests ControlPlane.Tests Faults Ingress.Tests Runtime.Tests \
-    Kubernetes.Conformance ApiMachinery.Tests Cli.Tests Compatibility Compose.Tests
-done
-wait
-
-# The rest has the machine to itself, which the thresholds of Load.Tests and an election timeout of 200 ms need.
-if [ $level != quick ] && selected Cluster; then run_tests Cluster-alone Cluster Run=alone; fi
-run_projects "${projects[@]}"
-for commit in "${upgrades[@]}"; do
   tree=$(tree_of "$commit")
-  ORCH_EARLIER=$tree/artifacts/bin/orchd run_tests "upgrade-${tree##*/}" Cluster Run=upgrade
+  export ORCH_EARLIER=$tree/artifacts/$release_bin/orchd
+  start_job run_tests "upgrade-${tree##*/}" Cluster Run=upgrade && wait_for_jobs
   # The first release had no Kubernetes API to compare the codec with.
-  [ "$commit" != "${releases[-1]}" ] || ORCH_EARLIER=$tree/artifacts/bin/orchd run_tests released-codec ApiServer.Tests Run=upgrade
+  if [ "$commit" = "${releases[-1]}" ]; then start_job run_tests released-codec ApiServer.Tests Run=upgrade && wait_for_jobs; fi
 done
 
 [ ! -s artifacts/leftovers.log ] || { echo "clusters that did not end cleanly:"; cat artifacts/leftovers.log; }

@@ -13,7 +13,7 @@ unpack_trixie() {
   mkdir -p "$apt"/{lists,archives}/partial
   touch "$apt/status"
   # shellcheck disable=SC2016 # apt expands it
-  echo "deb $(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p) trixie main" >"$apt/sources.list"
+  echo "deb $(private_apt apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p) trixie main" >"$apt/sources.list"
   apt-get "${options[@]}" update
   apt-get "${options[@]}" install --download-only --no-install-recommends etcd-server golang-1.24-go golang-k8s-client-go-dev
   for archive in "$apt"/archives/{etcd,golang}*.deb; do dpkg -x "$archive" "$apt/root"; done

@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # Builds the web UI into artifacts/dashboard if its sources have changed. The build of orch runs this.
-# `eng/dashboard.sh check` also type-checks and lints it.
+# `check` also type-checks and lints it, and `packages` also fetches the npm packages that tests use.
+# With --no-install it exits with 3 where it would have to unpack Node.js.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+if [ "${1:-}" = --no-install ] && ! type npm node flock >/dev/null 2>&1; then exit 3; fi
 source eng/install.sh
 source eng/sources.sh
+need_node
 mkdir -p artifacts
 exec 9>artifacts/dashboard.lock # several builds may run at once
 flock 9
 
 install_packages() {
   local stamp=dashboard/node_modules/.installed wanted
-  need_node
   wanted=$(cat dashboard/package.json dashboard/package-lock.json | sha256sum)
   [ "$(cat "$stamp" 2>/dev/null)" != "$wanted" ] || return 0
   (cd dashboard && npm ci --include=dev --loglevel=error)
@@ -25,7 +27,5 @@ if [ ! -e artifacts/dashboard/index.html ] || [ "$(cat artifacts/dashboard.sourc
   (cd dashboard && node build.mjs ../artifacts/dashboard)
   echo "$wanted" >artifacts/dashboard.sources
 fi
-if [ "${1:-}" = check ]; then
-  install_packages
-  (cd dashboard && npm run --silent check)
-fi
+case ${1:-} in check | packages) install_packages ;; esac
+[ "${1:-}" != check ] || (cd dashboard && npm run --silent check)

@@ -1,68 +1,140 @@
 # shellcheck shell=bash
-# Sourced by the entry points: installs Debian packages that are missing, and says which.
+# Sourced by the entry points, right after their `cd` to the root: provides the programs that this machine lacks.
+# Nothing is installed. See "What the scripts do to your machine" in CONTRIBUTING.md.
 
-need() { # PACKAGE...
-  local package missing=() policy=/usr/sbin/policy-rc.d own=no status=0
-  for package in "$@"; do
-    dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator
+eng=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+started_in=${OLDPWD:-$PWD}
+[[ :$PATH: = *:/usr/sbin:* ]] || PATH+=:/usr/sbin:/sbin
+# shellcheck source=eng/unpack.sh
+source "$eng/unpack.sh"
+
+probes_of() { # PACKAGE
+  local name probes
+  while read -r name probes; do
+    # shellcheck disable=SC2053 # a pattern
+    if [[ $1 = $name ]]; then echo "${probes//NAME/$1}" && return; fi
+  done <"$eng/packages.txt"
+  echo "$1"
+}
+
+has_package() { # PACKAGE
+  local probes probe
+  read -ra probes < <(probes_of "$1")
+  for probe in "${probes[@]}"; do
+    case $probe in
+      +*) ;;
+      static:*) [ -x "${probe#*:}" ] && ! ldd "${probe#*:}" 2>&1 | grep -F '=>' >/dev/null ;;
+      /*) compgen -G "$probe" >/dev/null ;;
+      *) type -P "$probe" >/dev/null ;;
+    esac || return 1
   done
-  [ ${#missing[@]} -eq 0 ] && return 0
-  if [ "$(id -u)" != 0 ]; then
-    echo "missing Debian packages: ${missing[*]} (run as root to have them installed)" >&2
-    return 1
+}
+
+describe_package() { # PACKAGE
+  local probes
+  probes=$(probes_of "$1" | sed 's/ +.*//; s/ /, /g; s/static:/a static /')
+  if [ "$probes" = "$1" ]; then echo "$1"; else echo "$probes ($1 on Debian)"; fi
+}
+
+# Runs a command in a new namespace in which it may mount or configure. An ordinary user keeps their id there, and
+# drops the capabilities again with `unprivileged`.
+# shellcheck disable=SC2034
+if [ "$EUID" = 0 ]; then
+  new_namespace=(unshare) unprivileged=()
+else
+  new_namespace=(unshare --map-current-user --keep-caps) unprivileged=(setpriv --inh-caps=-all --ambient-caps=-all)
+fi
+
+# Unpacks the missing packages, and then RESTARTS THE CALLING SCRIPT in a mount namespace that has them in /usr.
+# So call it before any side effect. Returns if nothing is missing, or nothing more can be done.
+provide() { # PACKAGE...
+  local package missing=() provided layer script enter
+  read -ra provided <<<"${ORCH_PACKAGES:-}"
+  for package in "$@"; do
+    [[ " ${provided[*]} ${missing[*]} " = *" $package "* ]] || has_package "$package" || missing+=("$package")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  if ! type -P apt-get >/dev/null; then
+    echo "cannot fetch missing programs: that needs apt-get" >&2
+    return 0
   fi
-  echo "installing Debian packages: ${missing[*]}"
-  # Servers among them are started by who needs them, and not by Debian on the ports of this machine.
-  if [ ! -e "$policy" ]; then
-    own=yes
-    printf '#!/bin/sh\nexit 101\n' >"$policy"
-    chmod 755 "$policy"
+  enter=("${new_namespace[@]}" --mount --propagation slave "$eng/overlay.sh" "$cache/packages/mount")
+  mkdir -p "$cache"/packages/{mount,empty/{usr,etc}} || return
+  if ! "${enter[@]}" "$cache/packages/empty" true; then
+    echo "cannot add missing programs: that needs an overlay mount, as root or in a user namespace" >&2
+    return 0
   fi
-  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null; } || status=$?
-  [ "$own" = no ] || rm -f "$policy"
+  layer=$(package_layer "${provided[@]}" "${missing[@]}") || return
+  mapfile -d '' script <"/proc/$$/cmdline"
+  cd "$started_in" || return
+  ORCH_PACKAGES="${provided[*]} ${missing[*]}" ORCH_SECONDS=$SECONDS exec "${enter[@]}" "$layer" "${unprivileged[@]}" "${script[@]}"
+}
+SECONDS=${ORCH_SECONDS:-$SECONDS} # times include what came before such a restart
+unset ORCH_SECONDS
+
+# The same, but names what is still missing, and then fails.
+need() { # PACKAGE...
+  local package status=0
+  provide "$@" || status=1
+  for package in "$@"; do
+    has_package "$package" || { echo "please install $(describe_package "$package")" >&2 && status=1; }
+  done
   return "$status"
 }
 
-# Extracts a Debian package into artifacts/PACKAGE, for a service that must not start when this machine boots.
-unpack() { # PACKAGE
-  local target=$PWD/artifacts/$1
-  [ ! -d "$target" ] || return 0
-  rm -rf "$target.new" && mkdir -p "$target.new" &&
-    (cd "$target.new" && { apt-get download -qq "$1" || { apt-get update -qq && apt-get download -qq "$1"; }; } 2>/dev/null && dpkg -x ./*.deb .) &&
-    mv "$target.new" "$target"
-}
-
 need_dotnet() {
-  command -v dotnet >/dev/null && dotnet --list-sdks | grep -q '^10\.' && return 0
-  echo "the .NET 10 SDK is missing; install it as https://learn.microsoft.com/dotnet/core/install/linux-debian describes" >&2
+  command -v dotnet >/dev/null && dotnet --list-sdks | grep '^10\.' >/dev/null && return 0
+  echo "the .NET 10 SDK is missing; install it as https://learn.microsoft.com/dotnet/core/install/linux describes" >&2
   return 1
 }
 
-# The web UI is built and tested with Node.js 18 or later, which is Debian's. Another installation on PATH will do.
+# The web UI is built and tested with Node.js 18 or later.
 need_node() {
-  command -v npm >/dev/null || need nodejs npm || return 1
+  need nodejs npm || return 1
   [ "$(node --print 'parseInt(process.versions.node)')" -ge 18 ] && return 0
   echo "Node.js $(node --version) is too old to build the dashboard; install version 18 or later" >&2
   return 1
 }
 
-# Installs programs from conda-forge into a folder of artifacts, where tests look for them. Without micromamba those tests are
-# skipped and say so; with CI=true that is a failure.
+# Unpacks programs from conda-forge into the cache, and links them into artifacts/FOLDER/bin, where tests look for them.
+# Without micromamba those tests are skipped and say so; with CI=true that is a failure.
 need_conda() { # FOLDER PACKAGE=VERSION...
-  local prefix=$PWD/artifacts/$1
+  local links=artifacts/$1/bin prefix
   shift
-  [ "$(cat "$prefix/.packages" 2>/dev/null)" != "$*" ] || return 0
-  if ! command -v micromamba >/dev/null; then
-    echo "missing conda-forge packages: $* (install micromamba to have them installed: https://mamba.readthedocs.io)" >&2
+  prefix=$cache/conda/${1%=*}-$(sha256sum <<<"$*" | cut -c1-8)
+  if [ ! -e "$prefix/.complete" ] && ! command -v micromamba >/dev/null; then
+    echo "missing conda-forge packages: $* (install micromamba to have them fetched: https://mamba.readthedocs.io)" >&2
     [ "${CI:-}" != true ]
     return
   fi
-  echo "installing conda-forge packages: $*"
-  rm -rf "$prefix"
-  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" >/dev/null && echo "$*" >"$prefix/.packages"
+  mkdir -p "$cache/conda" "$links" && (
+    flock 9
+    [ ! -e "$prefix/.complete" ] || exit 0
+    echo "unpacking into $cache/conda: $*"
+    rm -rf "$prefix"
+    MAMBA_REGISTER_ENVS=false XDG_CACHE_HOME=$cache/conda micromamba create --quiet --yes --root-prefix "$cache/conda" \
+      --prefix "$prefix" --override-channels --channel conda-forge "$@" >/dev/null && touch "$prefix/.complete"
+  ) 9>"$cache/conda/lock" && ln -sf "$prefix"/bin/* "$links"
 }
 
-# One list for tests and benchmarks, which share the folder.
-need_test_programs() {
-  need_conda conda prometheus=2.34.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4 kubernetes-helm=4.2 k9s=0.50 stern=1.34 traefik=3 docker-compose=5 crane oras
+# The sets of conda-forge programs that tests and benchmarks share.
+need_test_programs() { # [SET...]
+  local name
+  [ $# -gt 0 ] || set -- kubectl kubernetes helm compose ecosystem
+  for name in "$@"; do
+    case $name in
+      kubectl) need_conda conda kubernetes-client=1.34.3 ;;
+      kubernetes) need_conda conda kubernetes-server=1.34.3 etcd=3.4 ;;
+      helm) need_conda conda kubernetes-helm=4.2 ;;
+      compose) need_conda conda docker-compose=5 ;;
+      ecosystem) need_conda conda prometheus=2.34.0 k9s=0.50 stern=1.34 traefik=3 crane oras ;;
+      helm3) need_conda conda-helm3 kubernetes-helm=3.19 ;;
+      s3) need_conda conda-s3 seaweedfs=4 ;;
+      python) need_conda conda-python python=3.12 python-kubernetes=35 kr8s=0.20.14 ruff ;;
+      dns) need_conda conda-dns coredns=1.8 ;;
+      lint) need_conda conda-lint actionlint=1.7 ;;
+      *) echo "unknown set of test programs: $name" >&2 && false ;;
+    esac || return
+  done
 }

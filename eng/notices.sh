@@ -24,7 +24,7 @@ for project in Cli Daemon NodeDaemon Runtime; do
     --output-format Json --disable-package-restore --exclude-dev >/dev/null
 done
 jq --slurp --from-file eng/sbom.jq --slurpfile npm dashboard/package-lock.json --arg version "$(property Version)" \
-  --arg runtime "$(property PinnedRuntimeVersion)" --arg musl "$(dpkg-query -W -f '${Version}' musl)" "$work"/*.json >"$work/sbom"
+  --arg runtime "$(property PinnedRuntimeVersion)" --arg musl "$(package_version musl)" "$work"/*.json >"$work/sbom"
 
 nuget=$(dotnet nuget locals global-packages --list | cut -d' ' -f2-)
 section() { printf '\n======== %s\n\n' "$1"; }

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# Makes the image postgres:15 out of Debian's package postgresql-15. Writes it as a docker archive.
+# Makes the image postgres:15 out of Debian's package postgresql, in whichever version this machine has. Writes it as a docker archive.
 set -euo pipefail
 target=${1:?usage: eng/postgres-image.sh FILE.tar [NAME]}
 name=${2:-postgres:15}
-home=/usr/lib/postgresql/15
+home=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)
+[ -x "$home" ] || { echo "please install PostgreSQL's server (postgresql on Debian)" >&2 && exit 1; }
+home=${home%/bin/postgres}
+[ "${home##*/}" = "${name##*:}" ] || echo "$name will hold PostgreSQL ${home##*/}" >&2
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 
@@ -15,7 +18,7 @@ for tool in sh echo mv rm; do ln -s busybox "$root/bin/$tool"; done
 files=("$home"/bin/{postgres,initdb,psql,pg_isready} "$home"/lib/{plpgsql,dict_snowball}.so)
 mapfile -t libraries < <(ldd "${files[@]}" | grep -o '/[^ :]*\.so[^ :]* (' | cut -d' ' -f1 | sort -u)
 cp -L --parents "${files[@]}" "${libraries[@]}" /usr/share/zoneinfo/UTC "$root"
-cp -rL --parents /usr/share/postgresql/15/{*.*,timezonesets,tsearch_data,extension/plpgsql*} "$root"
+cp -rL --parents "/usr/share/postgresql/${home##*/}"/{*.*,timezonesets,tsearch_data,extension/plpgsql*} "$root"
 for tool in psql pg_isready; do ln -s "$home/bin/$tool" "$root/bin/$tool"; done
 echo 'postgres:x:999:999::/tmp:/bin/sh' >"$root/etc/passwd"
 cat >"$root/start" <<START

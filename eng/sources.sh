@@ -1,6 +1,13 @@
 # shellcheck shell=bash
 # Sourced by the entry points: what is built from what.
 
+# The compilers run for too short a time to gain from profiling themselves, or from a small heap.
+compile() { # DOTNET_ARGUMENT...
+  DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 \
+    DOTNET_GCgen0size=8000000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
+    dotnet "$@" -v:quiet -nologo 8>&- 9>&- # a build server must inherit no lock
+}
+
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/orchestrator
 # What `published` compiles for. use_architecture changes it.
 rid=linux-x64
@@ -49,11 +56,13 @@ write_checksums() { # DIRECTORY
     echo "$sums" >"$1/SHA256SUMS"
 }
 
-# Prints where the files of an earlier commit are, outside of this tree.
+# Prints where the files of an earlier commit are, outside of this tree. Its scripts get this tree's install.sh,
+# because their own would install packages into the system.
 tree_of() { # COMMIT
   local tree
   tree=$cache/$(git rev-parse --verify "$1^{commit}") &&
-    mkdir -p "$tree" && git archive "$1" | tar -x -C "$tree" && echo "$tree"
+    mkdir -p "$tree" && git archive "$1" | tar -x -C "$tree" &&
+    cp eng/{install.sh,unpack.sh,overlay.sh,packages.txt,apt.conf} "$tree/eng" && echo "$tree"
 }
 
 # Publishes a project once under each name, and prints where it is. Compiling ahead of time takes minutes, so clones and
@@ -64,14 +73,47 @@ published() { # NAME PROJECT OPTION...
   mkdir -p "$cache/published"
   (
     flock 9
-    [ -d "$at" ] || { dotnet publish "$@" -c Release -r "$rid" -o "$at.new" -v quiet -nologo >&2 9>&- && mv "$at.new" "$at"; } || exit
+    [ -d "$at" ] || { rm -rf "$at.new" && compile publish "$@" -c Release -r "$rid" -o "$at.new" >&2 && mv "$at.new" "$at"; } || exit
     touch "$at"
-    find "$cache/published" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\0' | sort -znr | tail -zn +25 | cut -zd' ' -f2- | xargs -0r rm -rf
-  ) 9>"$cache/published/lock" && echo "$at"
+    find "$cache/published" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\0' | sort -znr | tail -zn +25 | cut -zd' ' -f2- | xargs -0r -I{} rm -rf {} {}.lock
+  ) 9>"$at.lock" && echo "$at"
 }
 
 # Prints the program of a store's member for the tests that kill them. Theirs live for seconds: most of the time would go into starting and compiling them.
 native_member() {
   local at
   at=$(published "member-$(project_sources tests/StoreHost)" tests/StoreHost -p:IsPublishable=true) && echo "$at/StoreHost"
+}
+
+# Prints the server that tests run in containers.
+test_backend() {
+  local at
+  at=$(published "backend-$(project_sources tests/Backend)" tests/Backend) && echo "$at/backend"
+}
+
+# Builds the least that makes a cluster, in less than half the time of ./build.sh: orun, orchd and orch. Unless the
+# native orch is cached, it runs on the JIT and has no dashboard. Without orchd-node, orchd runs the same code itself.
+build_minimal() { # DIRECTORY PROGRESS_COMMAND
+  local out=$1 progress=$2 orun orchd orch stamp job
+  orun=(published "orun-$(project_sources src/Runtime)" src/Runtime -p:RestoreLockedMode=true)
+  orchd=(published "orchd-$(project_sources src/Daemon)" src/Daemon -p:RestoreLockedMode=true)
+  orch=$cache/published/orch-$(project_sources src/Cli)-$(dashboard_sources)-$rid
+  stamp="${orun[1]} ${orchd[1]} $orch"
+  if [ "$(cat "$out/.sources" 2>/dev/null)" != "$stamp" ]; then
+    "$progress" "Compiling the daemon and the container runtime"
+    { "${orun[@]}" >/dev/null && "$progress" "The container runtime is compiled"; } &
+    job=$!
+    "${orchd[@]}" >/dev/null || { wait "$job"; return 1; }
+    wait "$job" || return
+    if [ ! -d "$orch" ]; then
+      "$progress" "Compiling the command line"
+      orch=src/Cli/bin/Release/net10.0
+      compile msbuild src/Cli -restore -m -p:Configuration=Release -p:RestoreLockedMode=true -p:EmbedDashboard=false >&2 || return
+    fi
+    # The daemon's files come last, so that orch uses their precompiled libraries.
+    rm -rf "$out" && mkdir -p "$out" && find "$orch" -maxdepth 1 -type f -exec cp -t "$out" {} + &&
+      cp -R "$("${orun[@]}")/." "$out" && cp -R "$("${orchd[@]}")/." "$out" && echo "$stamp" >"$out/.sources" || return
+  fi
+  [ -e "$out/orch.dll" ] || stamp_commit "$out/orch" || return
+  stamp_commit "$out/orun" && stamp_commit "$out/Orchestrator.Contracts.dll"
 }

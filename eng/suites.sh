@@ -4,12 +4,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source eng/install.sh
-need bats jq gawk golang-go gcc libc6-dev libseccomp-dev pkg-config python3 procps debootstrap xz-utils busybox-static runc crun uidmap \
+packages=(bats jq gawk golang-go gcc libc6-dev libseccomp-dev pkg-config python3 procps debootstrap xz-utils busybox-static runc crun uidmap \
   golang-dbus-dev golang-github-cilium-ebpf-dev golang-github-containerd-console-dev golang-github-coreos-go-systemd-dev \
   golang-github-cyphar-filepath-securejoin-dev golang-github-docker-go-units-dev golang-github-moby-sys-dev golang-github-mrunalp-fileutils-dev \
   golang-github-opencontainers-selinux-dev golang-github-opencontainers-specs-dev golang-github-seccomp-libseccomp-golang-dev \
   golang-github-sirupsen-logrus-dev golang-github-urfave-cli-dev golang-github-vishvananda-netlink-dev golang-gocapability-dev \
-  golang-golang-x-net-dev golang-google-protobuf-dev || exit 1
+  golang-golang-x-net-dev golang-google-protobuf-dev)
+if [ "${1:-}" = --packages ]; then echo "${packages[*]}" && exit 0; fi # the suites need them when they run, too
+need "${packages[@]}"
 [ -e artifacts/suites/complete ] && exit 0
 rm -rf artifacts/suites
 mkdir -p artifacts/suites/apt/lists/partial artifacts/suites/bin

@@ -1,24 +1,72 @@
 # shellcheck shell=bash disable=SC2154
-# Sourced by test.sh: compiles the solution with its analyzers. That takes a clean clone a quarter of an hour, so
-# checkouts with identical inputs share the assemblies, as they share the programs.
+# Sourced by test.sh: fetches, compiles and lints what the selected tests need. Checkouts with identical inputs share
+# the assemblies, as they share the programs.
 
 solution_cache_key() {
   echo "$(sources src tests bench deploy eng/{BannedSymbols.txt,test-build.sh} .editorconfig Orchestrator.sln)-$(dashboard_sources)-$rid"
 }
 
-# Only a build that succeeded is cached, and only if no input changed while it ran.
+# Compiles the selected projects and what they need. A run of all tests compiles everything, the benchmarks too.
+# Only that is cached, if it succeeded and no input changed while it ran.
 build_solution() {
-  local key
+  local key target=Orchestrator.sln
   key=$(solution_cache_key)
-  dotnet restore Orchestrator.sln --locked-mode -p:Configuration=Release -v quiet -nologo || return
-  if [ -e "$cache/assemblies/$key.tar" ]; then
+  $everything || { target=$reports/selected.slnf && solution_filter >"$target"; } || return
+  compile restore "$target" --locked-mode -p:Configuration=Release || return
+  if ! $named && [ -e "$cache/assemblies/$key.tar" ]; then
     echo "these sources are already compiled and analyzed: using $cache/assemblies"
     touch -c "$cache/assemblies/$key.tar" && tar -xf "$cache/assemblies/$key.tar"
     return
   fi
   # In Release, so that the programs are published from the same compilation.
-  dotnet build Orchestrator.sln -c Release -p:RunAnalyzers=true --no-restore -v quiet -nologo || return
-  [ "$(solution_cache_key)" != "$key" ] || cache_assemblies "$key"
+  compile build "$target" -c Release -p:RunAnalyzers=true --no-restore || return
+  ! $everything || ! needed npm || [ "$(solution_cache_key)" != "$key" ] || cache_assemblies "$key"
+}
+
+solution_filter() {
+  local project folder list=""
+  for project in "${projects[@]}"; do ! selected "$project" || list+=",\"tests/$project/$project.csproj\""; done
+  for folder in $(needs_of_kind project); do list+=",\"$folder/${folder##*/}.csproj\""; done
+  echo "{\"solution\": {\"path\": \"../../../Orchestrator.sln\", \"projects\": [${list:1}]}}"
+}
+
+quietly() { "$@" >/dev/null; }
+
+build_programs() {
+  local program
+  for program in orun orchd orch orchd-node; do
+    ! needed "build:$program" || step "build $program" ./build.sh "$program" || return
+  done
+  ! needed build:member || step "build the store's test member" quietly native_member
+}
+
+# What shares no project with the above, and so may be built beside it.
+build_others() {
+  local commit
+  ! needed build:backend || step "build the test backend" quietly test_backend || return
+  for commit in "${upgrades[@]}"; do step "build $commit" build_release "$commit" || return; done
+}
+
+build_release() { # COMMIT
+  local tree
+  tree=$(tree_of "$1") || return
+  if [ "$release_bin" = bin ]; then "$tree/build.sh"; else (cd "$tree" && build_minimal "artifacts/$release_bin" true); fi
+}
+
+fetch_programs() {
+  local name
+  for name in $(needs_of_kind conda); do need_test_programs "$name" || return; done
+  ! needed npm || eng/dashboard.sh packages || return
+  ! needed build:kernel || eng/vm-kernel.sh || [ "${CI:-}" != true ]
+}
+
+lint() {
+  dotnet tool restore >/dev/null || return
+  dotnet csharpier check src tests bench eng || { echo "\`dotnet csharpier format src tests bench eng\` formats them" && return 1; }
+  need_test_programs lint || return
+  [ ! -x artifacts/conda-lint/bin/actionlint ] || artifacts/conda-lint/bin/actionlint .github/workflows/*.yml || return
+  [ ! -x artifacts/conda-python/bin/ruff ] || artifacts/conda-python/bin/ruff check --quiet --no-cache tests/ClientLibraries || return
+  if needed npm; then eng/dashboard.sh check; else echo "skipped: the dashboard's type check and linter need npm"; fi
 }
 
 # An archive takes over a gigabyte, so only the two that were used last are kept.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by test.sh: which tests are quick (./test.sh) and which extended (./test.sh --extended). Each is the other's
-# complement, so CI, which runs both, can miss no test.
+# complement. CI runs both.
 
 # Prints "only" or "except", and parts of test names. A project that is not listed is quick.
 quick_tests() { # PROJECT

@@ -1,6 +1,6 @@
 # PostgreSQL with its data on a volume of its node. It keeps running while orchd or the control plane is down.
 #
-#   apt-get install -y postgresql-15 busybox-static && eng/postgres-image.sh /tmp/postgres.tar
+#   apt-get install -y postgresql busybox-static && eng/postgres-image.sh /tmp/postgres.tar
 #   orch image import /tmp/postgres.tar
 #   orch apply -f manifests/postgres.yaml
 #   orch exec -it postgres-0 -- psql

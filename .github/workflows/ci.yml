@@ -20,7 +20,7 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
-    # The scripts install Debian 12's packages. The tests need namespaces, cgroups and loop devices, and a /tmp
+    # The scripts unpack Debian's packages. The tests need namespaces, cgroups and loop devices, and a /tmp
     # that can hold overlay mounts.
     container:
       image: debian:12

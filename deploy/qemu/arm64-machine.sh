@@ -11,7 +11,7 @@ make_image() {
   rm -rf "$image" && mkdir -p "$image"/initramfs/{dev,root,modules}
   packages=base-files,bash,dash,coreutils,grep,util-linux,mount,procps,busybox-static,kmod,iproute2,nftables,netbase,curl,libssl3,libstdc++6,libcrypt1
   mmdebstrap --quiet --variant=extract --arch=arm64 --include="$packages" "$(. /etc/os-release && echo "$VERSION_CODENAME")" \
-    "$image/root" "$(apt-get indextargets --format '$(SITE)' 'Label: Debian' | sed -n 1p)"
+    "$image/root" "$(private_apt apt-get indextargets --format '$(SITE)' 'Label: Debian' | sed -n 1p)"
   if [ -z "$kernel" ]; then
     foreign_apt apt-get update -qq
     kernel=$(foreign_apt apt-cache depends linux-image-cloud-arm64 | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')

@@ -12,7 +12,7 @@ if [ -e "$out/root.img" ] && [ "$(cat "$out/root.stamp" 2>/dev/null)" = "$stamp"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-mirror=$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)
+mirror=$(private_apt apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)
 suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
 kernel=$(basename "$out"/vmlinuz-*)
 echo "making a root file system of Debian $suite with the kernel ${kernel#vmlinuz-}"
@@ -21,7 +21,7 @@ packages+=,nfs-common,nfs-kernel-server,open-iscsi,tgt,e2fsprogs,netbase # for s
 debootstrap --variant=minbase --include="$packages" "$suite" "$work/root" "$mirror" >"$out/debootstrap.log"
 
 # The modules of the very kernel that boots it.
-(cd "$work" && apt-get download -qq "linux-image-${kernel#vmlinuz-}" 2>/dev/null && dpkg -x linux-image-*.deb kernel)
+(cd "$work" && private_apt apt-get download -qq "linux-image-${kernel#vmlinuz-}" 2>/dev/null && dpkg -x linux-image-*.deb kernel)
 mkdir -p "$work/root/usr/lib/modules"
 cp -R "$work"/kernel/lib/modules/* "$work/root/usr/lib/modules/"
 chroot "$work/root" depmod "${kernel#vmlinuz-}"

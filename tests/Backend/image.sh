@@ -8,11 +8,9 @@ root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 
 chmod 755 "$root"
-# One at a time: test runs side by side share what it builds. A build server that stayed would keep the lock.
-flock --close "$here" dotnet publish "$here" -c Release -r linux-x64 -o "$root/publish" -v quiet -nologo
+backend=$(cd "$here/../.." && source eng/sources.sh && test_backend)
 mkdir -p "$root/bin" "$root/tmp"
-mv "$root/publish/backend" "$root/bin/backend"
-rm -rf "$root/publish"
+cp "$backend" "$root/bin/backend"
 # The framework finds OpenSSL by its name: the handshake of a websocket needs a hash.
 openssl=$(ldconfig -p | grep -o '/[^ ]*/lib\(ssl\|crypto\)\.so\.3' | head -n 2)
 for library in $(ldd "$root/bin/backend" $openssl | grep -o '/[^ :]*\.so[^ :]*' | sort -u) $openssl; do

@@ -9,7 +9,7 @@ namespace Orchestrator.Cluster;
 /// </summary>
 sealed class PgbenchLoad : IAsyncDisposable
 {
-    const string Programs = "/usr/lib/postgresql/15/bin";
+    static string Programs => Testing.Clusters.Programs.PostgresDirectory;
 
     /// <summary>Ends the loop if the test itself is killed.</summary>
     const int MaxSeconds = 1800;

@@ -8,7 +8,7 @@ namespace Orchestrator.Cluster;
 /// <summary>The database of manifests/postgres.yaml, with pgbench on its node as the client.</summary>
 sealed partial class Postgres(LanHost host, PodView pod)
 {
-    const string Programs = "/usr/lib/postgresql/15/bin";
+    static string Programs => Testing.Clusters.Programs.PostgresDirectory;
 
     long _committed;
 

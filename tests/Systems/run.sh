@@ -11,6 +11,9 @@ if [ "${1:-}" = --no-build ]; then build=false && shift; fi
 # No route leads out, and no process or mount outlives the script.
 isolated() { unshare --net --pid --mount-proc --kill-child "$@"; }
 
+[[ " $* " != *" wine "* ]] || need wine64 wine openssl jq tmux busybox-static curl unzip iproute2 nftables
+[[ " $* " != *" debian13 "* ]] || need mmdebstrap
+
 work=$(mktemp -d /tmp/orch-systems.XXXX)
 export ORCHD_CGROUP_ROOT=/${work##*/}
 clean_up() {
@@ -22,7 +25,6 @@ trap clean_up EXIT
 for part in "$@"; do
   case $part in
     wine)
-      need wine64 wine openssl jq tmux busybox-static curl unzip iproute2 nftables
       if $build; then
         ./build.sh
         eng/clients.sh win-x64
@@ -30,13 +32,12 @@ for part in "$@"; do
       isolated tests/Systems/wine.sh "$work"
       ;;
     debian13)
-      need mmdebstrap
       if $build; then ./build.sh package; fi
       # The dependencies are only downloaded, so that the packages have to ask for them.
       if [ ! -e artifacts/debian13.tar ]; then
         mmdebstrap --variant=apt --format=tar --include=busybox-static --skip=cleanup/apt \
           --customize-hook='apt-get -o Dir="$1" -o Dir::State::status="$1/var/lib/dpkg/status" install -qqy --download-only --no-install-recommends nftables ca-certificates tzdata' \
-          trixie artifacts/debian13.new "$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | sed -n 1p)"
+          trixie artifacts/debian13.new "$(private_apt apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | sed -n 1p)"
         mv artifacts/debian13.new artifacts/debian13.tar
       fi
       isolated tests/Systems/debian13.sh "$work"

@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 deploy/qemu/image.sh
 source deploy/qemu/tuning.sh
+source eng/install.sh
 out=$PWD/artifacts/vm
 stamp=$(echo "$out $tuning" | cat - deploy/vagrant/test/box.sh "$out/root.stamp" | sha256sum)
 [[ ! -e $out/libvirt.box || $(cat "$out/box.stamp" 2>/dev/null) != "$stamp" ]] || exit 0
@@ -13,7 +14,7 @@ trap '! mountpoint -q "$root" || umount "$root"; rm -rf --one-file-system "$work
 
 cp --sparse=always "$out/root.img" "$work/root.img"
 mount --mkdir -o loop "$work/root.img" "$root"
-(cd "$root/tmp" && apt-get download -qq sudo ifupdown isc-dhcp-client)
+(cd "$root/tmp" && private_apt apt-get download -qq sudo ifupdown isc-dhcp-client)
 chroot "$root" sh -e <<'GUEST'
 dpkg -i /tmp/*.deb >/dev/null
 rm /tmp/*.deb
@@ -26,7 +27,7 @@ echo box >/etc/hostname
 echo '127.0.0.1 localhost box' >/etc/hosts
 : >/etc/machine-id
 GUEST
-install -Dm644 "$(dpkg -L vagrant | grep '/keys/vagrant.pub$')" "$root/home/vagrant/.ssh/authorized_keys"
+install -Dm644 "$(find /usr/share -path '*/keys/vagrant.pub' -print -quit)" "$root/home/vagrant/.ssh/authorized_keys"
 chroot "$root" chown -R vagrant: /home/vagrant
 umount "$root"
 

@@ -21,6 +21,8 @@ static class DashboardCommand
             {
                 if (parsed.GetValue(port) is < 0 or > ushort.MaxValue)
                     throw new CliException($"--port {parsed.GetValue(port)} is out of range; use 1 to 65535");
+                if (WebAssets.Find("/", nonce: "") is null)
+                    throw new CliException("this orch was built without the dashboard; ./build.sh builds one with it");
                 using var cluster = shared.Connect(parsed);
                 var scope = shared.GivenNamespace(parsed)
                     ?? (await MayListAllPodsAsync(cluster, token) ? "" : shared.Namespace(parsed));

@@ -31,7 +31,8 @@ fi
 
 # Copies of other tests' mounts would keep their disks and namespaces alive.
 awk '$5 ~ "^/(tmp|run|var)/" { print $5 }' /proc/self/mountinfo | while read -r mount; do
-  case $here in "$mount"/*) ;; *) echo "$mount" ;; esac
+  case $mount in "${ORCH_HOST_ROOT:-none}"*) continue ;; esac
+  case " $here ${ORCH_LAYER:-}" in *" $mount"/*) ;; *) echo "$mount" ;; esac
 done | sort -r | xargs -r umount -l -q || true # some vanish meanwhile
 
 disk=$directory/$name
@@ -39,8 +40,18 @@ mkdir "$disk"
 mount -t tmpfs tmpfs "$disk"
 for tree in etc usr var; do
   mkdir "$disk/$tree" "$disk/$tree.work"
-  mount -t overlay -o "lowerdir=/$tree,upperdir=$disk/$tree,workdir=$disk/$tree.work" overlay "/$tree"
+  # Overlays stack only two deep, so this one takes the layers of eng/overlay.sh instead of its result.
+  case $tree:${ORCH_LAYER:-} in
+    usr:?*) lower=$ORCH_LAYER/usr:$ORCH_HOST_ROOT/usr ;;
+    etc:?*) lower=$ORCH_HOST_ROOT/etc:$ORCH_LAYER/etc ;;
+    *) lower=/$tree ;;
+  esac
+  mount -t overlay -o "lowerdir=$lower,upperdir=$disk/$tree,workdir=$disk/$tree.work" overlay "/$tree"
 done
+# What unpacked packages lack.
+chmod u+s /usr/bin/sudo
+chmod 440 /etc/sudoers
+id sshd >/dev/null 2>&1 || useradd --system -d /run/sshd sshd
 install "$here/systemctl.sh" /usr/bin/systemctl
 printf '#!/bin/sh\ntail -n 10 /run/orchd.log\n' | install /dev/stdin /usr/bin/journalctl
 hostname "$name"

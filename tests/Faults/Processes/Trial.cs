@@ -151,7 +151,7 @@ sealed class Trial
 
     static string Export(IEnumerable<Operation<Transaction, Reply>> history)
     {
-        var path = Path.Combine(Path.GetTempPath(), $"store-history-{Guid.NewGuid():N}.jsonl");
+        var path = Path.Combine(Directory.CreateDirectory(Testing.RepoRoot.Below("artifacts", "test-reports")).FullName, $"store-history-{Guid.NewGuid():N}.jsonl");
         using var file = new StreamWriter(path);
         HistoryFile.Write(file, history);
         return path;

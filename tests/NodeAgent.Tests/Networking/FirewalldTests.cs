@@ -8,7 +8,6 @@ namespace Orchestrator.NodeAgent.Tests.Networking;
 /// <summary>The real firewalld with its default zone, in a network namespace and on a D-Bus of its own.</summary>
 public sealed class FirewalldTests : IDisposable
 {
-    static readonly string Package = RepoRoot.Below("artifacts", "firewalld");
     static readonly AddressRange Own = AddressRange.Parse("10.244.1.0/24");
     static readonly ClusterNetwork Cluster = new(AddressRange.Parse("10.244.0.0/16"), Own, []);
 
@@ -25,7 +24,7 @@ public sealed class FirewalldTests : IDisposable
         await peer.RunAsync("ip", "address", "add", "10.244.2.5/32", "dev", "cable");
         await peer.RunAsync("ip", "route", "add", $"{Own}", "via", "192.0.2.1", "src", "10.244.2.5");
         string[] onBus = ["env", $"DBUS_SYSTEM_BUS_ADDRESS=unix:path={_directory["bus"]}", "/usr/bin/python3"];
-        string[] command = [.. onBus, $"{Package}/usr/bin/firewall-cmd"];
+        string[] command = [.. onBus, "/usr/bin/firewall-cmd"];
         await using var bus = RunningProgram.Start(
             "dbus-daemon",
             "--session",
@@ -38,12 +37,11 @@ public sealed class FirewalldTests : IDisposable
             "nsenter",
             $"--net={host.Path}",
             .. onBus,
-            $"{Package}/usr/sbin/firewalld",
+            "/usr/sbin/firewalld",
             "--nofork",
             "--nopid",
             "--log-target=console",
             $"--system-config={_directory["etc"]}",
-            $"--default-config={Package}/usr/lib/firewalld",
         ]);
         await Eventually.HoldsAsync(
             async () => (await Shell.TryAsync([.. command, "--state"])).ExitCode == 0,

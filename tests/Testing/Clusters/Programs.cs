@@ -9,6 +9,10 @@ public static class Programs
 
     public static string Orun => Built("orun");
 
+    /// <summary>Where this machine's newest PostgreSQL has its programs.</summary>
+    public static string PostgresDirectory => Directory.GetDirectories("/usr/lib/postgresql")
+        .Select(version => $"{version}/bin").Order(StringComparer.Ordinal).Last(directory => File.Exists($"{directory}/postgres"));
+
     static string Built(string name)
     {
         var path = Environment.GetEnvironmentVariable("ORCH_PROGRAMS") is { Length: > 0 } directory
