@@ -2,7 +2,7 @@
 # Runs a command with a layer of unpacked packages over /usr. install.sh starts it in a new mount namespace.
 # usage: eng/overlay.sh EMPTY_DIRECTORY LAYER COMMAND...
 set -euo pipefail
-layer=$2
+layer=$2 checkout=$(realpath "$(dirname "$0")/..") cache=$(realpath "$1/../..")
 [ "$(readlink /proc/self/ns/mnt)" != "$(readlink "/proc/$PPID/ns/mnt")" ] || { echo "$0 needs a mount namespace of its own" >&2 && exit 2; }
 [ -L /bin ] || { echo "$0 needs a merged /usr" >&2 && exit 1; }
 
@@ -27,8 +27,8 @@ for tree in "${trees[@]}"; do
   esac
   # What programs write there, as Vagrant and Docker do, ends with the namespace.
   mount --no-mtab -t overlay -o "lowerdir=$lower,upperdir=$work/upper,workdir=$work/work" overlay "$work/merged"
-  # An overlay hides the mounts below it. Checkouts in /usr/local and /usr/src must keep what is written.
-  { findmnt --list --noheadings --output TARGET && printf '%s\n' /usr/local /usr/src; } | sort -u | while read -r path; do
+  # An overlay hides the mounts below it. A checkout or cache below /usr must keep what is written.
+  { findmnt --list --noheadings --output TARGET && printf '%s\n' /usr/local /usr/src "$checkout" "$cache"; } | sort -u | while read -r path; do
     if [[ $path = "/$tree/"* && -e $work/merged${path#"/$tree"} && -e $path ]]; then
       mount --no-mtab --rbind "$path" "$work/merged${path#"/$tree"}"
     fi
