@@ -39,7 +39,7 @@ public static class CleanUp
             RemoveInterface(home, uid);
         }
 
-        NodeNetwork network = new(home, new AddressPool(Path.Combine(options.DataDirectory, "addresses")), options.BridgeName);
+        NodeNetwork network = new(home, new AddressPool(Path.Combine(options.DataDirectory, "addresses")), options.BridgeName) { RunDirectory = options.RunDirectory };
         await network.CleanUpAsync(cancel);
         await HostPorts.RemoveAsync(home, cancel);
 

@@ -1,4 +1,3 @@
-using System.Net;
 using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Provisioning;
@@ -7,12 +6,6 @@ namespace Orchestrator.Provisioning;
 static class InternetDefaults
 {
     const string BindAddress = "bind-address";
-
-    /// <summary>RFC 1918, RFC 6598 (which VPNs use), link-local and loopback.</summary>
-    static readonly IPNetwork[] Private = Array.ConvertAll(
-        "10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,169.254.0.0/16,127.0.0.0/8,fc00::/7".Split(','),
-        range => IPNetwork.Parse(range)
-    );
 
     /// <summary>Only a new host turns encryption on: running the same file again changes nothing.</summary>
     public static Inventory Apply(Inventory inventory, PackageSet? packages)
@@ -64,9 +57,9 @@ static class InternetDefaults
             Add(BindAddress, kept.Text);
         else if (
             !host.IsMember
-            && IsPublic(host.Address)
+            && PublicAddresses.Contains(host.Address)
             && !host.Facts.Addresses.Contains(host.Address)
-            && !IsPublic(host.Facts.SshAddress)
+            && !PublicAddresses.Contains(host.Facts.SshAddress)
         )
             Add(BindAddress, host.Facts.SshAddress);
         return options.Count == host.Spec.Options.Count
@@ -88,8 +81,5 @@ static class InternetDefaults
 
     static bool IsWireGuard(Setting? setting) => setting?.Text == PodEncryption.WireGuard;
 
-    static bool IsExposed(Host host) => IsPublic(host.Address) || IsBehindNat(host);
-
-    static bool IsPublic(string text) =>
-        IPAddress.TryParse(text, out var address) && !Array.Exists(Private, range => range.Contains(address));
+    static bool IsExposed(Host host) => PublicAddresses.Contains(host.Address) || IsBehindNat(host);
 }

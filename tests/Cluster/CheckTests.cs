@@ -25,7 +25,7 @@ public sealed class CheckTests(SharedCluster shared)
         var filtered = await host.OrchdAsync("check", "agent", "--advertise", host.Address, "--join", "127.0.0.1:1");
 
         Assert.Equal(1, filtered.ExitCode);
-        Assert.Contains("table inet own drops incoming packets by default; allow 4789/udp", filtered.Output);
+        Assert.Contains("FAIL  firewall  chain inet own in blocks incoming 6440/tcp, 4789/udp", filtered.Output);
         Assert.Contains("FAIL  servers   can't reach 127.0.0.1:1", filtered.Output);
     }
 

@@ -27,7 +27,7 @@ sealed partial class JoiningService(
     const int LongestPart = 256;
 
     public override Task<Authority> GetAuthority(GetAuthorityRequest request, ServerCallContext context) => RpcErrors.Translated(() =>
-        Task.FromResult(new Authority { Roots = authority.Record.RootsPem, UnixMilliseconds = clock.GetUtcNow().ToUnixTimeMilliseconds() }));
+        Task.FromResult(new Authority { Roots = authority.Record.RootsPem, UnixMilliseconds = clock.GetUtcNow().ToUnixTimeMilliseconds(), ClusterCidr = $"{options.ClusterCidr}" }));
 
     public override Task<JoinReply> Join(JoinRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {

@@ -29,16 +29,20 @@ static class CheckCommand
         roles.AcceptOnlyFromAmong(Roles);
         var encryption = NetworkOptions.CreatePodEncryption();
         var vip = VipOption.Create();
+        var vxlan = VxlanOption.Create();
+        var addresses = new AddressOptions();
         var command = new Command(
             "check",
-            "Test this machine's kernel, cgroups, ports, firewall, clock and disk, and say how to fix each problem. "
+            "Test this machine's kernel, cgroups, ports, routes, firewall, clock and disk, and say how to fix each problem. "
                 + "Exits with 1 if a test fails. Example: orchd check agent --join 10.0.0.1"
         )
         {
             roles,
             vip,
             encryption,
+            vxlan,
         };
+        addresses.AddTo(command);
         shared.AddTo(command);
         command.SetAction(
             async (parsed, token) =>
@@ -50,6 +54,7 @@ static class CheckCommand
                     Agent = wanted.Contains("agent"),
                     PodEncryption = parsed.GetValue(encryption),
                 };
+                settings = addresses.With(parsed, settings).WithVxlanMode(parsed.GetValue(vxlan));
                 var results = await RunAsync(
                     wanted.Contains("ingress") ? shared.WithIngress(parsed, settings) : settings,
                     token
@@ -90,7 +95,7 @@ static class CheckCommand
         results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.LocalAddress}"));
         if (settings is { Server: true, Vip: { } vip })
             results.AddRange(CheckResult.From("vip", VipCheck.Problems(settings), $"this machine can hold {vip}"));
-        results.AddRange(await FirewallCheck.RunAsync(settings, token));
+        results.AddRange(await HostNetworkCheck.RunAsync(settings, token));
         results.AddRange(DiskCheck.Run(settings));
         results.Add(ClockCheck.Synchronization());
         foreach (var compared in await Task.WhenAll(settings.Join.Select(each => ClockCheck.CompareAsync(each, token))))

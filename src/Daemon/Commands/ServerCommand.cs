@@ -58,14 +58,7 @@ static class ServerCommand
             DefaultValueFactory = _ => MinElectionMilliseconds,
         };
         var addresses = new AddressOptions();
-        // By the words that Calico has for it, "vxlanMode".
-        var vxlan = new Option<string>("--vxlan-mode")
-        {
-            Description =
-                "cross-subnet: direct routes between nodes of one subnet and VXLAN between others; always: VXLAN only, for clouds that drop packets from pod addresses; the same on all servers",
-            DefaultValueFactory = _ => "cross-subnet",
-        };
-        vxlan.AcceptOnlyFromAmong("cross-subnet", "always");
+        var vxlan = VxlanOption.Create();
         var encryption = NetworkOptions.CreatePodEncryption();
         var sans = TlsSanOption.Create();
         var vip = VipOption.Create();
@@ -109,7 +102,6 @@ static class ServerCommand
                     Server = true,
                     Agent = parsed.GetValue(agent),
                     History = history.Read(parsed),
-                    TunnelsAll = parsed.GetValue(vxlan) == "always",
                     PodEncryption = parsed.GetValue(encryption),
                 };
                 var hours = parsed.GetValue(life);
@@ -149,7 +141,7 @@ static class ServerCommand
                 settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
                 if (parsed.GetValue(ingress))
                     settings = shared.WithIngress(parsed, settings);
-                return ServerRole.RunAsync(settings, token);
+                return ServerRole.RunAsync(settings.WithVxlanMode(parsed.GetValue(vxlan)), token);
             }
         );
         return command;

@@ -1,3 +1,5 @@
+using Orchestrator.NodeAgent.Networking.Firewall;
+
 namespace Orchestrator.Daemon.Preflight;
 
 /// <summary>One line of <c>orchd check</c>.</summary>
@@ -9,6 +11,11 @@ sealed record CheckResult(CheckStatus Status, string Area, string Message)
     public static CheckResult Warn(string area, string message) => new(CheckStatus.Warn, area, message);
 
     public static CheckResult Fail(string area, string message) => new(CheckStatus.Fail, area, message);
+
+    public static CheckResult Of(string area, HostProblem? problem, string success) =>
+        problem is null
+            ? Ok(area, success)
+            : new(problem.IsFatal ? CheckStatus.Fail : CheckStatus.Warn, area, problem.Message);
 
     /// <summary>A failure for each problem, or one success.</summary>
     public static IEnumerable<CheckResult> From(string area, IEnumerable<string> problems, string success) =>

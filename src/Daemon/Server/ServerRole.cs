@@ -57,8 +57,11 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             _ => null,
         };
 
-    public void CreateCluster(CredentialFiles files, DateTimeOffset now) =>
+    public void CreateCluster(CredentialFiles files, DateTimeOffset now)
+    {
+        Machine.CheckPodRange(settings, settings.ClusterCidr, isNewCluster: true);
         ClusterAuthority.Found(files, settings.Name, settings.CertificateLife, now);
+    }
 
     public void SaveClusterKey(CredentialFiles files, string key) => ClusterAuthority.TakeKey(files, key);
 

@@ -58,6 +58,9 @@ sealed record ServerSettings : NodeSettings
     /// <summary>Whether pods of different nodes reach each other by the tunnel only.</summary>
     public bool TunnelsAll { get; init; }
 
+    /// <summary>Whether they take the tunnel where a direct route carries nothing.</summary>
+    public bool TunnelFallback { get; init; } = true;
+
     /// <summary>The timeout follows the node lease, up to what still fails over within 10 s.</summary>
     public override VipOptions? VipOptions =>
         Vip is null

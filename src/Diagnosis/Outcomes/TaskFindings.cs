@@ -53,6 +53,11 @@ static class TaskFindings
             "check its clock, its disk and its way to the servers"
         ),
         new(EdgeProcess, "its edge process keeps failing", SeeLog),
+        new(
+            Checks.HostConflict,
+            "the cluster conflicts with another program",
+            "give one of them another range or port"
+        ),
         new(NetworkRules, "its network rules are outdated", "run `orchd check` on it"),
         new(
             BridgeFilter,

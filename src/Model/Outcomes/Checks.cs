@@ -29,6 +29,15 @@ public static class Checks
     /// <summary>Fails while the holder of the virtual IP hears another machine claim it.</summary>
     public const string VipConflict = "vip-conflict";
 
+    /// <summary>Fails while another program of a node has a route or port that the cluster uses.</summary>
+    public const string HostConflict = "host-conflict";
+
+    /// <summary>
+    /// Targets and their messages: "" and what the scan left out; a public address and the local one behind it;
+    /// "ADDRESS PROTOCOL PORT" and "STATE PROGRAM", with one of <see cref="ExposureStates"/>.
+    /// </summary>
+    public const string Exposure = "exposure";
+
     /// <summary>Real queries that a node forwards to its name servers.</summary>
     public const string UpstreamDns = "upstream-dns";
 
@@ -61,4 +70,13 @@ public static class FailureReasons
         Certificate = "certificate",
         NeverOpen = "never-open",
         LargePackets = "large-packets";
+}
+
+/// <summary>What becomes of a stranger's packet to a port. A forwarded one does not pass the host's input rules.</summary>
+public static class ExposureStates
+{
+    public const string Open = "open",
+        Forwarded = "forwarded",
+        Blocked = "blocked",
+        Untested = "untested";
 }

@@ -18,28 +18,37 @@ static class HostListeners
 
     public static IEnumerable<HeldPort> At(NetworkNamespace home, IReadOnlySet<int> ports)
     {
-        var found = home.Run(() =>
-            Tables
-                .SelectMany(Read)
-                .Where(each => ports.Contains(each.Port.Port))
-                .DistinctBy(each => each.Link)
-                .ToDictionary()
-        );
+        var found = List(home).Where(each => ports.Contains(each.Value.Port)).ToDictionary();
+        NamePrograms(found);
+        foreach (var port in found.Values.Where(each => each.Address is "0.0.0.0" or "::"))
+            port.Address = "";
+        return found.Values.Distinct();
+    }
+
+    /// <summary>By socket, with wildcard addresses as they are, and without the programs.</summary>
+    public static Dictionary<string, HeldPort> List(NetworkNamespace home) =>
+        home.Run(() => Tables.SelectMany(Read).DistinctBy(each => each.Link).ToDictionary());
+
+    public static void NamePrograms(Dictionary<string, HeldPort> found)
+    {
         foreach (
             var process in Directory
                 .EnumerateDirectories("/proc")
                 .TakeWhile(_ => found.Values.Any(each => each.Program.Length == 0))
         )
             NameProgram(process, found);
-        return found.Values.Distinct();
     }
 
     /// <summary>Each with the text of a link to it in /proc/PID/fd.</summary>
     static IEnumerable<(string Link, HeldPort Port)> Read((string Table, string State) source)
     {
         var path = $"/proc/thread-self/net/{source.Table}";
-        return from line in File.Exists(path) ? File.ReadLines(path).Skip(1) : []
-            let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        var rows = (File.Exists(path) ? File.ReadLines(path).Skip(1) : []).Select(line =>
+            line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        );
+
+        // TCP's listeners come before its many connections.
+        return from fields in rows.TakeWhile(fields => source.Table[0] == 'u' || fields[3] == source.State)
             where fields[3] == source.State
             let local = fields[1].Split(':')
             select (
@@ -57,7 +66,7 @@ static class HostListeners
     static string AddressOf(string hex)
     {
         IPAddress address = new(hex.Chunk(8).SelectMany(word => BitConverter.GetBytes(Hex(word))).ToArray());
-        return hex.All(digit => digit == '0') ? "" : $"{(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address)}";
+        return $"{(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address)}";
     }
 
     static uint Hex(ReadOnlySpan<char> text) => uint.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);

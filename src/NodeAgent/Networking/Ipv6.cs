@@ -34,5 +34,9 @@ static class Ipv6
 
     static string Read(string device, string name) => File.ReadAllText($"{Settings}/{device}/{name}").Trim();
 
-    static void Set(string device, string name, string value) => KernelSetting.Write($"{Settings}/{device}/{name}", value);
+    // An interface whose MTU is below 1280 has no IPv6, and no settings for it.
+    static void Set(string device, string name, string value)
+    {
+        if (Directory.Exists($"{Settings}/{device}")) KernelSetting.Write($"{Settings}/{device}/{name}", value);
+    }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Networking.Services;
@@ -12,11 +14,17 @@ static class Masquerade
 {
     const string Table = "orch_nat";
 
-    public static Task SetAsync(NetworkNamespace home, ClusterNetwork network, string bridge, CancellationToken cancel)
+    public static Task SetAsync(NetworkNamespace home, ClusterNetwork network, string bridge, IPAddress? bindAddress, CancellationToken cancel)
     {
         // As many IPv6 addresses as the node has of IPv4.
         var pods = (int)network.OwnRange.Count - 2;
         var rules = Rules(NftFamily.Ipv4, network.OwnRange, network.ClusterRange, pods, bridge);
+
+        // In this table, since an earlier release replaces it: after a rollback, a stale filter would lock new nodes out.
+        rules += $"table ip {Table} {{\n{Tunnel.Filter(network, bindAddress)}\n}}\n";
+
+        // Where another program routes the Service CIDR, the node's connections have a source that remote pods can't reach.
+        rules += $"add rule ip {Table} postrouting ct status dnat ct original ip daddr {ServiceNetwork.Range} ip saddr != {network.ClusterRange} fib saddr type local masquerade\n";
         if (network.Ipv6 is { } ipv6) rules += Rules(NftFamily.Ipv6, network.Ipv6RangeOf(network.OwnRange)!, new AddressRange(ipv6.Prefix), pods, bridge);
         return Nft.RunAsync(home, rules, cancel);
     }
@@ -32,6 +40,10 @@ static class Masquerade
             set selves {
                 type {{family.Type}} . {{family.Type}}
                 elements = { {{string.Join(", ", Enumerable.Range(1, pods).Select(offset => own.At(offset)).Select(address => $"{address} . {address}"))}} }
+            }
+            chain clamp_mss {
+                type filter hook forward priority mangle; policy accept;
+                {{family.Word}} saddr {{own}} tcp flags & (syn | rst) == syn tcp option maxseg size set rt mtu
             }
             chain postrouting {
                 type nat hook postrouting priority 100; policy accept;

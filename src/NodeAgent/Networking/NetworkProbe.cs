@@ -1,5 +1,6 @@
 using System.Net;
 using Orchestrator.NodeAgent.Networking.WireGuard;
+using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Mesh;
 
 namespace Orchestrator.NodeAgent.Networking;
@@ -77,8 +78,30 @@ public static class NetworkProbe
         }
     }
 
-    /// <summary>The machine's nftables chains, without their rules.</summary>
-    /// <exception cref="IOException">nft is missing or fails.</exception>
-    public static Task<string> ListChainsAsync(CancellationToken cancel) =>
-        Nft.TextAsync(new(null), ["list", "chains"], null, cancel);
+    /// <summary>Null unless the tunnel's port is taken. Other VXLAN devices can share it, if their flags are alike.</summary>
+    public static string? TryTunnelPort() =>
+        new NetworkNamespace(null).WithLinks(links =>
+        {
+            const string Name = "orchcheckx";
+            const int UnusedId = 0x6f7263;
+            if (!HostListeners.List(new(null)).Values.Any(each => each is { Protocol: "UDP", Port: Tunnel.Port }))
+                return null;
+            try
+            {
+                links.SetUp(
+                    links.MakeVxlan(Name, [2, 0x54, 0, 0, 0, 1], UnusedId, IPAddress.Any, Tunnel.Port, mtu: 1000)
+                );
+                return null;
+            }
+            catch (SyscallException failure)
+            {
+                return failure.Errno == Errno.Eaddrinuse ? Tunnel.PortTaken : failure.Message;
+            }
+            finally
+            {
+                links.Delete(Name);
+            }
+        });
+
+    public static int TunnelPort => Tunnel.Port;
 }

@@ -17,6 +17,8 @@ sealed record NftFamily(IpFamily Family, string Word, string Type, string Loopba
 
     public static NftFamily Of(IpFamily family) => family == IpFamily.IPv6 ? Ipv6 : Ipv4;
 
+    public static NftFamily Of(System.Net.IPAddress address) => address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? Ipv6 : Ipv4;
+
     /// <summary>What takes a table away, whether it is there or not.</summary>
     public string Without(string table) => $"table {Word} {table} {{ }}\ndelete table {Word} {table}\n";
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
+using Orchestrator.NodeAgent.Networking.Firewall;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Networking.WireGuard;
 using Orchestrator.NodeAgent.Syscalls;
@@ -19,6 +20,12 @@ public sealed record ClusterNetwork(AddressRange ClusterRange, AddressRange OwnR
 {
     /// <summary>Null in a cluster without WireGuard.</summary>
     public MeshView? Mesh { get; init; }
+
+    /// <summary>A node on our link is reached by the tunnel if its direct route carries nothing.</summary>
+    public bool TunnelFallback { get; init; }
+
+    /// <summary>A node of an earlier release may send VXLAN from another address than the one that it advertises.</summary>
+    public bool HasUnknownSenders { get; init; }
 
     /// <summary>The address that the others reach this node at; null while it is not among the nodes.</summary>
     public IPAddress? OwnAddress => Peers.FirstOrDefault(peer => peer.PodRange == OwnRange)?.Address;
@@ -40,25 +47,27 @@ public sealed record PodAddresses(IPAddress Ipv4, IPAddress? Ipv6 = null);
 /// </summary>
 sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string bridgeName)
 {
+    public const string DefaultBridge = "orch0";
     public const string TestServer = "ovtest-server", TestClient = "ovtest-client";
 
     const string PodInterface = "eth0";
     const string Loopback = "lo";
     const int InterfaceNameHash = 6;
-    /// <summary>Of an Ethernet link, in bytes.</summary>
-    const int UsualMtu = 1500;
-
-    static readonly AddressRange ServiceRange = new(ServiceNetwork.Range.BaseAddress, ServiceNetwork.Range.PrefixLength);
 
     static readonly AddressRange LinkLocal = new(IPAddress.Parse("fe80::"), 64);
 
     readonly Lock _lock = new();
-    readonly Tunnel _tunnel = new(bridgeName + "x");
-    int _mtu = UsualMtu, _ipv6Mtu = UsualMtu;
+    readonly NodeRoutes _routes = new(bridgeName);
+    readonly HostFirewall _firewall = new(home);
+    TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    ClusterNetwork? _network;
     AddressRange? _ipv6;
     bool _hasGrouped;
 
-    public Firewalld Firewalld { get; init; } = new(home);
+    public Firewalld Firewalld { get; init; } = new();
+
+    /// <summary>Keeps what a reset restores; null for nothing.</summary>
+    public string? RunDirectory { get; init; }
 
     /// <summary>Without one, an encrypted network reaches no other node.</summary>
     public WireGuardMesh? Mesh { get; init; }
@@ -67,7 +76,28 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     public IPAddress? BindAddress { get; init; }
 
     /// <summary>The nodes that are reached by VXLAN.</summary>
-    public IReadOnlyList<NetworkPeer> Tunnelled { get; private set; } = [];
+    public IReadOnlyList<NetworkPeer> Tunnelled => _routes.Tunnelled;
+
+    public int? TunnelIndex => home.WithLinks(links => links.Find(_routes.TunnelName));
+
+    /// <inheritdoc cref="NodeRoutes.Conflict"/>
+    public string? Conflict => _routes.Conflict;
+
+    /// <summary>Completes when the nodes have changed.</summary>
+    public Task Changed => _changed.Task;
+
+    public PeerPath PathTo(NetworkPeer peer) => _routes.Paths?.GetValueOrDefault(peer) ?? PeerPath.Direct;
+
+    /// <exception cref="IOException">The kernel rejects a route.</exception>
+    public void Reroute(IReadOnlyDictionary<NetworkPeer, PeerPath> changes)
+    {
+        lock (_lock)
+        {
+            if (_network is not { } network) return;
+            _routes.Paths = network.Others.Distinct().ToDictionary(peer => peer, peer => changes.GetValueOrDefault(peer, PathTo(peer)));
+            if (home.Run(() => _routes.Set(network, Mesh, BindAddress)) is [var problem, ..]) throw new IOException(problem);
+        }
+    }
 
     /// <summary>
     /// Makes bridge, routes, forwarding and masquerading what they should be. Hands back a sentence for each route that
@@ -85,6 +115,23 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         }
 
         if (Mesh is not null) await Mesh.ConfigureAsync(network, bridgeName, force, cancel);
+
+        // Before the tunnel exists, because its filter is among these.
+        if (force || !Masquerade.Stands(home, network))
+        {
+            try
+            {
+                await PodLinks.SetAsync(home, Mac(network.OwnRange.At(1)), cancel);
+            }
+            catch (IOException e)
+            {
+                problems.Add($"pods of this node can bypass network policies at layer 2: {e.Message}");
+            }
+
+            await Masquerade.SetAsync(home, network, bridgeName, BindAddress, cancel); // last, because it tells whether both stand
+        }
+
+        if (Forwarding is { } forwarding) await forwarding.SaveAsync(network.Ipv6 is not null, cancel);
         lock (_lock)
         {
             home.Run(() =>
@@ -111,29 +158,14 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                     links.AddAddress(bridge, LinkLocal, LinkLocal.At(1));
                 }
 
-                SetRoutes(socket, network, bridge, problems);
+                problems.AddRange(_routes.Set(_network = network, Mesh, BindAddress));
             });
         }
 
-        if (force || !Masquerade.Stands(home, network))
-        {
-            try
-            {
-                await PodLinks.SetAsync(home, Mac(network.OwnRange.At(1)), cancel);
-            }
-            catch (IOException e)
-            {
-                problems.Add($"pods of this node can bypass network policies at layer 2: {e.Message}");
-            }
-
-            await Masquerade.SetAsync(home, network, bridgeName, cancel); // last, because it tells whether both stand
-        }
-
-        await HostFirewall.PassAsync(home, network, bridgeName, cancel);
+        if (force) Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         try
         {
-            AddressRange[] ipv6 = network.Ipv6 is { } plan ? [new(plan.Prefix)] : [];
-            await Firewalld.TrustAsync([network.ClusterRange, .. ipv6], cancel);
+            await OpenFirewallAsync(network, cancel);
         }
         catch (IOException e) when (force) // the periodic resync reports exceptions only
         {
@@ -168,7 +200,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     public bool IsFree(IPAddress address) => addresses.IsFree(address);
 
     /// <summary>What a new pod's interface gets.</summary>
-    public int Mtu => _mtu;
+    public int Mtu => _routes.Mtu;
 
     PodAddresses Connect(string veth, string network, AddressRange range, IPAddress address, Bandwidth? bandwidth)
     {
@@ -186,13 +218,14 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                 {
                     // An end left from a run that died belongs to a namespace that is gone.
                     if (hasEnd) links.Delete(veth);
-                    links.MakePair(veth, links.Index(bridgeName), PodInterface, Mac(address), _mtu, pod);
+                    links.MakePair(veth, links.Index(bridgeName), PodInterface, Mac(address), Mtu, pod);
                 }
 
                 var end = links.Index(veth);
                 links.SetHairpin(end);
                 links.SetGroup(end, PodLinks.Group);
                 if (Ipv6.IsThere) Ipv6.Disable(veth); // the bridge speaks for its ports
+                Ipv6.Distrust(bridgeName); // it forgets its IPv6 settings while a port's MTU is below 1280
                 links.SetUp(end);
                 // What the node's end sends is what the pod receives.
                 if (bandwidth?.Ingress is { } received) new Shaping(socket).Limit(end, received);
@@ -218,7 +251,7 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
                 Ipv6.Enable(PodInterface);
                 links.AddAddress(device, AddressRange.Only(ipv6), ipv6);
                 routes.Set(new Route(AddressRange.Only(_ipv6.At(1)), Interface: device));
-                routes.Set(new Route(new AddressRange(IPAddress.IPv6Any, 0), _ipv6.At(1), Mtu: _ipv6Mtu));
+                routes.Set(new Route(new AddressRange(IPAddress.IPv6Any, 0), _ipv6.At(1), Mtu: _routes.Ipv6Mtu));
             });
             return new PodAddresses(address, ipv6);
         }
@@ -247,30 +280,26 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
     /// <summary>Lets the address of a pod that is gone be given to another one.</summary>
     public void Release(string podUid) => addresses.Release(podUid);
 
-    /// <summary>Takes down everything this made, forwarding excepted: others may rely on it by now.</summary>
+    /// <summary>Takes down everything this made.</summary>
     public async Task CleanUpAsync(CancellationToken cancel)
     {
         DetachTransient();
-        List<AddressRange> routed = []; // the pod ranges are among them
+        var routed = home.Run(_routes.Remove); // the pod ranges are among them
         home.Run(() =>
         {
             using NetlinkSocket socket = new();
-            Routes routes = new(socket);
-            foreach (var route in routes.List())
-            {
-                routed.Add(route.To);
-                routes.Delete(route);
-            }
-
-            new Links(socket).Delete(_tunnel.Name);
             new Links(socket).Delete(bridgeName);
         });
         new WireGuardDevice(home).Remove();
         await CleartextGuard.RemoveAsync(home, cancel);
         await Masquerade.RemoveAsync(home, cancel);
-        await HostFirewall.RemoveAsync(home, cancel);
+        await _firewall.RemoveAsync(cancel);
+        await new PacketTrace(home).RemoveLeftoversAsync(cancel);
         await PodLinks.RemoveAsync(home, cancel);
-        await Firewalld.DistrustAsync(routed, cancel);
+        var tables = await _firewall.Reader.ReadAsync(cancel);
+        await Firewalld.DistrustAsync(tables, routed, cancel);
+        await Firewalld.RemoveBridgeAsync(tables, bridgeName, cancel);
+        if (Forwarding is { } forwarding) await forwarding.RestoreAsync(cancel);
     }
 
     /// <summary>The name of a pod's interface on the node: at most 15 characters, so a hash of its uid.</summary>
@@ -292,54 +321,17 @@ sealed class NodeNetwork(NetworkNamespace home, AddressPool addresses, string br
         }
     }
 
-    void SetRoutes(NetlinkSocket socket, ClusterNetwork network, int bridge, List<string> problems)
+    ForwardingSettings? Forwarding => RunDirectory is null ? null : new(home, _firewall.Reader, RunDirectory);
+
+    async Task OpenFirewallAsync(ClusterNetwork network, CancellationToken cancel)
     {
-        Routes routes = new(socket);
-        // To services by the bridge: the node's own connections get its address there, which all pods can answer, before the maps lead them on. What the
-        // maps do not know is refused there.
-        List<Route> wanted = [new Route(network.ClusterRange), new Route(ServiceRange, Interface: bridge)];
-        if (network.Ipv6 is { } plan) wanted.AddRange([new Route(new AddressRange(plan.Prefix)), new Route(new AddressRange(plan.Services), Interface: bridge)]);
-        wanted.ForEach(Set);
-        if (network.Mesh is { Encrypts: true } view)
-        {
-            (_mtu, _ipv6Mtu, Tunnelled) = (Mesh?.Mtu ?? _mtu, Mesh?.Mtu ?? _mtu, []);
-            Finish(Mesh?.Reach(new Links(socket), network.OwnRange, view) ?? []);
-            new Links(socket).Delete(_tunnel.Name);
-            return;
-        }
+        AddressRange[] ranges = network.Ipv6 is { } plan ? [network.ClusterRange, new(plan.Prefix)] : [network.ClusterRange];
+        await _firewall.AllowAsync(ranges, bridgeName, cancel);
+        var tables = await _firewall.Reader.ReadAsync(cancel);
+        await Firewalld.TrustAsync(tables, ranges, cancel);
+        await Firewalld.AddBridgeAsync(tables, bridgeName, () => home.WithLinks(Uplink), cancel);
 
-        List<NetworkPeer> away = network.TunnelsAll ? [.. network.Others] : [];
-        foreach (var peer in network.TunnelsAll ? [] : network.Others)
-        {
-            Route direct = new(peer.PodRange, peer.Address);
-            var errno = routes.TrySet(direct);
-            if (errno is Errno.Enetunreach or Errno.Ehostunreach) away.Add(peer); // no link is shared with it, as the kernel sees it
-            else Note(errno, direct);
-            if (errno == 0) wanted.Add(direct);
-        }
-
-        var uplink = (BindAddress ?? network.OwnAddress) is { } own && new Links(socket).MtuAt(own) is { } link and <= ushort.MaxValue ? link : UsualMtu; // the loopback's is larger than any other interface can have
-        _ipv6Mtu = uplink - Tunnel.HeadBytes;
-        _mtu = away.Count > 0 ? _ipv6Mtu : uplink;
-        Tunnelled = away;
-        var through = _tunnel.Reach(socket, network, away, _ipv6Mtu);
-        if (through.Count > 0 && Ipv6.IsThere) Ipv6.Distrust(_tunnel.Name);
-        Finish(through);
-
-        void Finish(IReadOnlyList<Route> tunnelled)
-        {
-            foreach (var route in tunnelled) Set(route);
-            wanted.AddRange(tunnelled);
-            foreach (var stale in routes.List().Where(route => wanted.All(wish => wish.To != route.To)))
-                routes.Delete(stale);
-        }
-
-        void Set(Route route) => Note(routes.TrySet(route), route);
-
-        void Note(int errno, Route route)
-        {
-            if (errno != 0) problems.Add(new SyscallException("rtnetlink", errno, $"route {route.To} via {route.Gateway}").Message);
-        }
+        string Uplink(Links links) => (BindAddress ?? network.OwnAddress) is { } own && links.IndexAt(own) is { } index ? links.NameOf(index) : "";
     }
 
     // Locally administered, and made of the address: a reused address keeps its neighbours' caches right.

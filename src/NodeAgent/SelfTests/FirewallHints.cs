@@ -1,5 +1,6 @@
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeAgent.Networking.Firewall;
 
 namespace Orchestrator.NodeAgent.SelfTests;
 
@@ -14,30 +15,14 @@ static class FirewallHints
         CancellationToken cancel
     )
     {
-        List<string> found = [];
-        var (table, chain) = ("", "");
-        foreach (
-            var line in (await Nft.TextAsync(home, ["list", "chains"], null, cancel)).Split(
-                '\n',
-                StringSplitOptions.TrimEntries
-            )
-        )
-        {
-            switch (line.Split(' '))
-            {
-                case ["table", var family, var name, ..]:
-                    table =
-                        family == "ip6" || name.StartsWith("orch_", StringComparison.Ordinal) ? "" : $"{family} {name}";
-                    break;
-                case ["chain", var name, ..]:
-                    chain = name;
-                    break;
-                case ["type", "filter", "hook", var at, ..] when at == hook && table.Length > 0:
-                    found.Add($"{table} {chain}");
-                    break;
-            }
-        }
-
+        List<string> found =
+        [
+            .. from table in await new FirewallReader(home).ReadAsync(cancel)
+            where table.Filters(NftFamily.Ipv4)
+            from chain in table.Chains
+            where chain.Hook == hook && (chain.DropsByPolicy || chain.Rules.Count > 0)
+            select table.Describe(chain),
+        ];
         return found is []
             ? failure
             : failure with

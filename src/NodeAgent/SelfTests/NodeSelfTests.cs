@@ -1,3 +1,4 @@
+using System.Net;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.NodeAgent.Containers;
@@ -45,7 +46,36 @@ sealed class NodeSelfTests(
             running.Add(round.TestAsync(Checks.Runtime, "", () => RuntimeAsync(cancel)));
         if (options.CniConfigurations is null && network.Current is { } cluster)
             running.Add(tests.RunAsync(round, cluster, services.InForce, lease.Remaining > TimeSpan.Zero, cancel));
+        running.Add(
+            round.TestAsync(Checks.HostConflict, "", () =>
+                Task.FromResult(Conflict() is { } found ? new TestFailure(found) : null)
+            )
+        );
         return Task.WhenAll(running);
+    }
+
+    // A node port is not given up, or any local user could take a Service's traffic.
+    string? Conflict()
+    {
+        if (options.CniConfigurations is null && network.Node.Conflict is { } conflict)
+            return conflict;
+        var ports = (
+            from known in services.InForce.All.Values
+            from port in known.Service?.Spec.Ports ?? []
+            where port.NodePort > 0
+            select (Number: port.NodePort ?? 0, Protocol: $"{port.Protocol}")
+        ).ToHashSet();
+        return (
+            ports.Count == 0
+                ? []
+                : HostListeners.At(new(options.NetworkNamespace), ports.Select(port => port.Number).ToHashSet())
+        )
+            .Where(held =>
+                ports.Contains((held.Port, held.Protocol))
+                && !(IPAddress.TryParse(held.Address, out var address) && IPAddress.IsLoopback(address))
+            )
+            .Select(held => $"a Service's node port hides {held.Protocol} port {held.Port} of {held.Program}")
+            .FirstOrDefault();
     }
 
     void MeasurePods(TestRound round)

@@ -22,6 +22,7 @@ static class Errno
     public const int Enotempty = 39;
     public const int Enodata = 61;
     public const int Enotsup = 95;
+    public const int Eaddrinuse = 98;
     public const int Eaddrnotavail = 99;
     public const int Enetunreach = 101;
     public const int Ehostunreach = 113;

@@ -30,7 +30,9 @@ static class Joining
         {
             try
             {
-                var root = await AuthorityAsync(address, token, clock, cancel);
+                var authority = await DescribeAsync(address, cancel);
+                var root = RootOf(authority, address, token, clock);
+                if (files.Known is null && IPNetwork.TryParse(authority.ClusterCidr, out var pods)) Machine.CheckPodRange(settings, pods, isNewCluster: false);
                 var reply = await TradeAsync(settings, server, address, token, root, files, servers, cancel);
                 if (reply.Notice.Length > 0) log.Warning("{Notice}", reply.Notice);
                 log.Information("joined the cluster as {Role} {Name} through {Server}", Role(settings), settings.Name, address.Authority);
@@ -50,11 +52,16 @@ static class Joining
         throw new NobodyAnswersException($"no server responds ({string.Join("; ", silent)}); check --join, and that the API port is open there");
     }
 
-    /// <summary>The root that the token is of. Nothing secret is sent, so it does not matter who answers.</summary>
-    static async Task<X509Certificate2> AuthorityAsync(Uri address, JoinToken token, TimeProvider clock, CancellationToken cancel)
+    /// <summary>What a server tells anybody. Nothing secret is sent, so it does not matter who responds.</summary>
+    public static async Task<Authority> DescribeAsync(Uri address, CancellationToken cancel)
     {
         using var channel = Channel(address, _ => true);
-        var authority = await new Contracts.Joining.JoiningClient(channel).GetAuthorityAsync(new GetAuthorityRequest(), deadline: DateTime.UtcNow + AskTimeout, cancellationToken: cancel);
+        return await new Contracts.Joining.JoiningClient(channel).GetAuthorityAsync(new GetAuthorityRequest(), deadline: DateTime.UtcNow + AskTimeout, cancellationToken: cancel);
+    }
+
+    /// <summary>The root that the token is of.</summary>
+    static X509Certificate2 RootOf(Authority authority, Uri address, JoinToken token, TimeProvider clock)
+    {
         var roots = new X509Certificate2Collection();
         try
         {

@@ -32,6 +32,14 @@ static class Machine
         if (KernelProblems().Concat(CgroupProblems()).FirstOrDefault() is { } problem) throw new StartException(problem);
     }
 
+    /// <summary>Before a machine's first start only: a node with pods must go on, and reports the conflict.</summary>
+    /// <exception cref="StartException">The machine routes a part of the range elsewhere.</exception>
+    public static void CheckPodRange(NodeSettings settings, IPNetwork pods, bool isNewCluster)
+    {
+        if (settings is { Agent: true, CniConfigurations: null } && new NodeAgent.Networking.RangeConflicts().OfPods(pods, isNewCluster) is { IsFatal: true } conflict)
+            throw new StartException(conflict.Message);
+    }
+
     /// <summary>Each with its remedy.</summary>
     public static IEnumerable<string> KernelProblems()
     {

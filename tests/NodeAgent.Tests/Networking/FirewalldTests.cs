@@ -72,8 +72,12 @@ public sealed class FirewalldTests : IDisposable
             await network.ConfigureAsync(cluster, default, force: false);
             AssertReachable();
 
+            await peer.RunAsync("ip", "route", "replace", $"{Own}", "via", "192.0.2.1");
+            Assert.Equal("pod sees 192.0.2.2", PodServer.Ask(peer.Path, address, 8080)); // as another node's ingress
+
             await network.CleanUpAsync(default);
             Assert.Equal("", await Given.RunAsync([.. command, "--zone=trusted", "--list-sources"]));
+            Assert.Equal("", await Given.RunAsync([.. command, "--list-interfaces"]));
 
             void AssertReachable()
             {
@@ -87,9 +91,6 @@ public sealed class FirewalldTests : IDisposable
         }
 
         NodeNetwork Network(params string[] firewallCmd) =>
-            new(host.Namespace, new AddressPool(_directory["addresses"]), "orch0")
-            {
-                Firewalld = new(host.Namespace, firewallCmd),
-            };
+            new(host.Namespace, new AddressPool(_directory["addresses"]), "orch0") { Firewalld = new(firewallCmd) };
     }
 }

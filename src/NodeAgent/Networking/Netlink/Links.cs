@@ -65,28 +65,45 @@ sealed class Links(NetlinkSocket socket)
             .Nested(IflaLinkinfo, info => info.Text(IflaInfoKind, "bridge"));
         Tolerate(socket.TrySend(message, $"add bridge {name}"), Errno.Eexist, $"add bridge {name}");
         var index = Index(name);
-        if (!mac.SequenceEqual(MacOf(index))) socket.Send(new NetlinkMessage(RouteType.NewLink, Change).Link(index).Bytes(IflaAddress, mac), $"address of {name}"); // it was made for another range
+        SetMac(index, mac); // it was made for another range
         return index;
     }
 
     /// <summary>Makes the end of a tunnel that learns nothing by itself. Source: RFC 7348.</summary>
-    /// <param name="local">The address it sends from; null for what the kernel chooses.</param>
+    /// <param name="local">The address it sends from; 0.0.0.0 for what the kernel chooses.</param>
     /// <param name="port">Over UDP.</param>
     /// <param name="mtu">In bytes, of what is inside.</param>
-    public int MakeVxlan(string name, ReadOnlySpan<byte> mac, int id, IPAddress? local, ushort port, int mtu)
+    public int MakeVxlan(string name, ReadOnlySpan<byte> mac, int id, IPAddress local, ushort port, int mtu)
     {
         var message = new NetlinkMessage(RouteType.NewLink, Make).Link(0).Text(IflaIfname, name).Bytes(IflaAddress, mac).Number(IflaMtu, mtu)
             .Nested(IflaLinkinfo, info => info.Text(IflaInfoKind, "vxlan").Nested(IflaInfoData, data =>
             {
                 data.Number(VxlanId, id).Bytes(VxlanLearning, [0]).Bytes(VxlanPort, [(byte)(port >> 8), (byte)port]);
-                if (local is not null) data.Bytes(VxlanLocal, local.GetAddressBytes());
+                data.Bytes(VxlanLocal, local.GetAddressBytes());
             }));
         Tolerate(socket.TrySend(message, $"add vxlan {name}"), Errno.Eexist, $"add vxlan {name}");
         var index = Index(name);
         // udev and network managers may replace it, but peers derive it from our range.
-        if (!mac.SequenceEqual(MacOf(index))) socket.Send(new NetlinkMessage(RouteType.NewLink, Change).Link(index).Bytes(IflaAddress, mac), $"MAC address of {name}");
+        SetMac(index, mac);
+        if (!Nested(Nested(Attribute(index, IflaLinkinfo), IflaInfoData), VxlanLocal).SequenceEqual(local.Equals(IPAddress.Any) ? [] : local.GetAddressBytes()))
+        {
+            socket.Send(new NetlinkMessage(RouteType.NewLink, Change).Link(index).Nested(IflaLinkinfo, info => info.Text(IflaInfoKind, "vxlan")
+                .Nested(IflaInfoData, data => data.Bytes(VxlanLocal, local.GetAddressBytes()))), $"source address of {name}");
+        }
+
+        SetMtu(index, mtu);
         return index;
+
+        static byte[] Nested(byte[]? outer, ushort type) => NetlinkAttributes.Of(outer ?? [], 0).FirstOrDefault(each => (each.Type & 0x3fff) == type).Value ?? [];
     }
+
+    public void SetMac(int index, ReadOnlySpan<byte> mac)
+    {
+        if (!mac.SequenceEqual(MacOf(index))) socket.Send(new NetlinkMessage(RouteType.NewLink, Change).Link(index).Bytes(IflaAddress, mac), $"MAC address of interface {index}");
+    }
+
+    /// <summary>Empty if it is gone.</summary>
+    public string NameOf(int index) => System.Text.Encoding.UTF8.GetString(Attribute(index, IflaIfname, Errno.Enodev) ?? []).TrimEnd('\0');
 
     /// <summary>False if the kernel has no WireGuard.</summary>
     public bool TryMakeWireGuard(string name)
@@ -120,7 +137,7 @@ sealed class Links(NetlinkSocket socket)
         ];
     }
 
-    List<(int Index, IPAddress Address, int PrefixLength, byte Scope)> Addresses()
+    public List<(int Index, IPAddress Address, int PrefixLength, byte Scope)> Addresses()
     {
         List<(int, IPAddress, int, byte)> all = [];
         Check(socket.Exchange(new NetlinkMessage(RouteType.GetAddress, RequestFlags.Request | RequestFlags.Dump).Fixed(stackalloc byte[AddressBytes]), "addresses", (_, body) =>
@@ -162,13 +179,13 @@ sealed class Links(NetlinkSocket socket)
         return new NetlinkMessage(type, flags).Fixed(part).Bytes(IfaLocal, address.GetAddressBytes()).Bytes(IfaAddress, address.GetAddressBytes());
     }
 
-    byte[]? Attribute(int index, ushort attribute)
+    byte[]? Attribute(int index, ushort attribute, int tolerated = 0)
     {
         byte[]? found = null;
-        Check(socket.Exchange(new NetlinkMessage(RouteType.GetLink, Change).Link(index), $"interface {index}", (type, body) =>
+        Tolerate(socket.Exchange(new NetlinkMessage(RouteType.GetLink, Change).Link(index), $"interface {index}", (type, body) =>
         {
             if (type == (ushort)RouteType.NewLink) found = NetlinkAttributes.Of(body, LinkBytes).FirstOrDefault(each => each.Type == attribute).Value;
-        }), $"interface {index}");
+        }), tolerated, $"interface {index}");
         return found;
     }
 

@@ -18,10 +18,10 @@ sealed record Route(AddressRange To, IPAddress? Gateway = null, int? Interface =
 sealed class Routes(NetlinkSocket socket)
 {
     // Any number above RTPROT_STATIC that no routing daemon claims (iproute2, rt_protos).
-    const byte OurProtocol = 79;
+    public const byte OurProtocol = 79;
     const byte AfInet = 2;
     const byte AfInet6 = 10;
-    const byte MainTable = 254;
+    public const byte MainTable = 254;
     const byte ScopeUniverse = 0;
     const byte ScopeLink = 253;
     const byte Unicast = 1;

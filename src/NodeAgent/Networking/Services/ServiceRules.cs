@@ -37,6 +37,8 @@ static class ServiceRules
     {
         chains.Clear();
         var (ip, address) = (family.Word, family.Type);
+
+        // The marks of other programs' connections stay, and so do the parts of the range that they route.
         return $$"""
             {{family.Without(Table)}}table {{ip}} {{Table}} {
                 map services { type {{address}} . inet_proto . inet_service : verdict; }
@@ -69,11 +71,16 @@ static class ServiceRules
                     jump choose
                 }
                 chain from_here { type nat hook output priority -100; jump choose_inside; jump choose; }
-                chain chosen_outside { type filter hook prerouting priority dstnat + 5; ct status dnat meta mark set meta mark & {{HideClientMark}}; }
-                chain chosen_here { type filter hook output priority -95; ct status dnat meta mark set meta mark & {{HideClientMark}}; }
+                chain chosen {
+                    {{(inside is null ? "" : $"{ip} daddr != {inside} ct original {ip} daddr != {range} meta mark & {HideClientMark | BalancedAddresses.Mark} == 0 return")}}
+                    ct state new meta mark set meta mark & {{HideClientMark}}
+                    meta mark set meta mark & {{~BalancedAddresses.Mark}}
+                }
+                chain chosen_outside { type filter hook prerouting priority dstnat + 5; ct status dnat jump chosen; }
+                chain chosen_here { type filter hook output priority -95; ct status dnat jump chosen; }
                 chain refuse {
-                    {{ip}} daddr {{range}} meta l4proto tcp reject with tcp reset
-                    {{ip}} daddr {{range}} reject with {{family.Unreachable}}
+                    {{ip}} daddr {{range}} oifname "{{NodeNetwork.DefaultBridge}}" meta l4proto tcp reject with tcp reset
+                    {{ip}} daddr {{range}} oifname "{{NodeNetwork.DefaultBridge}}" reject with {{family.Unreachable}}
                     ct direction original {{ip}} daddr @{{BalancedAddresses.All}} meta l4proto tcp reject with tcp reset
                     ct direction original {{ip}} daddr @{{BalancedAddresses.All}} meta l4proto != {{family.Control}} reject with {{family.Unreachable}}
                 }
