@@ -9,22 +9,25 @@ static class Knock
     /// <returns>What connect(2) came to; <see cref="SocketError.TimedOut"/> when nothing did in time.</returns>
     public static async Task<SocketError> AtAsync(IPEndPoint address, TimeSpan patience, CancellationToken token)
     {
-        using var time = CancellationTokenSource.CreateLinkedTokenSource(token);
+        Socket? socket = null;
         try
         {
-            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            var connecting = socket.ConnectAsync(address, time.Token);
-            time.CancelAfter(patience);
-            await connecting;
+            socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            IcmpErrors.Enable(socket);
+            var connecting = socket.ConnectAsync(address, token).AsTask();
+            _ = connecting.ContinueWith(static late => late.Exception, TaskScheduler.Default); // disposing aborts it
+            await connecting.WaitAsync(patience, token);
             return SocketError.Success;
         }
-        catch (SocketException failed)
+        catch (Exception failed) when (failed is SocketException or TimeoutException)
         {
-            return failed.SocketErrorCode;
+            // A firewall's rejection has the errno of a dead machine, but comes from the machine itself.
+            return socket is not null && address.Address.Equals(IcmpErrors.SenderOf(socket)) ? SocketError.ConnectionRefused
+                : (failed as SocketException)?.SocketErrorCode ?? SocketError.TimedOut;
         }
-        catch (OperationCanceledException) when (!token.IsCancellationRequested)
+        finally
         {
-            return SocketError.TimedOut;
+            socket?.Dispose();
         }
     }
 
