@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Outcomes;
 
 namespace Orchestrator.Cli.Commands;
 
@@ -53,9 +54,47 @@ static class RiskReport
                 .GroupBy(each => each.Down, each => each.Name)
         )
             yield return $"{(others.Key ? "Down already" : "No risk found")}: {string.Join(", ", others)}";
+        foreach (var line in reply.Machines.SelectMany(ExposureLines))
+            yield return line;
         if (reply.Hidden.Count > 0)
             yield return $"Not shown, for lack of permission: {string.Join(", ", reply.Hidden)}";
     }
+
+    static IEnumerable<string> ExposureLines(MachineRisks machine)
+    {
+        foreach (var address in machine.Exposed.GroupBy(port => port.Address))
+        {
+            yield return $"Public address {address.Key} of {machine.Name}:";
+            var ports = address.ToLookup(port => port.State == ExposureStates.Blocked);
+            foreach (var port in ports[false])
+                yield return $"  {NumberOf(port), -10} {DescriptionOf(port)}";
+            if (ports[true].Any())
+                yield return $"  blocked for strangers: {string.Join(", ", ports[true].Select(NumberOf))}";
+        }
+
+        if (machine is { Down: false, ExposureNote: not "" })
+            yield return $"The public ports of {machine.Name} are not fully known; {machine.ExposureNote}";
+    }
+
+    static string NumberOf(ExposedPort port) => $"{port.Port}/{port.Protocol.ToLowerInvariant()}";
+
+    static string DescriptionOf(ExposedPort port) =>
+        (port.Source is "" ? "an unknown program" : port.Source)
+        + (port.Kind is "" ? "" : $" of {KnownKinds.NameOf(port.Kind, port.Name)} -n {port.Namespace}")
+        + (port.State == ExposureStates.Forwarded ? ": open past the host firewall's input rules" : $": {port.State}");
+
+    static JsonObject ToJson(ExposedPort port) =>
+        new()
+        {
+            ["address"] = port.Address,
+            ["protocol"] = port.Protocol,
+            ["port"] = port.Port,
+            ["state"] = port.State,
+            ["source"] = port.Source,
+            ["kind"] = port.Kind,
+            ["namespace"] = port.Namespace,
+            ["name"] = port.Name,
+        };
 
     static string SubjectOf(Risk risk) =>
         risk.Kind is ""
@@ -71,6 +110,8 @@ static class RiskReport
             ["roles"] = Texts(machine.Roles),
             ["down"] = machine.Down,
             ["risks"] = new JsonArray([.. machine.Risks.Select(ToJson)]),
+            ["exposed"] = new JsonArray([.. machine.Exposed.Select(ToJson)]),
+            ["exposureNote"] = machine.ExposureNote,
         };
 
     static JsonObject ToJson(Risk risk) =>

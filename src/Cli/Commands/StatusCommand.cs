@@ -20,7 +20,7 @@ static class StatusCommand
         var all = new Option<bool>("--all") { Description = "list every problem, and what is merely in progress" };
         var risks = new Option<bool>("--risks")
         {
-            Description = "instead, show what the loss of each machine would cost",
+            Description = "instead, show what the loss of each machine would cost, and what it exposes",
         };
         var output = new Option<string>("--output", "-o") { Description = "output format" }.AcceptOnlyFromAmong("json");
         var command = new Command(

@@ -1,9 +1,11 @@
+using Google.Protobuf.Collections;
 using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Store;
 
@@ -15,6 +17,7 @@ sealed class RisksService(
     ClusterStore store,
     PeerClients peers,
     IClusterMetrics metrics,
+    ClusterOutcomes outcomes,
     TimeProvider clock
 ) : Contracts.Risks.RisksBase
 {
@@ -24,6 +27,7 @@ sealed class RisksService(
             // The texts name pods, claims and the reasons of the scheduler.
             pipeline.Authorize(context.User(), new("list", "", "pods", request.Namespace));
             var token = context.CancellationToken;
+            var reported = outcomes.GatherAsync(runTests: false, token);
             var voters = await VotersAsync(token);
             var ingresses = (await metrics.GatherAsync(token)).Ingresses.Select(each => each.Ingress);
             var state = store.Current;
@@ -31,6 +35,9 @@ sealed class RisksService(
             {
                 Machines = { new RiskAssessment(state, voters, ingresses, clock.GetUtcNow(), token).OfEachMachine() },
             };
+            Exposure exposure = new(state, await reported);
+            foreach (var machine in reply.Machines)
+                exposure.AddTo(machine);
             Restrict(reply, request.Namespace, new Visibility(state, pipeline.Registry, context.User()).Lists);
             return reply;
         });
@@ -40,15 +47,22 @@ sealed class RisksService(
         SortedSet<string> hidden = new(StringComparer.Ordinal);
         foreach (var machine in reply.Machines)
         {
-            var visible = machine
-                .Risks.Where(risk => @namespace is "" || risk.Kind is "" || risk.Namespace == @namespace)
-                .ToLookup(risk => risk.Kind is "" || mayList(risk.Kind, risk.Namespace));
-            machine.Risks.Clear();
-            machine.Risks.AddRange(visible[true]);
-            hidden.UnionWith(visible[false].Select(risk => risk.Kind));
+            Filter(machine.Risks, risk => (risk.Kind, risk.Namespace));
+            Filter(machine.Exposed, port => (port.Kind, port.Namespace));
         }
 
         reply.Hidden.AddRange(hidden);
+
+        void Filter<T>(RepeatedField<T> items, Func<T, (string Kind, string Namespace)> subjectOf)
+        {
+            var visible = items
+                .Select(item => (Item: item, Subject: subjectOf(item)))
+                .Where(each => @namespace is "" || each.Subject.Kind is "" || each.Subject.Namespace == @namespace)
+                .ToLookup(each => each.Subject.Kind is "" || mayList(each.Subject.Kind, each.Subject.Namespace));
+            items.Clear();
+            items.AddRange(visible[true].Select(each => each.Item));
+            hidden.UnionWith(visible[false].Select(each => each.Subject.Kind));
+        }
     }
 
     async Task<Dictionary<string, bool>> VotersAsync(CancellationToken token)

@@ -1,10 +1,11 @@
 using Orchestrator.Model.Outcomes;
 using Orchestrator.NodeAgent.Machine;
+using Orchestrator.NodeAgent.Networking.Firewall;
 using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeHost.Hosting;
 
-/// <summary>Measures what runs out or expires on this machine, whatever its roles.</summary>
+/// <summary>Measures what runs out or expires on this machine, and what it exposes, whatever its roles.</summary>
 sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupervisor loops, TimeProvider clock)
     : BackgroundService
 {
@@ -16,6 +17,7 @@ sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupe
     async Task RunAsync(CancellationToken token)
     {
         MachineLimits limits = new(settings.Outcomes, settings.DataDirectory);
+        ExposureScan exposure = new(settings.Outcomes, settings.Advertise, settings.LocalAddress, clock);
         while (true)
         {
             limits.Measure();
@@ -28,6 +30,7 @@ sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupe
                     .Measured((long)(clock.GetUtcNow() - start).TotalSeconds, (long)(end - start).TotalSeconds);
             }
 
+            await exposure.MeasureAsync(token);
             await Task.Delay(Interval, clock, token);
         }
     }
