@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Contracts.Dialing;
 
 namespace Orchestrator.Contracts;
 
@@ -34,16 +35,12 @@ public static class GrpcHandler
             if (Stopwatch.GetElapsedTime(timedOut) < Shared) throw new SocketException((int)SocketError.TimedOut);
             using var time = CancellationTokenSource.CreateLinkedTokenSource(token);
             time.CancelAfter(connectTimeout);
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                await socket.ConnectAsync(server, time.Token);
-                return new NetworkStream(socket, ownsSocket: true);
+                return await Dialer.Direct.OpenStreamAsync(new(server.Host, server.Port), time.Token);
             }
-            catch (Exception cause)
+            catch (OperationCanceledException)
             {
-                socket.Dispose();
-                if (cause is not OperationCanceledException) throw;
                 timedOut = Stopwatch.GetTimestamp();
                 throw new SocketException((int)SocketError.TimedOut);
             }

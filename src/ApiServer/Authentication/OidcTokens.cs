@@ -4,10 +4,13 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Routes;
+using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Authentication;
 
@@ -41,13 +44,28 @@ public sealed partial class OidcTokens : IDisposable
     volatile OpenIdConnectConfiguration? _provider;
     (Task Done, long Started)? _fetch;
 
-    public OidcTokens(OidcOptions options, TimeProvider clock, ILogger<OidcTokens> log, OutcomeLog? outcomes = null)
+    public OidcTokens(
+        OidcOptions options,
+        TimeProvider clock,
+        ILogger<OidcTokens> log,
+        OutcomeLog? outcomes = null,
+        ClusterStore? store = null
+    )
     {
         (_options, _clock, _log, _outcomes) = (options, clock, log, outcomes);
-        var handler = new SocketsHttpHandler();
+        var dialer = Dialer.External with
+        {
+            IsInternal = address => store is not null && ClusterAddresses.Of(store.Current).Contains(address),
+        };
+        // Shorter than the request's timeout, whose error would not name a proxy.
+        var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(9) };
         if (options.Roots is { } roots)
             handler.SslOptions.CertificateChainPolicy = OfflineChain.Policy(roots);
-        _http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = 1 << 20 };
+        _http = new HttpClient(dialer.CreateHandler(handler))
+        {
+            Timeout = TimeSpan.FromSeconds(10),
+            MaxResponseContentBufferSize = 1 << 20,
+        };
     }
 
     public string Issuer => _options.IssuerUrl;

@@ -1,6 +1,6 @@
-using System.Net.Sockets;
 using Grpc.Core;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
@@ -49,7 +49,7 @@ sealed record Backend(string Host, int Port, Pod? Pod = null)
     public async ValueTask<Stream> ConnectAsync(INodeGateway nodes, CancellationToken token)
     {
         if (Pod is not { Spec.NodeName: { } node })
-            return await DialAsync(token);
+            return await Dialer.Direct.OpenStreamAsync(new(Host, Port), token);
         var forward = new Contracts.ForwardStart
         {
             Namespace = Pod.Namespace,
@@ -64,21 +64,6 @@ sealed record Backend(string Host, int Port, Pod? Pod = null)
         catch (RpcException unreachable)
         {
             throw new IOException(unreachable.Status.Detail);
-        }
-    }
-
-    async Task<Stream> DialAsync(CancellationToken token)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(Host, Port, token);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
     }
 }

@@ -7,6 +7,8 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Nodes;
+using Orchestrator.Contracts.Dialing;
+using Orchestrator.Reconcile.Routes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Webhooks;
@@ -28,7 +30,13 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
 
     static readonly HttpRequestOptionsKey<Backend> BackendKey = new(nameof(Backend));
 
-    readonly ConcurrentDictionary<BackendTls, HttpMessageInvoker> _pools = [];
+    readonly ConcurrentDictionary<(BackendTls Tls, bool IsUrl), HttpMessageInvoker> _pools = [];
+
+    Dialer UrlDialer =>
+        Dialer.External with
+        {
+            IsInternal = address => ClusterAddresses.Of(store.Current).Contains(address),
+        };
 
     /// <exception cref="WebhookException">There was no JSON object with a success code in time.</exception>
     public Task<JsonObject> PostAsync(ClientConfig config, JsonObject review, TimeSpan timeout, CancellationToken token)
@@ -70,8 +78,9 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
+            var via = config.Service is null && sent?.RequestUri is { } url ? UrlDialer.Via(url) : "";
             throw new WebhookException(
-                $"https://{sent?.Headers.Host}{sent?.RequestUri?.PathAndQuery}: context deadline exceeded: no response within {timeout.TotalSeconds:0}s"
+                $"https://{sent?.Headers.Host}{sent?.RequestUri?.PathAndQuery}: context deadline exceeded: no response within {timeout.TotalSeconds:0}s{via}"
             );
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or ApiException)
@@ -93,7 +102,8 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
         var (backends, host, path) = Resolve(config);
         if (_pools.Count > MaxPools)
             _pools.Clear();
-        var pool = _pools.GetOrAdd(new BackendTls(config.CaBundle, config.SkipsVerification, certificate), NewPool);
+        BackendTls tls = new(config.CaBundle, config.SkipsVerification, certificate);
+        var pool = _pools.GetOrAdd((tls, config.Service is null), key => NewPool(key.Tls, key.IsUrl));
         for (var i = 0; ; i++)
         {
             try
@@ -152,28 +162,29 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
         };
     }
 
-    HttpMessageInvoker NewPool(BackendTls tls) =>
-        new(
-            new Contracts.ConnectionResetHandler(
-                new SocketsHttpHandler
-                {
-                    UseProxy = false,
-                    UseCookies = false,
-                    AllowAutoRedirect = false,
-                    ActivityHeadersPropagator = null,
-                    RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
-                    MaxConnectionsPerServer = MaxConnections,
-                    EnableMultipleHttp2Connections = true,
-                    ConnectTimeout = TimeSpan.FromSeconds(30),
-                    // Without pings, every call would wait on a shared connection whose peer has vanished.
-                    KeepAlivePingDelay = TimeSpan.FromSeconds(15),
-                    SslOptions = tls.ToOptions(),
-                    ConnectCallback = (context, token) =>
-                    {
-                        context.InitialRequestMessage.Options.TryGetValue(BackendKey, out var backend);
-                        return backend!.ConnectAsync(nodes, token); // every request has one
-                    },
-                }
-            )
-        );
+    HttpMessageInvoker NewPool(BackendTls tls, bool isUrl)
+    {
+        SocketsHttpHandler handler = new()
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ActivityHeadersPropagator = null,
+            RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
+            MaxConnectionsPerServer = MaxConnections,
+            EnableMultipleHttp2Connections = true,
+            ConnectTimeout = TimeSpan.FromSeconds(30),
+            // Without pings, every call would wait on a shared connection whose peer has vanished.
+            KeepAlivePingDelay = TimeSpan.FromSeconds(15),
+            SslOptions = tls.ToOptions(),
+        };
+        if (isUrl)
+            return new(UrlDialer.CreateHandler(handler));
+        handler.ConnectCallback = (context, token) =>
+        {
+            context.InitialRequestMessage.Options.TryGetValue(BackendKey, out var backend);
+            return backend!.ConnectAsync(nodes, token); // every request has one
+        };
+        return new(new Contracts.ConnectionResetHandler(handler));
+    }
 }

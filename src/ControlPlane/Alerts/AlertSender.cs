@@ -1,7 +1,9 @@
 using System.Net.Sockets;
 using System.Text;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Routes;
 
 namespace Orchestrator.ControlPlane.Alerts;
 
@@ -14,18 +16,7 @@ sealed record SendFailure(string Reason, bool IsRefusal = false)
 /// <summary>Makes one request to a receiver.</summary>
 static class AlertSender
 {
-    static readonly HttpClient Client = new(
-        new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            PooledConnectionLifetime = TimeSpan.FromSeconds(10),
-            ActivityHeadersPropagator = null,
-        }
-    )
-    {
-        Timeout = TimeSpan.FromSeconds(10),
-    };
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <returns>Null if it was accepted. Never an exception's message or the response's text, which may quote the URL.</returns>
     public static async Task<SendFailure?> SendAsync(
@@ -37,6 +28,27 @@ static class AlertSender
     {
         if (ReceiverSecret.UrlOf(state, receiver) is not { } url)
             return new(ReceiverSecret.Invalid(receiver));
+        var dialer = DialerOf(state);
+        return await SendAsync(dialer, url, content, token) is { } failure
+            ? failure with
+            {
+                Reason = failure.Reason + dialer.Via(url),
+            }
+            : null;
+    }
+
+    static Dialer DialerOf(ClusterState state) =>
+        Dialer.External with
+        {
+            IsInternal = address => ClusterAddresses.Of(state).Contains(address),
+        };
+
+    static async Task<SendFailure?> SendAsync(Dialer dialer, Uri url, AlertRequest content, CancellationToken token)
+    {
+        using HttpClient client = new(
+            dialer.CreateHandler(new() { AllowAutoRedirect = false, ActivityHeadersPropagator = null })
+        );
+        client.Timeout = Timeout;
         using HttpRequestMessage request = new(content.Body is null ? HttpMethod.Get : HttpMethod.Post, url);
         if (content.Body is not null)
             request.Content = new StringContent(content.Body, Encoding.UTF8, content.ContentType);
@@ -52,7 +64,7 @@ static class AlertSender
             );
         try
         {
-            using var response = await Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
             var code = (int)response.StatusCode;
             return response.IsSuccessStatusCode
                 ? null
@@ -69,6 +81,7 @@ static class AlertSender
                     { HttpRequestError: HttpRequestError.NameResolutionError } => "its host name does not resolve",
                     { HttpRequestError: HttpRequestError.SecureConnectionError } =>
                         "the TLS handshake fails; the server's system must trust its certificate",
+                    { StatusCode: { } status } => $"the tunnel is refused with HTTP {(int)status}",
                     { InnerException: SocketException socket } => $"the connection fails ({socket.SocketErrorCode})",
                     _ => $"the request fails ({failure.HttpRequestError})",
                 }
@@ -76,7 +89,7 @@ static class AlertSender
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
-            return new($"it does not respond within {Client.Timeout.TotalSeconds} s");
+            return new($"it does not respond within {Timeout.TotalSeconds} s");
         }
     }
 
@@ -85,13 +98,18 @@ static class AlertSender
     {
         if (ReceiverSecret.UrlOf(state, receiver) is not { } url)
             return false;
-        var next = HttpClient.DefaultProxy.IsBypassed(url) ? url : HttpClient.DefaultProxy.GetProxy(url) ?? url;
+        var proxy = DialerOf(state).ProxyFor(url);
+        if (proxy is { IsValid: false })
+            return false;
+        var next = proxy?.Url ?? url;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
-        timeout.CancelAfter(Client.Timeout);
-        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        timeout.CancelAfter(Timeout);
         try
         {
-            await socket.ConnectAsync(next.IdnHost, next.Port, timeout.Token);
+            await using var connection = await Dialer.Direct.OpenStreamAsync(
+                new(next.IdnHost, next.Port),
+                timeout.Token
+            );
             return true;
         }
         catch (Exception failure)

@@ -28,11 +28,11 @@ static partial class ClockCheck
     {
         var address =
             IPAddress.TryParse(server, out _) || !server.Contains(':') ? $"{server}:{Ports.DefaultApi}" : server;
-        using SocketsHttpHandler handler = new() { UseProxy = false, AllowAutoRedirect = false };
+        using SocketsHttpHandler handler = new() { AllowAutoRedirect = false };
 #pragma warning disable CA5359 // No credential is sent, and only the time is read. The CA is not known before a join.
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
 #pragma warning restore CA5359
-        using HttpClient http = new(new Contracts.ConnectionResetHandler(handler)) { Timeout = Timeout };
+        using HttpClient http = new(Contracts.Dialing.Dialer.Direct.CreateHandler(handler)) { Timeout = Timeout };
         try
         {
             using var response = await http.GetAsync(new Uri($"https://{address}/livez"), cancel);

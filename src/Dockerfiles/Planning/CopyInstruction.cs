@@ -110,13 +110,7 @@ sealed partial class CopyInstruction(StageScope scope, Func<string, Source> sour
             throw new InstructionException(
                 "--checksum takes sha256:, sha384: or sha512: and the hash in lower-case hexadecimal"
             );
-        var isExempt = (scope.Proxy("no_proxy") ?? "")
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Any(domain =>
-                domain == "*"
-                || $".{url.Host}".EndsWith($".{domain.TrimStart('.')}", StringComparison.OrdinalIgnoreCase)
-            );
-        return new(url, checksum, copy.Flag("unpack") == "true", isExempt ? null : scope.Proxy($"{url.Scheme}_proxy"));
+        return new(url, checksum, copy.Flag("unpack") == "true");
     }
 
     static InstructionException GitIsUnsupported() =>

@@ -39,7 +39,7 @@ sealed class StageScope(BuildSettings settings, ExpansionBudget budget, char esc
             select $"{spelling}={settings.Args.GetValueOrDefault(spelling, value)}",
         ];
 
-    public string? Proxy(string name) =>
+    string? Proxy(string name) =>
         settings.Args.GetValueOrDefault(name) ?? settings.Args.GetValueOrDefault(name.ToUpperInvariant());
 
     /// <param name="globals">

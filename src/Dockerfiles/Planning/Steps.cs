@@ -115,6 +115,5 @@ public abstract record CopyInput
     public sealed record Inline(string Name, string Content) : CopyInput;
 
     /// <param name="Checksum">Such as <c>sha256:...</c>; null if any content will do.</param>
-    /// <param name="Proxy">From the predefined proxy arguments; null for none.</param>
-    public sealed record Download(Uri Url, string? Checksum, bool Unpacks, string? Proxy) : CopyInput;
+    public sealed record Download(Uri Url, string? Checksum, bool Unpacks) : CopyInput;
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Ingress.Listeners;
 using Orchestrator.Ingress.Routing;
 
@@ -42,14 +43,11 @@ sealed class PodSockets : IDisposable
     /// <summary>To an address of the table.</summary>
     public async ValueTask<Socket> ConnectAsync(IPEndPoint pod, CancellationToken cancel)
     {
-        Socket socket = new(pod.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = OpenSocket(pod.AddressFamily);
         try
         {
-            TcpKeepAlive.AskPod(socket);
             await socket.ConnectAsync(pod, cancel);
-            _open[socket] = new Watch(pod.ToString(), _routes.Addresses.Contains(pod.ToString()));
-            UpdateTimer();
-            return socket;
+            return Watched(socket, pod);
         }
         catch
         {
@@ -65,32 +63,33 @@ sealed class PodSockets : IDisposable
         if (IPAddress.TryParse(target.Host, out var literal) && allowed is null)
             return await ConnectAsync(new IPEndPoint(literal, target.Port), cancel);
         DialPolicy policy = new(_routes.Latest, OwnAddresses(), _publicPorts);
-        SocketException failure = new((int)SocketError.HostNotFound);
-        foreach (var address in literal is null ? await Dns.GetHostAddressesAsync(target.Host, cancel) : [literal])
+        Dialer dialer = new()
         {
-            if (policy.Refusal(address, target.Port, allowed ?? "") is { } what)
-            {
-                failure = new(
-                    (int)SocketError.AccessDenied,
-                    $"{target.Host} leads to {what} ({address}), which needs the namespace's annotation ingress.orchestrator/allowed-upstreams"
-                );
-                continue;
-            }
-
-            try
-            {
-                return await ConnectAsync(new IPEndPoint(address, target.Port), cancel);
-            }
-            catch (SocketException refused)
-            {
-                failure = refused;
-            }
-        }
-
-        throw failure;
+            OpenSocket = OpenSocket,
+            Guard = (_, address) =>
+                policy.Refusal(address, target.Port, allowed ?? "") is { } what
+                    ? $"{target.Host} leads to {what} ({address}), which needs the namespace's annotation ingress.orchestrator/allowed-upstreams"
+                    : null,
+        };
+        var (socket, peer) = await dialer.ConnectAsync(new(target.Host, target.Port), cancel);
+        return Watched(socket, peer);
     }
 
     public void Dispose() => _timer.Dispose();
+
+    static Socket OpenSocket(AddressFamily family)
+    {
+        var socket = Dialer.Direct.OpenSocket(family);
+        TcpKeepAlive.AskPod(socket);
+        return socket;
+    }
+
+    Socket Watched(Socket socket, IPEndPoint peer)
+    {
+        _open[socket] = new Watch(peer.ToString(), _routes.Addresses.Contains(peer.ToString()));
+        UpdateTimer();
+        return socket;
+    }
 
     static bool IsSilent(Socket socket, int limit)
     {

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ARSoft.Tools.Net;
 using ARSoft.Tools.Net.Dns;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking;
@@ -24,11 +25,17 @@ static class UrlDownload
             throw new BuildException("a URL can't be downloaded with --network none");
         NetworkNamespace network = new(job.Sandbox.Connect(job.Cancel));
         var limits = job.Options.ImageLimits;
+        Dialer dialer = new()
+        {
+            Proxies = new(name => job.Start.Args.GetValueOrDefault(name)),
+            Resolve = (host, cancel) => ResolveAsync(job.Start.Hosts.GetValueOrDefault(host, host), job, cancel),
+            OpenSocket = family => network.Run(() => Dialer.Direct.OpenSocket(family)),
+        };
         using HttpClient client = new(
-            new Contracts.ConnectionResetHandler(
+            dialer.CreateHandler(
                 new SocketsHttpHandler
                 {
-                    // Fetching the issuer that a certificate names would bypass ConnectCallback.
+                    // Fetching the issuer that a certificate names would bypass the dialer.
                     SslOptions =
                     {
                         CertificateChainPolicy = new()
@@ -37,9 +44,6 @@ static class UrlDownload
                             RevocationMode = X509RevocationMode.NoCheck,
                         },
                     },
-                    ConnectCallback = (context, cancel) => ConnectAsync(network, context.DnsEndPoint, job, cancel),
-                    UseProxy = download.Proxy is not null,
-                    Proxy = download.Proxy is { } proxy ? ProxyAt(proxy) : null,
                 }
             )
         );
@@ -57,7 +61,9 @@ static class UrlDownload
             stall.CancelAfter(limits.StallTimeout);
             using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stall.Token);
             if (!response.IsSuccessStatusCode)
-                throw new BuildException($"{shown} responded with {(int)response.StatusCode} {response.StatusCode}");
+                throw new BuildException(
+                    $"{shown} responded with {(int)response.StatusCode} {response.StatusCode}{dialer.Via(download.Url)}"
+                );
             var algorithm = download.Checksum?.Split(':')[0] ?? "sha256";
             using var hash = IncrementalHash.CreateHash(new HashAlgorithmName(algorithm.ToUpperInvariant()));
             await using var body = await response.Content.ReadAsStreamAsync(stall.Token);
@@ -89,45 +95,9 @@ static class UrlDownload
         }
         catch (OperationCanceledException) when (!job.Cancel.IsCancellationRequested)
         {
-            throw new BuildException($"{shown} sent nothing for {limits.StallTimeout.TotalSeconds} s");
-        }
-    }
-
-    static WebProxy ProxyAt(string text)
-    {
-        var full = text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text;
-        if (
-            !Uri.TryCreate(full, UriKind.Absolute, out var address)
-            || address.Scheme is not ("http" or "https" or "socks5")
-        )
-            throw new BuildException("the proxy of the build arguments is not an http, https or socks5 URL");
-        var login = Uri.UnescapeDataString(address.UserInfo).Split(':', 2);
-        return new WebProxy(address)
-        {
-            Credentials = login is [var user, var password] ? new NetworkCredential(user, password) : null,
-        };
-    }
-
-    static async ValueTask<Stream> ConnectAsync(
-        NetworkNamespace network,
-        DnsEndPoint server,
-        BuildJob job,
-        CancellationToken cancel
-    )
-    {
-        var addresses = await ResolveAsync(job.Start.Hosts.GetValueOrDefault(server.Host, server.Host), job, cancel);
-        var socket = network.Run(() => new Socket(SocketType.Stream, ProtocolType.Tcp));
-        try
-        {
-            // One address: for a second attempt the framework may open a socket of its own, in the node's network.
-            var address = addresses.OrderBy(each => each.AddressFamily != AddressFamily.InterNetwork).First();
-            await socket.ConnectAsync(address, server.Port, cancel);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
+            throw new BuildException(
+                $"{shown} sent nothing for {limits.StallTimeout.TotalSeconds} s{dialer.Via(download.Url)}"
+            );
         }
     }
 
@@ -138,7 +108,7 @@ static class UrlDownload
             !host.EndsWith($".{ServiceNetwork.Domain}", StringComparison.OrdinalIgnoreCase)
             || job.Sandbox.NameServer is not { } server
         )
-            return await Dns.GetHostAddressesAsync(host, cancel);
+            return await Dialer.Direct.Resolve(host, cancel);
         var response = await new DnsClient(server, TimeoutMilliseconds).ResolveAsync(
             DomainName.Parse(host),
             token: cancel

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Net.Client;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Networking;
@@ -128,8 +129,7 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
     {
         if (ProbeTarget.PortOf(action.Port, container) is not { } port)
             return ProbeResult.Error($"the container has no port {action.Port}");
-        using var socket = OpenSocket();
-        await socket.ConnectAsync(ProbeTarget.HostOf(action.Host, podAddress), port, cancel);
+        await using var connection = await DialAsync(ProbeTarget.HostOf(action.Host, podAddress), port, cancel);
         return ProbeResult.Success;
     }
 
@@ -179,23 +179,11 @@ sealed class ProbeRunner(NetworkNamespace home, IContainerCommands runtime, Time
             RemoteCertificateValidationCallback = (_, _, _, _) => true,
 #pragma warning restore CA5359
         },
-        ConnectCallback = async (context, cancel) =>
-        {
-            var socket = OpenSocket();
-            try
-            {
-                await socket.ConnectAsync(context.DnsEndPoint, cancel);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
+        ConnectCallback = (context, cancel) => DialAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancel),
     };
 
-    Socket OpenSocket() => home.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+    ValueTask<Stream> DialAsync(string host, int port, CancellationToken cancel) =>
+        new Dialer { OpenSocket = family => home.Run(() => Dialer.Direct.OpenSocket(family)) }.OpenStreamAsync(new(host, port), cancel);
 
     static string Short(string text) => text.Length <= MessageLength ? text : text[..MessageLength];
 }

@@ -23,7 +23,7 @@ sealed class ServiceNotice(NodeSettings settings, IHostApplicationLifetime life,
                 return;
             }
 
-            using HttpClient asker = new(new Contracts.ConnectionResetHandler(new SocketsHttpHandler { UseProxy = false })) { Timeout = interval };
+            using HttpClient asker = new(Contracts.Dialing.Dialer.Direct.CreateHandler(new())) { Timeout = interval };
             for (; ; await Task.Delay(interval / 2, clock, stoppingToken))
             {
                 if (await LivesAsync(asker, stoppingToken)) ServiceSocket.Tell("WATCHDOG=1");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
+using Orchestrator.Contracts.Dialing;
 
 namespace Orchestrator.Oci.Client;
 
@@ -68,7 +69,8 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
         string query
     )
     {
-        var http = _connections.GetOrAdd(host, _ => Connect(host, api));
+        var dialer = new RegistryDialer(options, api).Create();
+        var http = _connections.GetOrAdd(host, _ => Connect(host, api, dialer));
         var scope = $"repository:{repository}:{actions}";
         return new RegistryClient(http, new Uri(api, repository + "/"), $"registry {host}", limits)
         {
@@ -81,15 +83,15 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
             ),
             RateLimits = _rateLimits,
             Query = query,
+            Via = dialer.Via(api),
         };
     }
 
-    HttpClient Connect(string host, Uri api)
+    HttpClient Connect(string host, Uri api, Dialer dialer)
     {
         SocketsHttpHandler handler = new()
         {
             ConnectTimeout = ConnectTimeout,
-            ConnectCallback = new RegistryDialer(options, api).ConnectAsync,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             MaxAutomaticRedirections = Redirects,
             UseCookies = false, // a session cookie would log in the next pod
@@ -98,13 +100,13 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
         };
         if (options.CertificateDirectory is { } certificates)
             handler.SslOptions = RegistryCertificates.For(Path.Combine(certificates, host), api.IdnHost);
-        // Fetching the issuer that a certificate names would bypass ConnectCallback.
+        // Fetching the issuer that a certificate names would bypass the dialer.
         handler.SslOptions.CertificateChainPolicy = new()
         {
             DisableCertificateDownloads = true,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        HttpClient http = new(new Contracts.ConnectionResetHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
+        HttpClient http = new(dialer.CreateHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
         http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("orch", "0.1"));
         return http;
     }

@@ -18,6 +18,9 @@ public sealed class RegistryClient(HttpClient http, Uri repository, string serve
 
     internal RateLimits? RateLimits { get; init; }
 
+    /// <inheritdoc cref="Contracts.Dialing.Dialer.Via"/>
+    internal string Via { get; init; } = "";
+
     internal string Query { get; init; } = "";
 
     /// <summary>The digest that a response to HEAD names; null if it names none.</summary>
@@ -114,7 +117,7 @@ public sealed class RegistryClient(HttpClient http, Uri repository, string serve
         }
         catch (OperationCanceledException e) when (!cancel.IsCancellationRequested)
         {
-            throw new ImageException(ImageFault.Unreachable, $"{server} did not respond in time", e);
+            throw new ImageException(ImageFault.Unreachable, $"{server} did not respond in time{Via}", e);
         }
     }
 

@@ -1,10 +1,10 @@
 using System.Net;
-using System.Net.Sockets;
+using Orchestrator.Contracts.Dialing;
 
 namespace Orchestrator.Oci.Client;
 
 /// <summary>
-/// Opens the connections for one registry. Any user can name a registry, and it names redirects and token servers, so
+/// Guards the connections for one registry. Any user can name a registry, and it names redirects and token servers, so
 /// each address is checked after it is resolved (server-side request forgery).
 /// </summary>
 public sealed class RegistryDialer(RegistryOptions options, Uri registry)
@@ -42,34 +42,15 @@ public sealed class RegistryDialer(RegistryOptions options, Uri registry)
             : null;
     }
 
-    internal async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
-    {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var url = context.InitialRequestMessage.RequestUri!; // it is being sent
-        var server = new UriBuilder(url.Scheme, host, port).Uri.Authority;
-        var isProxy =
-            context.InitialRequestMessage.Method == HttpMethod.Connect
-            || (HttpClient.DefaultProxy.GetProxy(url) is { } proxy && proxy.Port == port && proxy.IdnHost == host);
-        var resolved = IPAddress.TryParse(host, out var literal)
-            ? [literal]
-            : await Dns.GetHostAddressesAsync(host, cancel);
-        var allowed = Array.FindAll(resolved, address => isProxy || Refusal(server, address) is null);
-        if (allowed is [] && resolved is [var first, ..])
-            throw new IOException(
-                $"{server} is {Refusal(server, first)}; allow it with --insecure-registry or a certificate directory"
-            );
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+    internal Dialer Create() =>
+        options.Dialer with
         {
-            await socket.ConnectAsync(allowed, port, cancel);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+            IsInternal = address => options.DescribeProtected?.Invoke(address, false) is not null,
+            Guard = (target, address) =>
+                Refusal(target.Authority, address) is { } what
+                    ? $"{target.Authority} is {what}; allow it with --insecure-registry or a certificate directory"
+                    : null,
+        };
 
     bool IsConfigured(string server) =>
         options.Insecure.Contains(server)

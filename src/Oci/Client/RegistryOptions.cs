@@ -24,6 +24,8 @@ public sealed record RegistryOptions
     /// </summary>
     public Func<System.Net.IPAddress, bool, string?>? DescribeProtected { get; init; }
 
+    public Contracts.Dialing.Dialer Dialer { get; init; } = Contracts.Dialing.Dialer.External;
+
     /// <summary>Where a node records its pulls.</summary>
     public Contracts.Outcomes.OutcomeLog? Outcomes { get; init; }
 

@@ -17,6 +17,8 @@ public sealed record ClusterAddresses(IReadOnlyList<IPNetwork> Internal, IReadOn
 
     public static ClusterAddresses Of(ClusterState state) => Cache.GetValue(state, Read);
 
+    public bool Contains(IPAddress address) => Internal.Concat(Machines).Any(range => range.Contains(address));
+
     /// <summary>The range of one address, or of a CIDR; none for any other text.</summary>
     public static IEnumerable<IPNetwork> RangeOf(string? text) =>
         IPNetwork.TryParse(text, out var range) ? [range]
