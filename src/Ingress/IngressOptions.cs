@@ -40,6 +40,21 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
     /// <summary>Proxies that are believed when they say, by X-Forwarded-For and -Proto, whom a request is from; from elsewhere nobody is.</summary>
     public IReadOnlyList<IPNetwork> ProxyHeadersFrom { get; init; } = [];
 
+    /// <summary>PEM, for clients whose server name is missing or has no certificate; null for a self-signed one.</summary>
+    public string? DefaultCertificateFile { get; init; }
+
+    /// <summary>Null if the key is in <see cref="DefaultCertificateFile"/>.</summary>
+    public string? DefaultKeyFile { get; init; }
+
+    /// <summary>Rejects the handshakes that would get the default certificate.</summary>
+    public bool StrictSni { get; init; }
+
+    /// <summary>Reserved for health checks by address; null for /healthz, which routes may take.</summary>
+    public string? HealthPath { get; init; }
+
+    /// <summary>For a client's connection between requests; null for Kestrel's 130 seconds.</summary>
+    public TimeSpan? IdleTimeout { get; init; }
+
     /// <summary>Open connections that one client may have.</summary>
     internal int MostOfOneClient { get; init; } = ClientConnections.Most;
 

@@ -81,7 +81,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Services.AddSingleton<HandshakeOutcomes>().AddSingleton<RequestOutcomes>().AddSingleton<RemovedRoutes>();
         builder.Services.AddSingleton<IProxyConfigProvider>(routes);
         builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton(sites);
+        builder.Services.AddSingleton(sites).AddSingleton<DefaultCertificate>();
         builder.Services.AddSingleton(challenges);
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton(counts);
@@ -122,6 +122,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
             kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;
             kestrel.Limits.MaxResponseBufferSize = MaxAnswerBytes;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
+            if (options.IdleTimeout is { } idle) kestrel.Limits.KeepAliveTimeout = idle;
             kestrel.Limits.MaxRequestBodySize = null; // bodies flow through and are not kept: how much is too much is the service's word, or its Ingress's
             kestrel.Limits.MinRequestBodyDataRate = null; // a client may stream at its own pace, and stop for a while; one that is gone the kernel finds out
             h2c.AddEndpoint(kestrel);
@@ -139,9 +140,9 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
                 clients.Use(listen);
                 listen.Use(listen.ApplicationServices.GetRequiredService<TlsPassthrough>().Use);
                 listen.Use(listen.ApplicationServices.GetRequiredService<HandshakeOutcomes>().Use);
-                listen.UseHttps(TlsHandshake.Options(sites, routes));
+                listen.UseHttps(TlsHandshake.Options(sites, listen.ApplicationServices.GetRequiredService<DefaultCertificate>(), routes));
                 listen.Use(HandshakeOutcomes.Completed);
-                if (hasHttp3 && tls.Equals(listen.IPEndPoint)) listen.Protocols = HttpProtocols.Http1AndHttp2AndHttp3;
+                if (hasHttp3 && tls.Equals(listen.IPEndPoint)) Http3.Enable(listen, tls);
             });
 
             void Listen(IPEndPoint endpoint, Action<ListenOptions> configure)

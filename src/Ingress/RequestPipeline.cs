@@ -21,6 +21,7 @@ static class RequestPipeline
             app.Use(next => DrainingConnections.Use(next, isMoving));
         app.Use(app.Services.GetRequiredService<HandshakeOutcomes>().Use);
         ProxiedRequests.Use(app, options.ProxyHeadersFrom);
+        app.Use(Peers.Unmap);
         app.Use(InlineCompletions.InShortTurns);
         if (hasHttp3)
             app.Use(Http3Resets.Use);
@@ -30,6 +31,7 @@ static class RequestPipeline
         app.Use(NoTrace.Use);
         app.UseMiddleware<AcmeChallengeMiddleware>();
         app.UseMiddleware<FirstTableMiddleware>();
+        app.UseMiddleware<HealthMiddleware>();
         app.UseMiddleware<MisdirectedRequestMiddleware>();
         app.UseMiddleware<ForwardedHeaderFilter>();
 

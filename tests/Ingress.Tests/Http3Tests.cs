@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.Contracts;
 using Orchestrator.Ingress.Tests.Http3;
@@ -46,7 +45,8 @@ public sealed class Http3Tests
         Assert.Equal("CN=a.example", open.Shown);
         Assert.Equal(StatusCodes.Status421MisdirectedRequest, (await open.AskAsync("b.example")).Status);
         Assert.Equal(StatusCodes.Status421MisdirectedRequest, (await open.AskAsync("plain.example")).Status);
-        await Assert.ThrowsAsync<AuthenticationException>(() => _quic.ConnectAsync("nobody.example"));
+        using var unknown = await _quic.ConnectAsync("nobody.example");
+        Assert.Equal(Tls.DefaultCertificate.Subject, unknown.Shown);
 
         ingress.Sites.Publish([SiteTests.Certificate("shop/a", [Host], subject: "renewed")]);
         using var next = await _quic.ConnectAsync(Host);

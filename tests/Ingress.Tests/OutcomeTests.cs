@@ -106,7 +106,7 @@ public sealed class OutcomeTests
     [InlineData(Host, "--tlsv1.3", "is rejected by clients")]
     [InlineData(Host, "--tls-max 1.2", "is rejected by clients")]
     [InlineData("other.example", "--tlsv1.3", "does not match this host name")]
-    [InlineData(null, "--insecure", "no valid certificate")]
+    [InlineData(null, "--no-insecure", "no valid certificate")]
     public async Task Curls_handshake_is_counted_with_its_cause(string? certified, string options, string cause)
     {
         await using var pod = await Pod.Named("shop");

@@ -31,10 +31,10 @@ public sealed class SiteTests
     [InlineData("example")]
     [InlineData("other.test")]
     [InlineData("*.example")]
-    public async Task Nobody_is_shown_a_certificate_that_is_not_for_the_name_asked_for(string name)
+    public async Task With_strict_SNI_nobody_is_shown_a_certificate_that_is_not_for_the_name_asked_for(string name)
     {
         await using var pod = await Pod.Named("pod");
-        await using var ingress = await RunningIngress.StartAsync(Table(pod, Certificate("shop/all", "*.example")));
+        await using var ingress = await RunningIngress.StartAsync(Table(pod, Certificate("shop/all", "*.example")), options => options with { StrictSni = true });
         if (name == "*.example") name = "";
         await Assert.ThrowsAnyAsync<Exception>(() => HandshakeAsync(ingress, name, SslProtocols.None));
     }
@@ -91,8 +91,8 @@ public sealed class SiteTests
         await using var ingress = await RunningIngress.StartAsync(Table(pod, bad, mixed, Certificate("shop/a", "a.example")));
 
         Assert.Equal("CN=a.example", (await AskAsync(ingress, "a.example")).Subject);
-        await Assert.ThrowsAnyAsync<Exception>(() => HandshakeAsync(ingress, "bad.example", SslProtocols.None));
-        await Assert.ThrowsAnyAsync<Exception>(() => HandshakeAsync(ingress, "mixed.example", SslProtocols.None));
+        Assert.Equal(Tls.DefaultCertificate.Subject, (await AskAsync(ingress, "bad.example")).Subject);
+        Assert.Equal(Tls.DefaultCertificate.Subject, (await AskAsync(ingress, "mixed.example")).Subject);
     }
 
     [Fact]

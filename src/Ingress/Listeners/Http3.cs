@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -33,6 +35,19 @@ static partial class Http3
 #pragma warning restore CA2252
         LogOn(log, endpoint);
         return true;
+    }
+
+    /// <summary>The system's library also listens on IPv6 for an IPv4 endpoint, so such clients are rejected here.</summary>
+    public static void Enable(ListenOptions listen, IPEndPoint endpoint)
+    {
+        listen.Protocols = HttpProtocols.Http1AndHttp2AndHttp3;
+        if (endpoint.AddressFamily != AddressFamily.InterNetwork) return;
+        ((IMultiplexedConnectionBuilder)listen).Use(next => connection =>
+        {
+            if (connection.RemoteEndPoint is not IPEndPoint { Address: { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false } }) return next(connection);
+            connection.Abort();
+            return Task.CompletedTask;
+        });
     }
 
     static string? Obstacle(IngressOptions options, IPEndPoint endpoint)

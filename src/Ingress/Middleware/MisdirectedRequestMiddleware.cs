@@ -9,13 +9,27 @@ namespace Orchestrator.Ingress.Middleware;
 /// certificate that has by now; for all that have the same Secret; and for all names in the certificate that it was shown, since browsers take one connection for them.
 /// Sources: RFC 9110, section 15.5.20; RFC 9113, section 9.1.1.
 /// </summary>
-sealed class MisdirectedRequestMiddleware(RequestDelegate next, Sites sites)
+sealed class MisdirectedRequestMiddleware(RequestDelegate next, Sites sites, RouteConfigProvider routes)
 {
     public Task InvokeAsync(HttpContext context)
     {
-        if (!context.Request.IsHttps || ProxiedRequests.IsProxied(context) || context.Features.Get<Arrival>() is { } arrival && IsFor(arrival, context.Request)) return next(context); // the connection's, which its requests see in all versions of HTTP
+        if (Admits(context)) return next(context);
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         return Task.CompletedTask;
+    }
+
+    bool Admits(HttpContext context)
+    {
+        var (request, isProxied) = (context.Request, ProxiedRequests.IsProxied(context));
+        if (!request.IsHttps) return true;
+        if (context.Features.Get<Arrival>() is not { } arrival) return isProxied; // the connection's, which its requests see in all versions of HTTP
+        if (!arrival.Site.IsDefault && (isProxied || IsFor(arrival, request))) return true;
+
+        // A load balancer's connection names no site and carries them all, except those whose handshake checks the client.
+        var host = HostNames.Of(request);
+        return (arrival.Site.IsDefault || arrival.Host.Length == 0)
+            && routes.Index.PassthroughOf(host) is null
+            && (isProxied || arrival.Client is not null || !routes.Index.WantsClientCertificate(host));
     }
 
     bool IsFor(Arrival arrival, HttpRequest request) =>

@@ -39,8 +39,10 @@ sealed class HandshakeOutcomes(
                 || connection.Features.Get<ClientHello>() is not { ServerName: [_, ..] name }
             )
                 return;
+            if (arrival is { Site.IsDefault: true } && arrival.Site.IsFor(name))
+                return;
             var entry = EntryOf(HostNames.Shown(name));
-            if (entry is null && arrival is null)
+            if (entry is null && arrival is null or { Site.IsDefault: true })
                 removed.NoCertificate(HostNames.Shown(name));
             else if (entry is not null && Explain(name, entry, failure.Value) is { } fault)
                 CounterOf(entry).Failed(fault.Message, fault.Reason);

@@ -87,6 +87,9 @@ sealed partial class Sites(TimeProvider clock, ILogger<Sites> log)
 /// <param name="Id">The Secret it is from.</param>
 sealed record Site(string Id, SslStreamCertificateContext Certificate)
 {
+    /// <summary>The <see cref="DefaultCertificate"/>, which belongs to no site.</summary>
+    public bool IsDefault { get; init; }
+
     /// <summary>A client has sent a request after seeing it.</summary>
     public bool WasAccepted { get; set; }
 

@@ -32,22 +32,28 @@ static class TlsHandshake
         TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
     ]);
 
-    public static TlsHandshakeCallbackOptions Options(Sites sites, RouteConfigProvider routes) =>
+    public static TlsHandshakeCallbackOptions Options(
+        Sites sites,
+        DefaultCertificate fallback,
+        RouteConfigProvider routes
+    ) =>
         new()
         {
             HandshakeTimeout = Timeout,
-            OnConnection = context => ValueTask.FromResult(For(context, sites, routes)),
+            OnConnection = context => ValueTask.FromResult(For(context, sites, fallback, routes)),
         };
 
     static SslServerAuthenticationOptions For(
         TlsHandshakeCallbackContext context,
         Sites sites,
+        DefaultCertificate fallback,
         RouteConfigProvider routes
     )
     {
         var host = HostNames.Shown(context.ClientHelloInfo.ServerName);
-        // Without a name, or with one that nobody has a certificate for, there is nothing to show.
-        var site = sites.For(host) ?? throw new AuthenticationException("no certificate for that server name");
+        var site = sites.For(host)
+            ?? fallback.Get()
+            ?? throw new AuthenticationException("no certificate for that server name");
         var client = routes.Index.WantsClientCertificate(host) ? new PresentedCertificate() : null;
         context.Connection.Features.Set(new Arrival(host, site, client));
         SslServerAuthenticationOptions options = new()

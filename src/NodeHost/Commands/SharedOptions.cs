@@ -96,7 +96,7 @@ sealed partial class SharedOptions
 
     readonly Option<string> _cgroup = new("--cgroup-root") { Description = "the parent cgroup of this node's containers", DefaultValueFactory = _ => "/orch" };
 
-    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, or 0.0.0.0 for all (default: that of --advertise; all with --bind-address)");
+    readonly Option<IPAddress> _ingressAddress = Address("--ingress-address", "the address that the ingress listens on, 0.0.0.0 for all of IPv4, or :: for all of IPv4 and IPv6 (default: that of --advertise; all with --bind-address)");
 
     readonly Option<int> _ingressPort = new("--ingress-port") { Description = "the ingress's HTTP port", DefaultValueFactory = _ => DefaultIngressPort };
 
@@ -116,6 +116,8 @@ sealed partial class SharedOptions
 
     readonly BuildOptions _builds = new();
 
+    readonly BalancerOptions _balancer = new();
+
     readonly NetworkOptions _network = new();
 
     public SharedOptions() => _logFormat.AcceptOnlyFromAmong("text", "json");
@@ -132,6 +134,7 @@ sealed partial class SharedOptions
         command.Options.Add(_kubelet);
         command.Options.Add(_kubeletPort);
         command.Options.Add(_podLogs);
+        _balancer.AddTo(command);
         _builds.AddTo(command);
         _network.AddTo(command);
     }
@@ -198,6 +201,7 @@ sealed partial class SharedOptions
         IngressTls = new IPEndPoint(IngressAddress(parsed, settings), InRange("--ingress-tls-port", parsed.GetValue(_ingressTlsPort), MaxPort)),
         IngressProxyProtocol = Networks(parsed, _ingressProxies),
         IngressProxyHeaders = Networks(parsed, _ingressHeaders),
+        IngressBalancer = _balancer.Read(parsed),
         IngressAccessLog = parsed.GetValue(_ingressLog) is { } directory ? Path.GetFullPath(directory) : null,
     };
 

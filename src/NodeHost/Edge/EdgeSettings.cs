@@ -33,7 +33,8 @@ sealed record EdgeSettings(
                 [.. settings.IngressProxyHeaders.Select(network => network.ToString())],
                 settings.IngressAccessLog,
                 settings.CredentialDirectory,
-                settings.Server ? settings.ApiOf(settings.Advertise).AbsoluteUri : null
+                settings.Server ? settings.ApiOf(settings.Advertise).AbsoluteUri : null,
+                settings.IngressBalancer
             );
         return settings.Agent || ingress is not null || settings.Vip is not null
             ? new(
@@ -55,7 +56,7 @@ sealed record EdgeSettings(
     public string ToJson() => JsonSerializer.Serialize(this, EdgeJson.Default.EdgeSettings);
 
     // Not the version number: development builds share one.
-    static string ProgramStamp()
+    public static string ProgramStamp()
     {
         var files = new DirectoryInfo(AppContext.BaseDirectory)
             .EnumerateFiles()
@@ -76,7 +77,8 @@ sealed record EdgeIngressSettings(
     string[] ProxyHeadersFrom,
     string? AccessLog,
     string CredentialDirectory,
-    string? OwnServer
+    string? OwnServer,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] BalancerSettings? Balancer = null
 );
 
 [JsonSerializable(typeof(EdgeSettings))]

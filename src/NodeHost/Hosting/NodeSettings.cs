@@ -66,6 +66,9 @@ record NodeSettings
     /// <summary>Proxies in front of the ingress that say in headers whom their requests are from.</summary>
     public IReadOnlyList<IPNetwork> IngressProxyHeaders { get; init; } = [];
 
+    /// <summary>Null without an ingress.</summary>
+    public BalancerSettings? IngressBalancer { get; init; }
+
     /// <summary>A directory for the lines of the ingress's requests; null for none.</summary>
     public string? IngressAccessLog { get; init; }
 
