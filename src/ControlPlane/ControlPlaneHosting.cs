@@ -86,6 +86,7 @@ public static class ControlPlaneHosting
             .AddSingleton<RotationLoop>()
             .AddSingleton<ReclaimLoop>()
             .AddSingleton<CertificateLoop>()
+            .AddSingleton<SelfCheck>()
             .AddHostedService<LeaderLoops>()
             .AddSingleton<ServerProbes>()
             .AddSingleton<ClusterChecks>()

@@ -13,11 +13,14 @@ sealed class AcmeException(string message) : Exception(message)
     /// <summary>The authority is overloaded or limits its rate; the request itself may be right.</summary>
     public bool IsTemporary { get; init; }
 
+    /// <summary>The authority could not fetch a challenge, which counts against its limit of failed validations.</summary>
+    public bool IsFailedValidation { get; init; }
+
     public TimeSpan? RetryAfter { get; init; }
 }
 
 /// <summary>
-/// An account with an authority, and signed requests to it (RFC 8555; signatures by RFC 7515 with ES256). One caller at a time.
+/// An account with an authority, and signed requests to it (RFC 8555; signatures by RFC 7515). One caller at a time.
 /// </summary>
 /// <param name="http">Whose certificates it trusts is its maker's business.</param>
 /// <param name="directory">Where the authority says where everything is.</param>
@@ -30,19 +33,19 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
     /// <summary>A longer Retry-After ends the attempt, so that other certificates don't wait.</summary>
     static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
 
-    ECDsa? _key;
+    AccountKey? _key;
     JsonNode _directory = new JsonObject();
     string? _account;
     string? _nonce;
 
-    ECDsa Key => _key ?? throw new InvalidOperationException("no account is open");
+    AccountKey Key => _key ?? throw new InvalidOperationException("no account is open");
 
     public async Task DiscoverAsync(CancellationToken token) =>
         _directory = Parse((await GetAsync(directory.AbsoluteUri, token)).Text);
 
     /// <summary>Looks the authority up and makes the account, or finds it.</summary>
     /// <exception cref="AcmeException">The authority refuses.</exception>
-    public async Task OpenAsync(ECDsa key, string? email, (string KeyId, byte[] Key)? binding, CancellationToken token)
+    public async Task OpenAsync(AccountKey key, string? email, (string KeyId, byte[] Key)? binding, CancellationToken token)
     {
         _key = key;
         await DiscoverAsync(token);
@@ -51,7 +54,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
         if (binding is var (id, mac))
         {
             var head = new JsonObject { ["alg"] = "HS256", ["kid"] = id, ["url"] = Place("newAccount") };
-            payload["externalAccountBinding"] = Signed(head, PublicKey(), input => HMACSHA256.HashData(mac, input));
+            payload["externalAccountBinding"] = Signed(head, Key.ToJwk(), input => HMACSHA256.HashData(mac, input));
         }
 
         var made = await PostAsync(Place("newAccount"), payload, token);
@@ -63,7 +66,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
         (string?)_directory["renewalInfo"] is { } place ? await GetAsync($"{place.TrimEnd('/')}/{certificate}", token) : null;
 
     /// <summary>What is to be found under the path of a token (RFC 8555, section 8.1): the token and the digest of the account's key.</summary>
-    public string AnswerTo(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(PublicKey().ToJsonString())))}";
+    public string AnswerTo(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(Key.ToJwk().ToJsonString())))}";
 
     /// <param name="replaces">The certificate that it renews, which exempts the order from some rate limits.</param>
     public async Task<AcmeAnswer> NewOrderAsync(IReadOnlyList<string> names, string? replaces, CancellationToken token)
@@ -86,10 +89,10 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
     public Task<AcmeAnswer> PostAsync(string place, JsonObject? payload, CancellationToken token) => SendAsync(async () =>
     {
         if (_nonce is null) await SendAsync(() => Task.FromResult(new HttpRequestMessage(HttpMethod.Head, Checked(Place("newNonce")))), token);
-        var head = new JsonObject { ["alg"] = "ES256", ["nonce"] = _nonce ?? throw new AcmeException("the ACME server returned no nonce"), ["url"] = place };
-        if (_account is null) head["jwk"] = PublicKey();
+        var head = new JsonObject { ["alg"] = Key.Algorithm, ["nonce"] = _nonce ?? throw new AcmeException("the ACME server returned no nonce"), ["url"] = place };
+        if (_account is null) head["jwk"] = Key.ToJwk();
         else head["kid"] = _account;
-        var signed = Signed(head, payload, input => Key.SignData(input, HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation));
+        var signed = Signed(head, payload, Key.Sign);
         var content = new StringContent(signed.ToJsonString());
         content.Headers.ContentType = new MediaTypeHeaderValue("application/jose+json"); // without a charset, which the specification does not have
         return new HttpRequestMessage(HttpMethod.Post, Checked(place)) { Content = content };
@@ -148,13 +151,6 @@ sealed class AcmeClient(HttpClient http, Uri directory, TimeProvider clock)
 
     // What the authority names is spoken to as the authority is.
     Uri Checked(string place) => Uri.TryCreate(place, UriKind.Absolute, out var uri) && uri.Scheme == directory.Scheme ? uri : throw new AcmeException($"the ACME server returned {place}, which is not an {directory.Scheme} URL");
-
-    // In the order and without the blanks that the digest wants (RFC 7638).
-    JsonObject PublicKey()
-    {
-        var point = Key.ExportParameters(includePrivateParameters: false).Q;
-        return new JsonObject { ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y) };
-    }
 
     static string Encoded(JsonObject json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.ToJsonString()));
 

@@ -1,43 +1,30 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Routes;
 
 namespace Orchestrator.ControlPlane.Acme;
 
 /// <summary>
-/// Connects for a namespace's Issuer. The leader is past NetworkPolicies and firewalls, so each resolved address is
-/// checked as for a route of that namespace.
+/// Guards connections to hosts that a namespace names. The leader is past NetworkPolicies and firewalls, so each
+/// resolved address is checked as for a route of that namespace. There is no proxy, which would connect past the check.
 /// </summary>
-sealed class AcmeDialer(ClusterState state, string @namespace)
+/// <param name="nodePorts">The ports that may be used on the cluster's own machines.</param>
+sealed class AcmeDialer(ClusterState state, string @namespace, params int[] nodePorts)
 {
-    const int HttpsPort = 443;
+    public const int HttpPort = 80,
+        HttpsPort = 443;
 
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken token)
-    {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var resolved = IPAddress.TryParse(host, out var literal)
-            ? [literal]
-            : await Dns.GetHostAddressesAsync(host, token);
-        if (Array.FindAll(resolved, each => Allows(each, port)) is not [_, ..] allowed)
-            throw new SocketException(
-                (int)SocketError.AccessDenied,
-                $"{host} leads to a protected address, which needs the namespace's annotation {NamespaceGrants.AllowedUpstreams}"
-            );
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+    public Dialer Create() =>
+        new()
         {
-            await socket.ConnectAsync(allowed, port, token);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+            Guard = (target, address) =>
+                Allows(address, target.Port)
+                    ? null
+                    : $"{target.Host} leads to a protected address, which needs the namespace's annotation {NamespaceGrants.AllowedUpstreams}",
+        };
 
     bool Allows(IPAddress resolved, int port)
     {
@@ -53,7 +40,9 @@ sealed class AcmeDialer(ClusterState state, string @namespace)
                 .AllowedFor(state, @namespace, $"{address}")
                 .SelectMany(ClusterAddresses.RangeOf)
                 .Any(Has)
-            || !(LocalAddresses.Contain(address) || cluster.Internal.Any(Has) || (isMachine && port != HttpsPort));
+            || !(
+                LocalAddresses.Contain(address) || cluster.Internal.Any(Has) || (isMachine && !nodePorts.Contains(port))
+            );
 
         bool Has(IPNetwork range) => range.Contains(address);
     }

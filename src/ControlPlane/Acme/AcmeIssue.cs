@@ -106,7 +106,7 @@ sealed class AcmeIssue(AcmeClient client, CertificatePlan? plan, TimeProvider cl
             var json = AcmeClient.Parse(answer.Text);
             var status = (string?)json["status"];
             if (isThere(status)) return json;
-            if (status is "invalid" or "deactivated" or "expired" or "revoked") throw new AcmeException($"{(name is null ? "the order" : name)} is {status}{WhyOf(json)}");
+            if (status is "invalid" or "deactivated" or "expired" or "revoked") throw new AcmeException($"{(name is null ? "the order" : name)} is {status}{WhyOf(json)}") { IsFailedValidation = name is not null };
             var pause = answer.RetryAfter is { } asked && asked > TimeSpan.Zero ? asked : Pause;
             await Task.Delay(pause < LongestPause ? pause : LongestPause, clock, token);
         }

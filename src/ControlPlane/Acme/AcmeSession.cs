@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Orchestrator.Contracts.Dialing;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
@@ -10,6 +11,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.Reconcile.Routes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Acme;
@@ -21,11 +23,11 @@ sealed class AcmeSession : IDisposable
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     readonly ClusterState _state;
     readonly IssuerView _issuer;
     readonly AcmeIssuer _acme;
     readonly HttpClient _http;
+    AccountKey? _key;
 
     public AcmeSession(ClusterState state, IssuerView issuer, TimeProvider clock)
     {
@@ -50,8 +52,10 @@ sealed class AcmeSession : IDisposable
                 or ArgumentException
         || (failure is OperationCanceledException && !token.IsCancellationRequested);
 
+    /// <summary>cert-manager leaves a ClusterIssuer's key in its own namespace.</summary>
     public static Secret? AccountOf(ClusterState state, IssuerView issuer) =>
-        state.Find<Secret>(Secret.KindName, issuer.AccountNamespace, issuer.Acme?.PrivateKeySecretRef.Name ?? "");
+        state.Find<Secret>(Secret.KindName, issuer.AccountNamespace, issuer.Acme?.PrivateKeySecretRef.Name ?? "")
+        ?? issuer.FindSecret(state, issuer.Acme?.PrivateKeySecretRef.Name);
 
     /// <summary>What a user would change to fix an issuer, apart from the account's key.</summary>
     public static string InputsOf(ClusterState state, IssuerView issuer) =>
@@ -65,35 +69,23 @@ sealed class AcmeSession : IDisposable
     /// <summary>Finds or registers the account, and stores a key for it if there is none.</summary>
     public async Task OpenAsync(LeaderWriter writer, CancellationToken token)
     {
-        await LoadKeyAsync(writer, token);
+        var secret = AccountOf(_state, _issuer) ?? await CreateKeyAsync(writer, token);
+        _key = AccountKey.Import(Text(secret, SecretTypes.TlsKey))
+            ?? throw new AcmeException(
+                $"Secret {secret.Namespace}/{secret.Name} holds no RSA, P-256, P-384 or P-521 key"
+            );
         await Client.OpenAsync(_key, _acme.Email, Binding(), token);
     }
 
     public void Dispose()
     {
         _http.Dispose();
-        _key.Dispose();
+        _key?.Dispose();
     }
 
-    async Task LoadKeyAsync(LeaderWriter writer, CancellationToken token)
+    async Task<Secret> CreateKeyAsync(LeaderWriter writer, CancellationToken token)
     {
         var (home, name) = (_issuer.AccountNamespace, _acme.PrivateKeySecretRef.Name);
-        if (AccountOf(_state, _issuer) is { } kept)
-        {
-            try
-            {
-                _key.ImportFromPem(Text(kept, SecretTypes.TlsKey));
-            }
-            catch (ArgumentException)
-            {
-                throw new AcmeException($"Secret {home}/{name} holds no elliptic curve key");
-            }
-
-            if (_key.KeySize != 256)
-                throw new AcmeException($"Secret {home}/{name} holds no P-256 key");
-            return;
-        }
-
         var secret = new Secret
         {
             Metadata = new ObjectMeta
@@ -104,13 +96,14 @@ sealed class AcmeSession : IDisposable
             },
             Data = new Dictionary<string, string>
             {
-                [SecretTypes.TlsKey] = Convert.ToBase64String(Encoding.UTF8.GetBytes(_key.ExportPkcs8PrivateKeyPem())),
+                [SecretTypes.TlsKey] = Convert.ToBase64String(Encoding.UTF8.GetBytes(AccountKey.NewPem())),
             },
         };
         if (_issuer.Resource is not ClusterIssuer && new QuotaLedger(_state).Rejection(null, secret) is { } rejection)
             throw new AcmeException(rejection);
         if (await writer.WriteAsync([new Create(secret)], CertificateLoop.Author, token) is not Applied)
             throw new AcmeException("failed to store the ACME account key");
+        return secret;
     }
 
     /// <summary>Null for an issuer without an external account binding.</summary>
@@ -129,7 +122,8 @@ sealed class AcmeSession : IDisposable
 
     HttpClient NewHttpClient()
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = RequestTimeout / 2 };
+        var dialer = Dialer.External with { IsInternal = address => ClusterAddresses.Of(_state).Contains(address) };
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
         if (_acme.CaBundle is { } bundle)
         {
@@ -139,13 +133,12 @@ sealed class AcmeSession : IDisposable
 
         if (_issuer.Resource is not ClusterIssuer)
         {
-            // A proxy, or the download of an intermediate certificate, would connect past the dialer.
-            (handler.UseProxy, policy.DisableCertificateDownloads) = (false, true);
-            handler.ConnectCallback = new AcmeDialer(_state, _issuer.Resource.Namespace).ConnectAsync;
+            policy.DisableCertificateDownloads = true; // they would bypass the dialer
+            dialer = new AcmeDialer(_state, _issuer.Resource.Namespace, AcmeDialer.HttpsPort).Create();
         }
 
         handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        var client = new HttpClient(new Contracts.ConnectionResetHandler(handler))
+        var client = new HttpClient(dialer.CreateHandler(handler))
         {
             Timeout = RequestTimeout,
             MaxResponseContentBufferSize = MaxResponseBytes,

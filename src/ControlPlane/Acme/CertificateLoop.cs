@@ -17,7 +17,8 @@ namespace Orchestrator.ControlPlane.Acme;
 /// Asks authorities for the certificates of Ingresses and Certificates and renews them in time, while this server leads. What an authority wants to hear is an object like any other, which the ingresses are told
 /// of with their routes; it is asked to look when all of them know it.
 /// </summary>
-sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log)
+/// <param name="selfCheck">Null to take every host for reachable.</param>
+sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log, SelfCheck? selfCheck = null)
 {
     public const string Author = CertificateWriter.Author;
 
@@ -36,6 +37,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     async Task RunQueueAsync(string scope, LeaderWriter writer, CancellationToken token)
     {
         Dictionary<string, Attempt> attempts = [];
+        Validations validations = new(attempts);
         Dictionary<string, RenewalAdvice> advice = [];
         List<string> served = []; // namespaces, the most recent last: one with many orders must not hold up the others
         var registrations = new AcmeRegistrations(scope, writer, clock);
@@ -49,20 +51,25 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
                 if (!due.Any(order => Same(order, attempt.Order)) || attempt.Inputs != InputsOf(state, attempt.Order, state)) attempts.Remove(name);
             }
 
-            var isReported = await ReportAsync(scope, attempts, registrations, writer, token);
-            if (due.Where(order => !(attempts.GetValueOrDefault(order.Name)?.Until > now)).MinBy(order => served.IndexOf(order.Namespace)) is { } ready)
+            await SelfCheckAsync(state, due, validations, writer, token);
+            now = clock.GetUtcNow();
+            var isReported = await ReportAsync(scope, validations, registrations, writer, token);
+            if (due.Where(order => validations.NextAttempt(order.Name) <= now).MinBy(order => served.IndexOf(order.Namespace)) is { } ready)
             {
                 served.Remove(ready.Namespace);
                 served.Add(ready.Namespace);
-                attempts[ready.Name] = await TryIssueAsync(state, ready, attempts.GetValueOrDefault(ready.Name), writer, token);
+                attempts[ready.Name] = await TryIssueAsync(state, ready, attempts.GetValueOrDefault(ready.Name), validations, writer, token);
                 continue;
             }
 
             if (await registrations.RegisterNextAsync(state, token)) continue;
             DateTimeOffset?[] times =
-                [next, registrations.NextRetry, isReported ? null : now + FirstPause, .. attempts.Values.Select(each => each.Until), .. advice.Values.Select(each => each.NextCheck)];
+                [next, registrations.NextRetry, isReported ? null : now + FirstPause, .. advice.Values.Select(each => each.NextCheck),
+                    .. validations.Pending.Keys.Select(validations.NextAttempt), .. validations.Pending.Values.Select(each => each.NextCheck)];
             await AwaitAsync(state.Revision, times.Min(), token);
         }
+
+        await ForgetAsync([.. validations.Pending.Values.SelectMany(each => each.Challenges)], writer, token);
     }
 
     static bool Same(CertificateOrder left, CertificateOrder right) => left.Name == right.Name && left.Issuer == right.Issuer && left.Hosts.SequenceEqual(right.Hosts, StringComparer.Ordinal)
@@ -129,7 +136,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         }
     }
 
-    async Task<Attempt> TryIssueAsync(ClusterState state, CertificateOrder order, Attempt? last, LeaderWriter writer, CancellationToken token)
+    async Task<Attempt> TryIssueAsync(ClusterState state, CertificateOrder order, Attempt? last, Validations validations, LeaderWriter writer, CancellationToken token)
     {
         // Also after a success: if it is due again at once, the authority must not be asked without end.
         var pause = last is null ? FirstPause : TimeSpan.FromTicks(Math.Min(last.Pause.Ticks * 2, LongestPause.Ticks));
@@ -143,10 +150,15 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         catch (Exception failure) when (AcmeSession.IsFailure(failure, token))
         {
             NotCame(order.Name, order.Issuer, failure.Message);
+            if (failure is AcmeException { IsFailedValidation: true })
+            {
+                validations.Failed(order.Name, clock.GetUtcNow());
+                pause = FirstPause; // the schedule backs off instead, and ends that when DNS changes
+            }
+
             var asked = Math.Min((failure as AcmeException)?.RetryAfter?.Ticks ?? 0, MaxRetryAfter.Ticks);
             var until = clock.GetUtcNow().AddTicks(Math.Max(pause.Ticks, asked));
-            return new Attempt(order, InputsOf(state, order, store.Current), pause, until, open,
-                string.Create(CultureInfo.InvariantCulture, $"{failure.Message} (next attempt at {until.UtcDateTime:s}Z)"));
+            return new Attempt(order, InputsOf(state, order, store.Current), pause, until, open, failure.Message);
         }
     }
 
@@ -222,12 +234,12 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     }
 
     /// <returns>False if the store was unavailable. A conflict is a change, which wakes the loop.</returns>
-    async Task<bool> ReportAsync(string scope, Dictionary<string, Attempt> attempts, AcmeRegistrations registrations, LeaderWriter writer, CancellationToken token)
+    async Task<bool> ReportAsync(string scope, Validations validations, AcmeRegistrations registrations, LeaderWriter writer, CancellationToken token)
     {
         Dictionary<string, string> failures = [];
-        foreach (var (name, attempt) in attempts)
+        foreach (var name in validations.Pending.Keys)
         {
-            if (attempt.Failure is { } why) failures[name] = why;
+            if (validations.ProblemOf(name, clock.GetUtcNow()) is { } why) failures[name] = why;
         }
 
         try
