@@ -14,7 +14,7 @@ using Orchestrator.Testing;
 namespace Orchestrator.NodeAgent.Tests.Networking;
 
 /// <summary>A node's name server, asked over sockets from a pod's network.</summary>
-public sealed class NameServerTests : IAsyncLifetime, IDisposable
+public sealed partial class NameServerTests : IAsyncLifetime, IDisposable
 {
     static readonly AddressRange Range = AddressRange.Parse("10.244.1.0/24"), AllPods = AddressRange.Parse("10.244.0.0/16");
     static readonly IPEndPoint Server = new(Range.At(1), 53), Outside = new(IPAddress.Parse("127.0.0.77"), 53);
@@ -36,7 +36,7 @@ public sealed class NameServerTests : IAsyncLifetime, IDisposable
         network.Attach("pod", _pod, Range);
         File.WriteAllText(_directory["resolv.conf"], $"nameserver {Outside.Address}\n");
         Upstream upstream = new(_directory["resolv.conf"], TimeProvider.System);
-        _serving = new NameServer(Listen, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance).RunAsync(Range, AllPods, _end.Token);
+        _serving = new NameServer(Listen, () => _services, static () => null, upstream, TimeProvider.System, NullLogger.Instance) { Home = _host.Namespace }.RunAsync(Range, AllPods, _end.Token);
         await Eventually.HoldsAsync(() => Ask("up.example", RecordType.A) is not null, "it answers");
     }
 

@@ -12,7 +12,8 @@ namespace Orchestrator.NodeAgent.Networking.Names;
 /// to another process, and drop the queries in flight when they stop. Source: RFC 1035, section 4.2.
 /// </summary>
 /// <param name="draining">Ends the reading from the socket; queries that were read are still responded to.</param>
-sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken draining) : IServerTransport
+sealed partial class DnsTransport(Socket socket, DnsSockets owner, ILogger log, CancellationToken draining)
+    : IServerTransport
 {
     const int PrefixBytes = DnsRawPackage.LENGTH_HEADER_LENGTH;
     const ushort DatagramBytes = 512;
@@ -56,7 +57,7 @@ sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken 
             var buffer = new byte[PrefixBytes + DatagramBytes];
             var received = await socket.ReceiveFromAsync(buffer.AsMemory(PrefixBytes), _local, draining);
             BinaryPrimitives.WriteUInt16BigEndian(buffer, (ushort)received.ReceivedBytes);
-            return new UdpExchange(this, socket, new(buffer, (IPEndPoint)received.RemoteEndPoint, _local));
+            return new UdpExchange(this, owner, new(buffer, (IPEndPoint)received.RemoteEndPoint, _local));
         }
         catch (Exception failure) // the library's loop must survive it, and its parser throws anything on a malformed query
         {
@@ -133,7 +134,7 @@ sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken 
         }
     }
 
-    sealed class UdpExchange(DnsTransport transport, Socket socket, DnsReceivedRawPackage query)
+    sealed class UdpExchange(DnsTransport transport, DnsSockets sockets, DnsReceivedRawPackage query)
         : Connection(transport, query.RemoteEndpoint)
     {
         public override Task<DnsReceivedRawPackage?> ReceiveAsync(CancellationToken token = default)
@@ -143,7 +144,7 @@ sealed partial class DnsTransport(Socket socket, ILogger log, CancellationToken 
         }
 
         protected override Task WriteAsync(DnsRawPackage package) =>
-            socket.SendToAsync(package.ToArraySegment(false), RemoteEndPoint);
+            sockets.RespondAsync(package.ToArraySegment(false), RemoteEndPoint);
     }
 
     sealed class TcpConnection(DnsTransport transport, Socket socket)

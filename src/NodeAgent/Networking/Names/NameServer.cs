@@ -31,6 +31,9 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
 
     public DnsClients? Clients { get; init; }
 
+    /// <summary>The network namespace of its sockets; null to bind port 53 instead of steering it.</summary>
+    public NetworkNamespace? Home { get; init; }
+
     /// <summary>Answers for ever. A port that is taken is tried again.</summary>
     /// <param name="range">The pods of this node: the first address is the node's.</param>
     public async Task RunAsync(AddressRange range, AddressRange allPods, CancellationToken cancel)
@@ -41,9 +44,9 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
         {
             try
             {
-                using var datagrams = listen(own, SocketType.Dgram);
-                using var connections = listen(own, SocketType.Stream);
-                using DnsTransport udp = new(datagrams, log, cancel), tcp = new(connections, log, cancel);
+                using var sockets = DnsSockets.Open(own, listen, Home, log);
+                using CancellationTokenSource draining = new();
+                using DnsTransport udp = new(sockets.Udp, sockets, log, draining.Token), tcp = new(sockets.Tcp, sockets, log, draining.Token);
 #pragma warning disable CA2000 // to dispose of it is to stop it, which throws where Stop does
                 DnsServer server = new(udp, tcp);
 #pragma warning restore CA2000
@@ -56,6 +59,9 @@ sealed partial class NameServer(Func<IPEndPoint, SocketType, Socket> listen, Fun
                 server.Start();
                 LogListening(log, own);
                 await Task.Delay(Timeout.InfiniteTimeSpan, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                sockets.StopSteering();
+                await Task.Delay(DrainPoll, time, CancellationToken.None); // for the queries that were steered last
+                await draining.CancelAsync();
                 for (var began = time.GetTimestamp(); !(udp.IsIdle && tcp.IsIdle) && time.GetElapsedTime(began) < DrainTimeout;)
                     await Task.Delay(DrainPoll, time, CancellationToken.None);
                 Stop(server);

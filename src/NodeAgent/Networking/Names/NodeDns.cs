@@ -38,6 +38,7 @@ public static class NodeDns
         )
         {
             Clients = new(runDirectory),
+            Home = new(null),
         };
         while (!cancel.IsCancellationRequested)
         {
