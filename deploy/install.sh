@@ -6,6 +6,7 @@ cd "$(dirname "$0")"
 prefix=${PREFIX:-/usr/local}
 units=${UNITS:-/etc/systemd/system}
 networkd=/etc/systemd/networkd.conf.d/10-orchd.conf
+needrestart=/etc/needrestart/conf.d/orchd.conf
 PATH=$PATH:/usr/sbin:/sbin
 umask 022
 
@@ -61,7 +62,7 @@ case ${1:-} in
       systemctl --no-reload disable --now orchd-server.service orchd-agent.service orchd-ingress.service 2>/dev/null || true
     fi
     if [ -x "$prefix/bin/orchd" ]; then "$prefix/bin/orchd" reset --keep-data; fi
-    rm -rf "$prefix/lib/orchd" "$networkd"
+    rm -rf "$prefix/lib/orchd" "$networkd" "$needrestart"
     rm -f "$prefix/bin/orch" "$prefix/bin/orchd" "$prefix/bin/orun" "$units/orchd-server.service" "$units/orchd-agent.service" "$units/orchd-ingress.service"
     reload
     echo "removed; the data in /var/lib/orchd and the configuration in /etc/orchd are still there"
@@ -95,6 +96,9 @@ if [ ! -e /etc/orchd/config.yaml ]; then install -m600 config.yaml /etc/orchd/co
 mkdir -p "$(dirname "$networkd")"
 printf '%s\n' "# Or a restart of systemd-networkd removes the routes to other nodes' pods." '[Network]' \
   ManageForeignRoutes=no ManageForeignRoutingPolicyRules=no >"$networkd"
+mkdir -p "$(dirname "$needrestart")"
+printf '%s\n' '# An unattended restart of orchd can fence pods. It replaces its edge process by itself after a library update.' \
+  "\$nrconf{override_rc}{qr(^orchd-)} = 0;" >"$needrestart"
 # Under SELinux, systemd gives a service its own domain only if the program is labelled as one; below lib it is not.
 if [ -e /sys/fs/selinux/enforce ]; then
   chcon -t bin_t "$prefix/lib/orchd/orchd" "$prefix/lib/orchd/orchd-node" || echo "label orchd as bin_t, or SELinux may keep it from starting" >&2

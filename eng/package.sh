@@ -84,6 +84,7 @@ ln -s ../lib/orchd/orchd "$root/usr/bin/orchd"
 ln -s ../../bin/orun "$root/usr/lib/orchd/orun"
 install -Dm644 -t "$root/usr/lib/systemd/system" deploy/systemd/*.service
 install -Dm644 deploy/debian/networkd.conf "$root/usr/lib/systemd/networkd.conf.d/10-orchd.conf"
+install -Dm644 deploy/debian/needrestart.conf "$root/etc/needrestart/conf.d/orchd.conf"
 install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
 install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm

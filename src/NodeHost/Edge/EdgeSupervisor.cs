@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.NodeHost.Edge;
@@ -14,6 +15,9 @@ sealed class EdgeSupervisor : IAsyncDisposable
 
     /// <summary>The least time between two restarts.</summary>
     static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Its libraries are looked at in every so many checks: once a minute.</summary>
+    const int ChecksPerLibraryCheck = 6;
 
     readonly string _directory;
     readonly EdgeSettings? _settings;
@@ -29,6 +33,11 @@ sealed class EdgeSupervisor : IAsyncDisposable
     volatile Task _exited = Task.CompletedTask;
     volatile bool _interrupted;
     bool _daemonStarted;
+    int _checks;
+
+    /// <summary>Why the edge process was outdated at the last look, and at its start, which no replacement would fix.</summary>
+    string? _outdated,
+        _outdatedAtStart;
 
     public EdgeSupervisor(NodeSettings settings, Serilog.ILogger log)
     {
@@ -79,6 +88,8 @@ sealed class EdgeSupervisor : IAsyncDisposable
                     using var response = await RequestAsync(ControlSocket.Outcomes + own, stopping);
                     if (response is not null)
                         _outcomes.Relay(OutcomeReport.Parser.ParseFrom(Convert.FromBase64String(response.Text)));
+                    if (response is not null && ++_checks % ChecksPerLibraryCheck == 0)
+                        await RenewAsync(settings, response.Process, stopping);
                     continue;
                 }
 
@@ -98,6 +109,33 @@ sealed class EdgeSupervisor : IAsyncDisposable
         }
     }
 
+    // At the second look, when the update has probably ended. New program files are left to a new daemon.
+    async Task RenewAsync(EdgeSettings settings, int process, CancellationToken cancel)
+    {
+        var before = _outdated;
+        _outdated = WhyOutdated(process);
+        if (
+            _outdated is { } reason
+            && reason == before
+            && reason != _outdatedAtStart
+            && EdgeSettings.ProgramStamp() == settings.Program
+        )
+            await ReplaceAsync(settings, process, reason, cancel);
+    }
+
+    string? WhyOutdated(int process)
+    {
+        try
+        {
+            var started = File.GetLastWriteTimeUtc(ControlSocket.PathIn(_directory));
+            return ReplacedLibraries.Find(process, started) is { } library ? $"{library} was updated" : null;
+        }
+        catch (Exception unread) when (unread is IOException or UnauthorizedAccessException)
+        {
+            return "its libraries can't be inspected";
+        }
+    }
+
     async Task EnsureAsync(EdgeSettings settings, CancellationToken cancel)
     {
         var running = await RequestAsync(ControlSocket.Status, cancel);
@@ -106,21 +144,27 @@ sealed class EdgeSupervisor : IAsyncDisposable
         else
             Attach(running);
 
-        if (running?.Text == settings.ToJson())
-        {
+        if (running?.Text != settings.ToJson())
+            await ReplaceAsync(settings, running?.Process, "the program or its settings have changed", cancel);
+        else if (WhyOutdated(running.Process) is { } reason)
+            await ReplaceAsync(settings, running.Process, reason, cancel);
+        else
             _log.Information("Adopted the edge process {Process}", running.Process);
-            return;
-        }
+    }
 
+    async Task ReplaceAsync(EdgeSettings settings, int? previous, string reason, CancellationToken cancel)
+    {
         var started = await StartAsync(settings, cancel);
         Attach(started);
-        if (running is null)
+        _outdated = _outdatedAtStart = WhyOutdated(started.Process);
+        if (previous is null)
             _log.Information("Started the edge process {Process}", started.Process);
         else
             _log.Information(
-                "Replaced the edge process {Previous} by {Process}: the program or its settings have changed",
-                running.Process,
-                started.Process
+                "Replaced the edge process {Previous} by {Process}: {Reason}",
+                previous,
+                started.Process,
+                reason
             );
     }
 

@@ -33,6 +33,7 @@ sealed class ListenerSet(IEnumerable<SafeFileHandle> inherited, IPAddress? vip)
             var socket = _inherited.Find(each => each.SocketType == type && endpoint.Equals(each.LocalEndPoint))
                 ?? Bind(endpoint, type);
             _inherited.Remove(socket);
+            _used.RemoveAll(each => each.Descriptor.IsClosed);
             _used.Add(socket);
             return socket;
         }
