@@ -186,6 +186,7 @@ sealed class Restic(BackupRepository repository, string scratch)
         var environment = start.Environment;
         foreach (var name in environment.Keys.Where(name => !Inherited.Contains(name.ToUpperInvariant())).ToList())
             environment.Remove(name);
+        Dialing.ProxySettings.FromEnvironment.ExportTo(environment);
         environment["HOME"] = scratch;
         environment["TZ"] = "UTC";
         environment["RESTIC_PROGRESS_FPS"] = "1";

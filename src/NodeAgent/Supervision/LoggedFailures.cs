@@ -42,6 +42,7 @@ public static class LoggedFailures
         ("failed to cache ConfigMaps", Checks.StateFiles, Minutely),
         ("Cannot read or write the route cache", Checks.StateFiles, Minutely),
         ("The ingress keeps its certificate", Checks.StateFiles, Minutely),
+        ("The default certificate", Checks.StateFiles, Minutely),
         ("DNS serves outdated records", Checks.StateFiles, HalfMinutely),
         ("pod {Namespace}/{Pod}: failed to write its journal", Checks.StateFiles, Minutely),
         ("pod {Namespace}/{Pod}: the use of its volumes", Checks.StateFiles, Minutely),

@@ -5,6 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Policies;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Policies;
+using Orchestrator.NodeAgent.Networking.WireGuard;
 using Orchestrator.NodeAgent.Tests.Machine;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
@@ -60,6 +61,30 @@ public sealed class WireGuardTests : MachineTests, IAsyncLifetime
             StringComparison.Ordinal
         );
         Assert.False(File.Exists(a.KeyFile));
+    }
+
+    [Fact]
+    public async Task A_restart_renews_an_outdated_wireguard_go_and_keeps_its_interface_and_connections()
+    {
+        var (a, b) = (await MachineAsync(), await MachineAsync());
+        await TurnOnAsync();
+        var pods = await ConnectAsync(b.Pod.Network, a);
+        var (process, index) = (UserspaceRenewal.Find(a.Device), Index());
+        await a.StartAsync();
+        Assert.Equal(process, UserspaceRenewal.Find(a.Device));
+        FileInfo control = new($"/var/run/wireguard/{a.Device}.sock"); // the kernel's WireGuard has none
+        if (control.Exists)
+            control.LastWriteTimeUtc = DateTime.UnixEpoch; // all its libraries are newer
+
+        await a.StartAsync();
+
+        Assert.True(a.Report?.Problem is "", a.Report?.Problem);
+        await TransferAsync(pods);
+        Assert.Equal(control.Exists, process != UserspaceRenewal.Find(a.Device));
+        Assert.Equal(index, Index());
+        Assert.DoesNotContain("persist on", await ShellAsync(a.Host, "ip -details link"), StringComparison.Ordinal);
+
+        int Index() => a.Host.Namespace.WithLinks(links => links.Index(a.Device));
     }
 
     [Fact]

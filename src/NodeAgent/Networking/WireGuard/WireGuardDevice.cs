@@ -12,6 +12,8 @@ sealed class WireGuardDevice(NetworkNamespace home)
 {
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
+    bool _isFirstUse = true;
+
     /// <summary>Ends in the network namespace's inode number: all namespaces share the directory of control sockets.</summary>
     public string Name =>
         field ??= home.Run(static () =>
@@ -25,13 +27,16 @@ sealed class WireGuardDevice(NetworkNamespace home)
     /// <returns>Its index. It exists and is up.</returns>
     public async Task<int> EnsureAsync(int mtu, CancellationToken cancel)
     {
-        var name = Name;
+        var (name, isFirstUse) = (Name, _isFirstUse);
+        _isFirstUse = false;
         if (home.WithLinks(links => links.Find(name)) is null)
         {
             CheckPort();
             if (!home.WithLinks(links => links.TryMakeWireGuard(name)))
                 await StartUserspaceAsync(cancel);
         }
+        else if (isFirstUse)
+            await UserspaceRenewal.RunAsync(name, StartUserspaceAsync, Remove, cancel);
 
         return home.WithLinks(links =>
         {
