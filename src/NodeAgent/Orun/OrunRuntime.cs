@@ -45,6 +45,10 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
         _handlers.Choose(uid, handler);
         var users = pod.Spec.HostUsers == false ? _users.Take(uid) : null;
         places.NamespacesOf(uid).Make(PodEtc.KernelHostname(pod), pod.Spec.HostNetwork, users);
+        if (users is not null)
+            Machine.UserNamespaceSupport.RequireForPod(Environment.OSVersion.Version, () =>
+                SharedMemory.TestMapping(places.RunOf(uid), users.Namespace)
+            );
         return connect();
     }
 

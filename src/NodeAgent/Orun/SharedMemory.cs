@@ -23,4 +23,12 @@ static class SharedMemory
             return path;
         }
     }
+
+    /// <exception cref="SyscallException">The kernel has no idmapped mounts of tmpfs.</exception>
+    public static void TestMapping(string runDirectory, string userNamespace)
+    {
+        var target = PrivateDirectory.Make(Path.Combine(runDirectory, "shm-test"));
+        Mounts.BindMapped(Make(runDirectory), target, userNamespace);
+        Mounts.Detach(target);
+    }
 }
