@@ -15,8 +15,15 @@ sealed record ContainerdConfig(JsonNode Json, string? NetworkProblem)
         ?? Text(Json["cni"]?["binDirs"]?.AsArray().FirstOrDefault())
         ?? throw new IOException("containerd has no cni.bin_dir");
 
-    /// <summary>Null if this version does not report it.</summary>
-    public string? SandboxImage => Text(Json["sandboxImage"]);
+    /// <summary>containerd 2 does not report its sandbox image, so its releases' defaults are assumed.</summary>
+    public IReadOnlyList<string> SandboxImages =>
+        Text(Json["sandboxImage"]) is { } image
+            ? [image]
+            : ["registry.k8s.io/pause:3.10", "registry.k8s.io/pause:3.10.1"];
+
+    /// <summary>The sandbox image that containerd failed to pull; null for any other error.</summary>
+    public static string? MissingSandboxImage(string error) =>
+        error.Split("failed to get sandbox image \"") is [_, var rest, ..] ? rest.Split('"')[0] : null;
 
     public static async Task<ContainerdConfig> ReadAsync(CriClient client, CancellationToken cancel)
     {

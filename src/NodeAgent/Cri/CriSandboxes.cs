@@ -33,7 +33,7 @@ sealed class CriSandboxes(NodeAgentOptions options, PodPlaces places, CriClient 
         var config = await ContainerdConfig.ReadAsync(client, cancel);
         config.Require(handler);
         CniHandoff.Install(config, options);
-        if (config.SandboxImage is { } image)
+        foreach (var image in config.SandboxImages)
             await images.EnsureSandboxImageAsync(image, options.RuntimeProgram, cancel);
         if (config.NetworkProblem is not null)
             await Settling.WaitAsync(
@@ -63,7 +63,18 @@ sealed class CriSandboxes(NodeAgentOptions options, PodPlaces places, CriClient 
         await File.WriteAllBytesAsync(MarkerOf(uid), [], cancel);
         return addresses;
 
-        Task RunAsync(CancellationToken token) => client.CallAsync(client.Runtime.RunPodSandboxAsync, request, token);
+        async Task RunAsync(CancellationToken token)
+        {
+            try
+            {
+                await client.CallAsync(client.Runtime.RunPodSandboxAsync, request, token);
+            }
+            catch (PluginException e) when (ContainerdConfig.MissingSandboxImage(e.Message) is { } image)
+            {
+                await images.EnsureSandboxImageAsync(image, options.RuntimeProgram, token); // for the pod's retry
+                throw;
+            }
+        }
     }
 
     /// <summary>Afterwards the pod has no process, even if containerd has lost track of one.</summary>
