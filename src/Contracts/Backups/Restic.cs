@@ -49,7 +49,7 @@ sealed class Restic(BackupRepository repository, string scratch)
     /// next agent deletes, and save that as a snapshot.
     /// </summary>
     const string Script = """
-        command -v restic >/dev/null || { echo 'it is not installed; install the package restic' >&2; exit 127; }
+        command -v restic >/dev/null || { echo 'it is not installed; install the package restic, 0.14 or later' >&2; exit 127; }
         exec 3<&0
         (read -r _ <&3 || kill -INT $$) >/dev/null 2>&1 &
         exec restic "$@" </dev/null 3<&-
@@ -128,7 +128,10 @@ sealed class Restic(BackupRepository repository, string scratch)
             }
 
             if (process.ExitCode != 0)
-                throw new ResticException($"restic {arguments[0]} failed: {await errors}", process.ExitCode);
+                throw new ResticException(
+                    $"restic {arguments[0]} failed: {ResticVersion.Explain(await errors)}",
+                    process.ExitCode
+                );
         }
         finally
         {

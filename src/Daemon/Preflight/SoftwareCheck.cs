@@ -1,4 +1,8 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Backups;
+using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.Daemon.Preflight;
 
@@ -10,11 +14,17 @@ static class SoftwareCheck
     /// <summary>For mount_setattr(2).</summary>
     static readonly Version MinKernel = new(5, 12);
 
+    static readonly TimeSpan VersionTimeout = TimeSpan.FromSeconds(10);
+
     public static CheckResult Kernel()
     {
         var version = Environment.OSVersion.Version;
+        var limit =
+            version < UserNamespaceSupport.MinKernelForPods
+                ? $"; pods with hostUsers: false need {UserNamespaceSupport.MinKernelForPods}, or a backport of its idmapped mounts"
+                : "";
         return version >= MinKernel
-            ? CheckResult.Ok("kernel", $"Linux {version.ToString(2)}")
+            ? CheckResult.Ok("kernel", $"Linux {version.ToString(2)}{limit}")
             : CheckResult.Fail(
                 "kernel",
                 $"Linux {version.ToString(2)} is too old for the container runtime; install {MinKernel} or later"
@@ -63,7 +73,25 @@ static class SoftwareCheck
                 Area,
                 $"{(same.Key == CheckStatus.Ok ? "optional" : "missing")}, for {string.Join(", ", same.Select(each => each.Purpose))}: {InstallCommand([.. same])}"
             ))
-            .DefaultIfEmpty(CheckResult.Ok(Area, "all are installed"));
+            .DefaultIfEmpty(CheckResult.Ok(Area, "all are installed"))
+            .Concat(HasProgram("restic") && ResticProblem() is { } problem ? [CheckResult.Warn(Area, problem)] : []);
+    }
+
+    static string? ResticProblem()
+    {
+        try
+        {
+            using Process restic = new() { StartInfo = new("restic", "version") { RedirectStandardOutput = true } };
+            restic.Start();
+            if (restic.WaitForExit(VersionTimeout))
+                return ResticVersion.Problem(restic.StandardOutput.ReadToEnd());
+            restic.Kill(entireProcessTree: true);
+            return $"`restic version` timed out; {ResticVersion.Remedy}";
+        }
+        catch (Win32Exception failure)
+        {
+            return $"restic can't be started: {failure.Message}; {ResticVersion.Remedy}";
+        }
     }
 
     static string InstallCommand(Package[] packages)
