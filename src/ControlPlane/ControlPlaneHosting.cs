@@ -65,6 +65,7 @@ public static class ControlPlaneHosting
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, DnsEndpoints>()
+            .AddSingleton<ILeaderTask, Mesh.MemberCleanup>()
             .AddSingleton<ILeaderTask, VolumeTask>()
             .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()
@@ -121,6 +122,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<ClusterBackupsService>(),
             endpoints.MapGrpcService<AlertingService>(),
             endpoints.MapGrpcService<NodesService>(),
+            endpoints.MapGrpcService<NetworkMembersService>(),
             endpoints.MapGrpcService<RoutesService>(),
             endpoints.MapGrpcService<ServerPeerService>().DisableHttpMetrics(), // counted by the server that was asked first
             endpoints.MapGrpcService<CertificatesService>(),

@@ -39,6 +39,8 @@ public sealed record NodeAgentOptions
 
     internal string ImageDirectory => Path.Combine(DataDirectory, "images");
 
+    internal string WireGuardKeyFile => Path.Combine(DataDirectory, "wireguard.json");
+
     internal string LogDirectory => Path.Combine(DataDirectory, "logs");
 
     /// <summary>

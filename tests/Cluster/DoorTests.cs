@@ -29,6 +29,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["Maintenance"] = ([User, Server], "Status"),
         ["Nodes"] = ([Agent, Server], "Withdrawn"),
         ["Routes"] = ([Ingress, Server], "Watch"),
+        ["NetworkMembers"] = ([Ingress, Server], "Sync"),
         ["Peer"] = ([Server], "Applied"),
         ["Certificates"] = ([User, Agent, Ingress, Server], "Renew"),
         ["Joining"] = ([NoCertificate, User, Agent, Ingress, Server], "GetAuthority"),

@@ -37,7 +37,7 @@ static class StateLimits
             ),
             Usage(
                 LimitChecks.NodeCidrs,
-                nodes.Count,
+                nodes.Count + NetworkMember.All(state).Count(member => member.PodCidr is not null),
                 1L << (NodeCidrs.NodePrefixLength - options.ClusterCidr.PrefixLength)
             ),
             Usage(

@@ -74,22 +74,31 @@ static class EncryptionSwitch
     {
         if (!ServerFeatures.AllHave(state, ServerFeatures.PodEncryption))
             return "upgrade all servers";
-        if (
-            MemberRecord.All(state).FirstOrDefault(member => member is { Purpose: Purpose.Ingress, Removed: null }) is
-            { } ingress
-        )
-            return $"the ingress {ingress.Name} has no pod network; replace it with a server that has --agent and --ingress";
-        var (mesh, nodes) = (
-            MeshState.Of(state),
-            state.All<Node>(Node.KindName).Where(node => node.Status.SessionEpoch > 0).ToList()
-        );
-        var waiting = nodes.FindAll(node =>
-            !node.IsReady() || mesh.Nodes.GetValueOrDefault(node.Name) is not { Ready: true }
+        var members = MemberCidrs.Current(state);
+        var unconnected = MemberRecord
+            .All(state)
+            .Where(member => member is { Purpose: Purpose.Ingress, Removed: null })
+            .Select(member => member.Name)
+            .Union(members.Select(member => member.Name))
+            .Except(
+                members.Where(member => member.IsShared || member.PodCidr is not null).Select(member => member.Name)
+            );
+        if (unconnected.FirstOrDefault() is { } ingress)
+            return $"the ingress {ingress} has not joined the pod network; upgrade it and see its log, or remove it";
+        var mesh = MeshState.Of(state);
+        var peers = state
+            .All<Node>(Node.KindName)
+            .Where(node => node.Status.SessionEpoch > 0)
+            .Select(node => (node.Name, IsReady: node.IsReady()))
+            .Concat(MemberCidrs.Routed(state).Select(member => (member.Name, IsReady: true)))
+            .ToList();
+        var waiting = peers.FindAll(peer =>
+            !peer.IsReady || mesh.Nodes.GetValueOrDefault(peer.Name) is not { Ready: true }
         );
 
         // A new cluster has nothing to cut off, and must not begin in cleartext.
-        return waiting.Count == 0 || nodes.Count == 1 || !state.All<Pod>(Pod.KindName).Any()
+        return waiting.Count == 0 || peers.Count == 1 || !state.All<Pod>(Pod.KindName).Any()
             ? null
-            : $"waiting for the WireGuard tunnels of {HostReports.Names(waiting.ConvertAll(node => node.Name))}";
+            : $"waiting for the WireGuard tunnels of {HostReports.Names(waiting.ConvertAll(peer => peer.Name))}";
     }
 }

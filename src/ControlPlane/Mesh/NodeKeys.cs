@@ -75,22 +75,33 @@ static partial class NodeKeys
             {
                 record.NextKey.Length == 0
                     ? []
-                    : state.All<Node>(Node.KindName).Where(IsAwaited).Select(other => other.Name),
+                    : state
+                        .All<Node>(Node.KindName)
+                        .Where(other => IsAwaited(other.Name, other.IsReady()))
+                        .Select(other => other.Name)
+                        .Concat(
+                            MemberCidrs
+                                .Routed(state)
+                                .Select(member => member.Name)
+                                .Where(name => IsAwaited(name, isReady: true))
+                        ),
             },
         };
 
         // Only a running agent follows a switch. Two nodes that switched at once would each dial the other's old key.
-        bool IsAwaited(Node other) =>
-            other.Name != node
-            && mesh.Nodes.TryGetValue(other.Name, out var theirs)
+        bool IsAwaited(string other, bool isReady) =>
+            other != node
+            && mesh.Nodes.TryGetValue(other, out var theirs)
             && (
-                !other.IsReady()
+                !isReady
                 || !theirs.StandbyKeys.Contains(record.NextKey, StringComparison.Ordinal)
-                || (theirs.NextKey.Length > 0 && string.CompareOrdinal(other.Name, node) < 0)
+                || (theirs.NextKey.Length > 0 && string.CompareOrdinal(other, node) < 0)
             );
     }
 
-    static bool Exists(ClusterState state, string node) => state.Find<Node>(Node.KindName, "", node) is not null;
+    static bool Exists(ClusterState state, string node) =>
+        state.Find<Node>(Node.KindName, "", node) is not null
+        || MemberCidrs.Routed(state).Exists(member => member.Name == node);
 
     // 32 bytes in canonical base64. For any other text, wg would reject the change of all peers.
     [GeneratedRegex(@"\A[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=\z")]

@@ -5,6 +5,7 @@ using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
@@ -33,20 +34,22 @@ sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimePr
     }
 
     /// <summary>Each new session changes its node, and none of this.</summary>
-    static bool IsNews(Change change) => ServerInfo.Is(change.Key) || MeshState.Is(change.Key) || (change.Key.Kind == Node.KindName
+    public static bool IsNews(Change change) => change.Key == NetworkMember.RecordKey || ServerInfo.Is(change.Key) || MeshState.Is(change.Key) || (change.Key.Kind == Node.KindName
         && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp()));
 
     /// <summary>A revoked node loses its key, and a rotation waits for nodes that are not ready.</summary>
     static bool ConcernsKeys(Change change) => MemberRecord.Is(change.Key) || (change is { Before: Node was, After: Node now } && was.IsReady() != now.IsReady());
 
     /// <summary>As of this state or a later one. It is the same object for as long as it says the same, and nobody may change it.</summary>
-    Peers Of(ClusterState state)
+    public Peers Of(ClusterState state)
     {
         lock (_lock)
         {
             if (state.Revision <= _revision) return _peers;
-            var peers = new Peers { ClusterCidr = options.ClusterCidr.ToString(), Ipv6Prefix = options.Ipv6Prefix?.ToString() ?? "", TunnelsAll = options.TunnelsAll };
+            var peers = new Peers { ClusterCidr = options.ClusterCidr.ToString(), Ipv6Prefix = options.Ipv6Prefix?.ToString() ?? "", TunnelsAll = options.TunnelsAll, TunnelFallback = options.TunnelFallback };
             peers.Nodes.AddRange(state.All<Node>(Node.KindName).Select(node => new PeerNode { Name = node.Name, Address = node.Status.InternalIp() ?? "", PodCidr = node.Spec.PodCidr ?? "", WireGuard = NodeKeys.PeerOf(state, node.Name) }));
+            peers.Nodes.AddRange(MemberCidrs.Routed(state).Select(member =>
+                new PeerNode { Name = member.Name, Address = member.Address, PodCidr = member.PodCidr, WireGuard = NodeKeys.PeerOf(state, member.Name), NetworkOnly = true }));
             peers.Encryption = EncryptionSwitch.ModeFor(state, options.PodEncryption);
             peers.Servers.AddRange(ServerInfo.All(state).Select(server => server.Api));
             _revision = state.Revision;

@@ -61,7 +61,7 @@ static class GrpcRules
             ("Alerting", _) => new(Users, RequestAttributes.Everything),
 
             ("Nodes", _) => new([Purpose.Agent, Purpose.Server]),
-            ("Routes", _) => new([Purpose.Ingress, Purpose.Server]),
+            ("Routes" or "NetworkMembers", _) => new([Purpose.Ingress, Purpose.Server]),
             ("Peer", _) or ("Maintenance", "ExchangeKeys") => new([Purpose.Server]),
             ("Certificates", "Renew" or "Follow") => new(Enum.GetValues<Purpose>()),
             ("Joining", "GetAuthority" or "Join") => new([]), // the request has a join token

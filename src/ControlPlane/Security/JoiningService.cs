@@ -107,7 +107,7 @@ sealed partial class JoiningService(
         var encrypts = MeshState.Of(state).Mode != EncryptionMode.Unspecified || options.PodEncryption == PodEncryption.WireGuard;
         if (encrypts ? request.CanEncrypt : !request.BehindNat) return;
         throw new RpcException(new Status(StatusCode.FailedPrecondition, encrypts
-            ? "this cluster encrypts pod traffic: a node needs orchd 0.3, wireguard-tools and no --cni-conf-dir, and an ingress needs a server with --agent"
+            ? "this cluster encrypts pod traffic: a node needs orchd 0.3, wireguard-tools and no --cni-conf-dir; so does an ingress, with the servers' release"
             : "--behind-nat needs encrypted pod traffic; start the servers with --pod-encryption wireguard"));
     }
 

@@ -54,6 +54,7 @@ sealed partial class ServerRegistration(
                 if (store.Leader is not null)
                 {
                     await RegisterAsync(stoppingToken);
+                    if (!options.HasIngress && Mesh.MemberCidrs.Remove(store.Current, options.ServerName) is { } removal) await WriteAsync([removal], stoppingToken);
                     if (options.PodEncryption is { } option && Mesh.EncryptionSwitch.Decide(store.Current, option) is { } change && await WriteAsync([change], stoppingToken) is Applied) Switched(option);
                     servers.Heard(ServerInfo.All(store.Current).Select(server => server.Api));
                 }

@@ -58,6 +58,7 @@ static class TaskFindings
             "the cluster conflicts with another program",
             "give one of them another range or port"
         ),
+        new(IngressNetwork, "its ingress is not connected to the pod network", "run `orchd check ingress` on it"),
         new(NetworkRules, "its network rules are outdated", "run `orchd check` on it"),
         new(
             BridgeFilter,

@@ -54,6 +54,9 @@ public static class ServerFeatures
     /// <summary>Sends alerts in Discord's format.</summary>
     public const string DiscordAlerts = "discord-alerts";
 
+    /// <summary>Lists ingresses without an agent among the nodes' peers, and reserves their pod CIDRs.</summary>
+    public const string NetworkMembers = "network-members";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -68,6 +71,7 @@ public static class ServerFeatures
         Alerts,
         PodEncryption,
         DiscordAlerts,
+        NetworkMembers,
     ];
 
     // Every write asks, and the records seldom change.

@@ -34,6 +34,7 @@ public static class DependencyChecks
         AccessLog = "access-log",
         EdgeProcess = "edge-process",
         NetworkRules = "network-rules",
+        IngressNetwork = "ingress-network",
         BridgeFilter = "bridge-filter",
         LoadBalancers = "load-balancers",
         PodSupervision = "pod-supervision",

@@ -86,6 +86,8 @@ sealed class PodJournal(string directory, DiskReserve? reserve = null, string? k
 
     public void SaveNetwork(NetworkEntry network) => WriteFile(NetworkFile, JsonSerializer.SerializeToUtf8Bytes(network, JournalJson.Default.NetworkEntry));
 
+    public void ForgetNetwork() => File.Delete(Path.Combine(_directory, NetworkFile));
+
     /// <summary>Keeps the services as they were told, an object a line.</summary>
     public void SaveServices(IEnumerable<Resource> objects)
     {

@@ -225,7 +225,7 @@ sealed partial class ControlPlaneSession(
                     });
                     break;
                 case ServerMessage.MessageOneofCase.Peers:
-                    fences.SetNodeCount(message.Peers.Nodes.Count);
+                    fences.SetNodeCount(message.Peers.Nodes.Count(node => !node.NetworkOnly));
                     Then(() =>
                     {
                         NoteServers(message.Peers.Servers);
@@ -276,13 +276,9 @@ sealed partial class ControlPlaneSession(
 
     async Task SetNetworkAsync(Peers peers, CancellationToken cancel)
     {
-        var own = peers.Nodes.FirstOrDefault(node => node.Name == options.NodeName)?.PodCidr ?? "";
-        NetworkEntry entry = new(peers.ClusterCidr, own,
-            [.. peers.Nodes.Select(EntryOf)], peers.Ipv6Prefix.Length > 0 ? peers.Ipv6Prefix : null, peers.TunnelsAll,
-            peers.Encryption == EncryptionMode.Unspecified || options.CniConfigurations is not null ? null : peers.Encryption);
         try
         {
-            foreach (var problem in await network.SetAsync(entry, cancel))
+            foreach (var problem in await network.SetAsync(peers.ToEntry(options), cancel))
                 LogRoute(log, problem);
             await services.NetworkChangedAsync(cancel);
         }
@@ -292,9 +288,6 @@ sealed partial class ControlPlaneSession(
             LogNetwork(log, e.Message);
         }
     }
-
-    static PeerEntry EntryOf(PeerNode node) => new(node.Name, node.Address, node.PodCidr,
-        node.WireGuard is { } peer ? new(peer.Key, peer.NextKey, peer.BehindNat, peer.IsServer, peer.LinkMtu, [.. peer.Awaited]) : null);
 
     ServerConnection Open(Uri server)
     {

@@ -6,15 +6,18 @@ namespace Orchestrator.NodeHost.Hosting;
 /// <summary>Finds options for NAT and pod encryption that can't work together.</summary>
 static class NetworkCheck
 {
+    /// <summary>Whether this process joins the pod network without running pods. No node could reach a loopback address.</summary>
+    public static bool IsNetworkOnly(NodeSettings settings) =>
+        settings is { Agent: false, Ingress: not null } && !IPAddress.IsLoopback(settings.Advertise);
+
     public static IEnumerable<string> Problems(NodeSettings settings)
     {
         if (settings.BehindNat && (settings.Server || !settings.Agent))
             yield return "--behind-nat is only for agents; for 1:1 NAT, use --advertise with --bind-address";
-        if (settings.PodEncryption == PodEncryption.WireGuard && settings is { Agent: false, Ingress: not null })
-            yield return "with --pod-encryption, an ingress reaches pods only from a server with --agent";
         if (
             settings.PodEncryption == PodEncryption.WireGuard
-            && settings is { Agent: true, CniConfigurations: not null }
+            && settings.CniConfigurations is not null
+            && (settings.Agent || settings.Ingress is not null)
         )
             yield return "--pod-encryption does not cover the network of --cni-conf-dir; use the plugin's own encryption";
         if (settings.BindAddress is not { } bind)

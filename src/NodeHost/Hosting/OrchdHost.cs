@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent;
+using Orchestrator.NodeAgent.Members;
 using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeHost.Edge;
 using Orchestrator.Oci.Client;
@@ -34,10 +35,14 @@ static class OrchdHost
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, server, TimeProvider.System, log, token);
         await using var edge = new EdgeSupervisor(settings, log);
+        LoopSupervisor loops = new(TimeProvider.System, logs.CreateLogger<LoopSupervisor>());
+        await using var member = NetworkCheck.IsNetworkOnly(settings)
+            ? new NetworkMemberService(AgentOptions(settings with { RegistryAuth = null }, membership), loops, TimeProvider.System, logs.CreateLogger<NetworkMemberService>())
+            : null;
+        if (member is null) await NetworkMemberService.LeaveAsync(AgentOptions(settings), keepsNetwork: settings is { Agent: true, Ingress: not null }, token);
         using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
         if (server is not null) await server.OpenAsync(membership, agent, token);
         Announce(log, settings);
-        LoopSupervisor loops = new(TimeProvider.System, logs.CreateLogger<LoopSupervisor>());
         await using var app = Build(settings, membership, server, agent, loops, log);
         app.MapHealth(settings, edge, server, () => [.. loops.Failures, .. agent?.FailedLoops ?? []]);
         await edge.Started.WaitAsync(token);

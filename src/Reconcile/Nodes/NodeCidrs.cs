@@ -16,6 +16,7 @@ public static class NodeCidrs
     {
         var nodes = state.All<Node>(Node.KindName).ToList();
         var taken = nodes.Select(node => node.Spec.PodCidr).OfType<string>().ToHashSet(StringComparer.Ordinal);
+        var members = NetworkMember.All(state).Where(member => member.PodCidr is { } range && taken.Add(range)).ToDictionary(member => member.Name, member => member.PodCidr);
         using var untaken = Ranges(cluster).Where(range => !taken.Contains(range)).GetEnumerator();
         var operations = new List<Operation>();
         var because = new List<string>();
@@ -27,13 +28,14 @@ public static class NodeCidrs
                 continue;
             }
 
-            if (!untaken.MoveNext())
+            var inherited = members.GetValueOrDefault(node.Name); // a server that gains --agent keeps its network
+            if (inherited is null && !untaken.MoveNext())
             {
                 because.Add($"no pod CIDR is left in {cluster} for node {node.Name}");
                 continue;
             }
 
-            var free = untaken.Current;
+            var free = inherited ?? untaken.Current;
             operations.Add(new Update(node with { Spec = node.Spec with { PodCidr = free, PodCidrs = BothOf(free) } }));
             because.Add($"{node.Name} gets {free}");
         }
@@ -43,7 +45,7 @@ public static class NodeCidrs
         IReadOnlyList<string> BothOf(string range) => ipv6 is null ? [] : [range, ipv6.RangeOf(IPNetwork.Parse(range)).ToString()];
     }
 
-    static IEnumerable<string> Ranges(IPNetwork cluster)
+    public static IEnumerable<string> Ranges(IPNetwork cluster)
     {
         var first = BitConverter.ToUInt32([.. cluster.BaseAddress.GetAddressBytes().Reverse()]);
         var count = 1u << (NodePrefixLength - cluster.PrefixLength);

@@ -1,0 +1,91 @@
+using System.Globalization;
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Outcomes;
+using Orchestrator.NodeAgent.Networking;
+using Orchestrator.NodeAgent.Networking.Netlink;
+using Orchestrator.NodeAgent.Syscalls;
+
+namespace Orchestrator.NodeAgent.Members;
+
+/// <summary>Whether an ingress without an agent can configure its machine's pod network, and whether it has to.</summary>
+public static class MemberHost
+{
+    /// <summary>CAP_NET_ADMIN and CAP_NET_RAW (capabilities(7)).</summary>
+    const ulong NetworkCapabilities = (1 << 12) | (1 << 13);
+
+    const int DnsPort = 53,
+        ProbedNodes = 8;
+
+    /// <summary>With its remedy; null if this process can configure it.</summary>
+    public static string? Problem() =>
+        (Capabilities() & NetworkCapabilities) != NetworkCapabilities
+            ? "it may not add routes to pods; run it as root with CAP_NET_ADMIN and CAP_NET_RAW, or route the nodes' pod CIDRs yourself"
+        : ExternalProgram.Find("nft") is null ? "nft is missing; install nftables"
+        : null;
+
+    /// <summary>The IPv4 addresses of each interface.</summary>
+    internal static ILookup<string, IPAddress> Addresses() =>
+        (
+            from device in NetworkInterface.GetAllNetworkInterfaces()
+            from each in device.GetIPProperties().UnicastAddresses
+            where each.Address.AddressFamily == AddressFamily.InterNetwork
+            select (device.Name, each.Address)
+        ).ToLookup(each => each.Name, each => each.Address);
+
+    /// <summary>Whether the operator routes pod addresses, on this machine or on its gateway.</summary>
+    internal static async Task<bool> IsRoutedAsync(Peers peers, CancellationToken cancel)
+    {
+        var nodes = NodeRanges(peers);
+        var cluster = AddressRange.Parse(peers.ClusterCidr);
+        return ForeignRoutes().Exists(route => route == cluster || nodes.Contains(route))
+            || (
+                await Task.WhenAll(nodes.Shuffle().Take(ProbedNodes).Select(each => ReachesAsync(each, cancel)))
+            ).Contains(true);
+    }
+
+    internal static List<AddressRange> NodeRanges(Peers peers) =>
+        [
+            .. peers
+                .Nodes.Where(node => !node.NetworkOnly)
+                .Select(node => AddressRange.TryParse(node.PodCidr, out var range) ? range : null)
+                .OfType<AddressRange>(),
+        ];
+
+    // Older agents have no responder, but a DNS server. A router that intercepts DNS accepts on any address.
+    static async Task<bool> ReachesAsync(AddressRange pods, CancellationToken cancel)
+    {
+        var responder = EchoTest.ResponderIn(pods.ToNetwork());
+        return await Task.WhenAll(
+            PassesAsync(socket => EchoTest.RunAsync(socket, responder, cancel)),
+            PassesAsync(socket => EchoTest.ConnectAsync(socket, new(pods.At(1), DnsPort), cancel)),
+            PassesAsync(socket => EchoTest.ConnectAsync(socket, new(responder, DnsPort), cancel))
+        )
+            is [true, _, _]
+                or [_, true, false];
+
+        async Task<bool> PassesAsync(Func<Socket, Task<TestFailure?>> test)
+        {
+            using Socket socket = new(pods.Family, SocketType.Stream, ProtocolType.Tcp);
+            return await test(socket) is null;
+        }
+    }
+
+    // proc_net(5): the columns 1 and 7 are the destination and its mask.
+    static List<AddressRange> ForeignRoutes()
+    {
+        using NetlinkSocket socket = new();
+        var all =
+            from line in File.ReadLines("/proc/net/route").Skip(1)
+            let columns = line.Split('\t')
+            select new AddressRange(new IPAddress((long)Hex(columns[1])), (int)ulong.PopCount(Hex(columns[7])));
+        return [.. all.Except(new Networking.Netlink.Routes(socket).List().Select(route => route.To))];
+    }
+
+    static ulong Capabilities() =>
+        Hex(File.ReadLines("/proc/self/status").Select(line => line.Split(':')).First(line => line[0] == "CapEff")[1]);
+
+    static ulong Hex(string text) => ulong.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+}
