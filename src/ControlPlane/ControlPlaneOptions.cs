@@ -36,6 +36,9 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>Whether pods of different nodes reach each other by the tunnel only, also where the nodes share a link.</summary>
     public bool TunnelsAll { get; init; }
 
+    /// <summary>Whether a node moves a peer to the tunnel when their direct route carries no pod traffic.</summary>
+    public bool TunnelFallback { get; init; }
+
     /// <summary>This server's --pod-encryption; null leaves the cluster as it is.</summary>
     public string? PodEncryption { get; init; }
 

@@ -193,11 +193,15 @@ public sealed class MachineFindings
         _found.Add((check, machines, finding));
     }
 
+    /// <summary>An ingress that could not join the pod network has a finding with the reason.</summary>
+    bool KnowsCause(string ingress) =>
+        _diagnoser.Outcomes.From(DependencyChecks.IngressNetwork, ingress).Any(each => TaskFindings.HasLasted(each));
+
     void AddPaths()
     {
         var paths = FailuresToNodes(Checks.PodToNode)
             .Concat(FailuresToNodes(Checks.IngressToNode))
-            .Where(each => Of(each.Reporter, Checks.PodNetwork) is null)
+            .Where(each => Of(each.Reporter, Checks.PodNetwork) is null && !KnowsCause(each.Reporter))
             .ToList();
         if (paths.Find(each => each.TestFails) is not { } first)
             return;

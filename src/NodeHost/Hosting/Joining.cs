@@ -111,7 +111,7 @@ static class Joining
             SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
             ReachedAt = new IPEndPoint(settings.Advertise, ((IPEndPoint)listener.LocalEndPoint!).Port).ToString(), // it is bound
             BehindNat = settings.BehindNat,
-            CanEncrypt = settings.Agent ? settings.CniConfigurations is null && NodeAgent.Networking.NetworkProbe.HasWireGuardTools : settings.Ingress is null,
+            CanEncrypt = settings is { Agent: false, Ingress: null } || (settings.CniConfigurations is null && NodeAgent.Networking.NetworkProbe.HasWireGuardTools),
         }, deadline: DateTime.UtcNow + AskTimeout, cancellationToken: cancel);
         // The certificate last: with it this machine has joined, and must know the rest.
         if (reply.ClusterKey.Length > 0) server?.SaveClusterKey(files, reply.ClusterKey);

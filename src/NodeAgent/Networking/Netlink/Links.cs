@@ -169,12 +169,19 @@ sealed class Links(NetlinkSocket socket)
     public void TakeAddress(int index, IPAddress address) =>
         Tolerate(socket.TrySend(Lent(RouteType.DelAddress, Change, index, address), $"remove address {address}"), Errno.Eaddrnotavail, $"remove address {address}");
 
-    static NetlinkMessage Lent(RouteType type, RequestFlags flags, int index, IPAddress address)
+    /// <summary>Removes an interface's addresses in a range.</summary>
+    public void RemoveAddresses(int index, AddressRange range)
+    {
+        foreach (var (_, address, length, _) in Addresses().Where(each => each.Index == index && range.ToNetwork().Contains(each.Address)))
+            Tolerate(socket.TrySend(Lent(RouteType.DelAddress, Change, index, address, length), $"remove address {address}"), Errno.Eaddrnotavail, $"remove address {address}");
+    }
+
+    static NetlinkMessage Lent(RouteType type, RequestFlags flags, int index, IPAddress address, int? prefixLength = null)
     {
         Span<byte> part = stackalloc byte[AddressBytes];
         var only = AddressRange.Only(address);
         var isIpv6 = only.Family == System.Net.Sockets.AddressFamily.InterNetworkV6;
-        (part[0], part[1], part[2]) = (isIpv6 ? AfInet6 : AfInet, (byte)only.PrefixLength, isIpv6 ? WithoutDetection : (byte)0);
+        (part[0], part[1], part[2]) = (isIpv6 ? AfInet6 : AfInet, (byte)(prefixLength ?? only.PrefixLength), isIpv6 ? WithoutDetection : (byte)0);
         BinaryPrimitives.WriteInt32LittleEndian(part[4..], index);
         return new NetlinkMessage(type, flags).Fixed(part).Bytes(IfaLocal, address.GetAddressBytes()).Bytes(IfaAddress, address.GetAddressBytes());
     }
