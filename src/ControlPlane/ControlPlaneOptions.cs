@@ -37,7 +37,7 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     public bool TunnelsAll { get; init; }
 
     /// <summary>Whether a node moves a peer to the tunnel when their direct route carries no pod traffic.</summary>
-    public bool TunnelFallback { get; init; }
+    public bool TunnelFallback { get; init; } = true;
 
     /// <summary>This server's --pod-encryption; null leaves the cluster as it is.</summary>
     public string? PodEncryption { get; init; }

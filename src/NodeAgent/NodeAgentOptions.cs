@@ -121,7 +121,7 @@ public sealed record NodeAgentOptions
     public bool RunsSelfTests { get; init; }
 
     /// <summary>The pod network's bridge: at most 15 characters.</summary>
-    public string BridgeName { get; init; } = "orch0";
+    public string BridgeName { get; init; } = Networking.NodeNetwork.DefaultBridge;
 
     /// <summary>Where the administrator's network configuration for CNI plugins is; null for the node's own pod network.</summary>
     public string? CniConfigurations { get; init; }

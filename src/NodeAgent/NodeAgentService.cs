@@ -62,7 +62,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var reserve = PodJournal.ReserveIn(Path.Combine(data, "pods"));
         PodJournal journal = new(Path.Combine(data, "pods"), reserve, options.KeyFile);
         using WireGuardMesh mesh = new(home, new(options.WireGuardKeyFile, options.WireGuardKeyLifetime, options.LocalAddress, options.BehindNat), time, log);
-        using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName) { Mesh = mesh, BindAddress = options.BindAddress }, journal);
+        using AgentNetwork network = new(new NodeNetwork(home, new AddressPool(Path.Combine(data, "addresses")), options.BridgeName) { Mesh = mesh, BindAddress = options.BindAddress, RunDirectory = options.RunDirectory }, journal);
         var registries = options.Registries with { DescribeProtected = (address, isWebPort) => ProtectedAddresses.Describe(network.Current, address, isWebPort) };
         using var images = OpenImages(options with { Registries = registries });
         images.Sweep();

@@ -66,5 +66,9 @@ sealed class ClusterBackupTask(
     string NetworkOptions() =>
         (options.ClusterCidr == ControlPlaneOptions.UsualClusterCidr ? "" : $" --cluster-cidr {options.ClusterCidr}")
         + (options.Ipv6Prefix is { } prefix ? $" --ipv6-prefix {prefix}" : "")
-        + (options.TunnelsAll ? " --vxlan-mode always" : "");
+        + (
+            options.TunnelsAll ? " --vxlan-mode always"
+            : options.TunnelFallback ? ""
+            : " --vxlan-mode cross-subnet"
+        );
 }

@@ -75,6 +75,8 @@ static class CheckCommand
         List<CheckResult> results = [.. SoftwareCheck.Packages(settings.Agent && Environment.IsPrivilegedProcess)];
         if (settings.Agent && !Environment.IsPrivilegedProcess)
             results.Add(CheckResult.Fail("user", "running containers needs root; run the check with sudo"));
+        else if (settings.Agent && NodeAgent.Machine.UserNamespaceSupport.AgentProblem() is { } nested)
+            results.Add(CheckResult.Fail("user", nested));
         else if (settings.Agent)
         {
             results.Add(SoftwareCheck.Kernel());
@@ -90,6 +92,16 @@ static class CheckCommand
                 );
             if (File.Exists(SeLinuxMode) && (await File.ReadAllTextAsync(SeLinuxMode, token)).StartsWith('1'))
                 results.Add(CheckResult.Warn("selinux", SeLinuxWarning));
+        }
+        else if (NetworkCheck.IsNetworkOnly(settings) && settings.CniConfigurations is null)
+        {
+            // The operator's own routes may make up for it.
+            if (NodeAgent.Members.MemberHost.Problem() is { } problem)
+                results.Add(CheckResult.Warn("network", problem));
+            else if (settings.UsesWireGuard)
+                results.AddRange(
+                    CheckResult.From("tunnel", await NetworkProbe.TryWireGuardAsync(token), "WireGuard works")
+                );
         }
 
         results.AddRange(CheckResult.From("ports", Listening.Problems(settings), $"free on {settings.LocalAddress}"));

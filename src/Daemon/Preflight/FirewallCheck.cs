@@ -78,14 +78,10 @@ static class FirewallCheck
             yield return new(port, ProtocolType.Tcp) { IsOptional = isFirst };
         if (settings is { Server: true, Vip: not null })
             yield return new(settings.Ports.Api, ProtocolType.Udp);
-        if (settings is { CniConfigurations: null, BehindNat: false })
+        if (settings is { CniConfigurations: null, BehindNat: false } and not { Agent: false, Ingress: null })
             yield return new(settings.UsesWireGuard ? Ports.WireGuard : NetworkProbe.TunnelPort, ProtocolType.Udp)
             {
-                IsOptional =
-                    isFirst
-                    || settings
-                        is { UsesWireGuard: false, TunnelsAll: false, TunnelFallback: false }
-                            or { Agent: false, Ingress: null },
+                IsOptional = isFirst || settings is { UsesWireGuard: false, TunnelsAll: false, TunnelFallback: false },
             };
         if (settings is { Agent: true, KubeletPort: { } kubelet })
             yield return new(kubelet, ProtocolType.Tcp) { IsOptional = true };

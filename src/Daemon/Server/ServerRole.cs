@@ -123,6 +123,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             ClusterCidr = settings.ClusterCidr,
             Ipv6Prefix = settings.Ipv6Prefix,
             TunnelsAll = settings.TunnelsAll,
+            TunnelFallback = settings.TunnelFallback,
             PodEncryption = settings.PodEncryption,
             CertificateLife = settings.CertificateLife,
             Learner = settings.Learner,

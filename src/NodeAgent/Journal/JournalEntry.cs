@@ -46,7 +46,8 @@ sealed record JournalFile(JsonElement Pod, PodFacts Facts);
 
 /// <summary>What the agent was last told about the network, so that it can go on without being told.</summary>
 sealed record NetworkEntry(string ClusterCidr, string OwnCidr, IReadOnlyList<PeerEntry> Peers, string? Ipv6Prefix = null, bool TunnelsAll = false, Contracts.EncryptionMode? Encryption = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool TunnelFallback = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool TunnelFallback = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FilterTunnel = false);
 
 sealed record PeerEntry(string Name, string Address, string PodCidr, Reconcile.Mesh.MeshIdentity? WireGuard = null);
 

@@ -15,7 +15,8 @@ static class NetworkEntries
             peers.Encryption == EncryptionMode.Unspecified || options.CniConfigurations is not null
                 ? null
                 : peers.Encryption,
-            peers.TunnelFallback
+            peers.TunnelFallback,
+            peers.FilterTunnel
         );
 
     static PeerEntry EntryOf(PeerNode node) =>

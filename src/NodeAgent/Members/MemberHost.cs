@@ -40,7 +40,7 @@ public static class MemberHost
     {
         var nodes = NodeRanges(peers);
         var cluster = AddressRange.Parse(peers.ClusterCidr);
-        return ForeignRoutes().Exists(route => route == cluster || nodes.Contains(route))
+        return HostRoutes.List().Exists(route => route.To == cluster || nodes.Contains(route.To))
             || (
                 await Task.WhenAll(nodes.Shuffle().Take(ProbedNodes).Select(each => ReachesAsync(each, cancel)))
             ).Contains(true);
@@ -71,17 +71,6 @@ public static class MemberHost
             using Socket socket = new(pods.Family, SocketType.Stream, ProtocolType.Tcp);
             return await test(socket) is null;
         }
-    }
-
-    // proc_net(5): the columns 1 and 7 are the destination and its mask.
-    static List<AddressRange> ForeignRoutes()
-    {
-        using NetlinkSocket socket = new();
-        var all =
-            from line in File.ReadLines("/proc/net/route").Skip(1)
-            let columns = line.Split('\t')
-            select new AddressRange(new IPAddress((long)Hex(columns[1])), (int)ulong.PopCount(Hex(columns[7])));
-        return [.. all.Except(new Networking.Netlink.Routes(socket).List().Select(route => route.To))];
     }
 
     static ulong Capabilities() =>

@@ -106,6 +106,7 @@ sealed class MemberNetwork : IAsyncDisposable
         {
             Mesh = mesh,
             BindAddress = options.BindAddress,
+            RunDirectory = options.RunDirectory,
         };
 
     void Record(IReadOnlyList<string> problems) =>

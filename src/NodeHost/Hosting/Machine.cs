@@ -29,6 +29,7 @@ static class Machine
     public static void CheckForContainers()
     {
         CheckRoot();
+        if (NodeAgent.Machine.UserNamespaceSupport.AgentProblem() is { } nested) throw new StartException(nested);
         if (KernelProblems().Concat(CgroupProblems()).FirstOrDefault() is { } problem) throw new StartException(problem);
     }
 
