@@ -39,7 +39,7 @@ run_projects() { # PROJECT...
 
 # The output is printed in one piece at the end, because lanes would mix theirs.
 run_tests() { # NAME PROJECT FILTER
-  local report=$reports/$1 limit=$((${ORCH_FULL:-0} ? 8400 : 4200))
+  local report=$reports/$1 limit=$((${ORCH_FULL:-0} ? 12000 : 4200))
   local isolated=()
   # Daemons that live for seconds gain nothing from recompiling.
   [[ $2 != Cluster && $2 != Kubernetes.Conformance ]] || local -x DOTNET_TC_CallCounting=${ORCH_FULL:-0}

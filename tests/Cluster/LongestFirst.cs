@@ -8,6 +8,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     static readonly string[] Slow =
     [
         nameof(Ssh.LifecycleTests),
+        nameof(HostProfiles.HostProfileTests),
         nameof(StableAddressTests),
         nameof(EncryptedNetworkTests),
     ];
