@@ -52,7 +52,7 @@ sealed partial record HostProfile(string Name, string Kind, string[] Packages, s
             fields["kind"],
             Words("packages"),
             Words("conflicts"),
-            text.Contains("\nreload()", StringComparison.Ordinal)
+            text.Contains("\nreload", StringComparison.Ordinal)
         );
 
         string[] Words(string name) => fields[name].Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -86,6 +86,7 @@ sealed class Testbed : IAsyncDisposable
     public async Task ReloadAsync()
     {
         Step("reload of other programs");
+        await OnHostsAsync(["hook", "reload_firewall", .. _names]);
         await OnHostsAsync(["hook", "reload", .. _names]);
         await VerifyNeighboursAsync("after their reload");
     }

@@ -42,6 +42,7 @@ set_up_host() { # PROFILE...
   for port in 22 9999; do busybox httpd -p 0.0.0.0:$port -h /run/www; done # firewalls allow only the first
   dbus-daemon --config-file="$here/dbus.conf" --fork
   hook interfaces "$@"
+  hook firewall "$@"
   hook services "$@"
 }
 
@@ -121,7 +122,7 @@ snapshot() {
     done
     sysctl -a -r '^net\.(ipv[46]|bridge|netfilter)\.' | grep -vE 'conntrack_count|fastopen_key|nf_log\.'
     sed 's/^/resolv.conf /' /etc/resolv.conf
-  } | sed -E '/^(address|route) .* ?(fe80|ff00)::/d; s/veth[0-9a-f]{7}\b/veth-of-docker/' # a restart renames it
+  } | sed -E '/^(address|route) .* ?(fe80|ff00)::/d; /veth[0-9a-f]{7}\b/d' # Docker recreates its veth on a restart
 }
 
 dump() {

@@ -5,7 +5,7 @@ kind="real"
 packages="firewalld"
 conflicts="nftables oracle iptables-legacy"
 
-services() {
+firewall() {
   mkdir /etc/firewalld
   printf 'DefaultZone=public\nCleanupModulesOnExit=no\n' >/etc/firewalld/firewalld.conf # the kernel is shared
   start firewalld firewalld --nofork --nopid --log-target=console
@@ -14,4 +14,4 @@ services() {
 }
 
 verify_remotely() { firewall_filters; }
-reload() { firewall-cmd --reload; }
+reload_firewall() { firewall-cmd --reload; }

@@ -5,7 +5,7 @@ kind="real"
 packages=""
 conflicts=""
 
-services() {
+firewall() {
   iptables-legacy -A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
   iptables-legacy -A INPUT -i lo -j ACCEPT
   iptables-legacy -A INPUT -p tcp --dport 22 -j ACCEPT

@@ -5,7 +5,7 @@ kind="real"
 packages=""
 conflicts=""
 
-services() {
+firewall() {
   cat >/etc/nftables.conf <<RULES
 flush ruleset
 table inet filter {
@@ -21,8 +21,8 @@ table inet filter {
   }
 }
 RULES
-  reload
+  reload_firewall
 }
 
 verify_remotely() { firewall_filters; }
-reload() { nft -f /etc/nftables.conf; }
+reload_firewall() { nft -f /etc/nftables.conf; }

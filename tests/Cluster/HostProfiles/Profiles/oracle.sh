@@ -5,7 +5,7 @@ kind="imitated"
 packages=""
 conflicts="nftables"
 
-services() {
+firewall() {
   iptables -A INPUT -m state --state RELATED,ESTABLISHED -j ACCEPT
   iptables -A INPUT -p icmp -j ACCEPT
   iptables -A INPUT -i lo -j ACCEPT

@@ -3,7 +3,8 @@ description="Nodes that meet over Tailscale: MTU 1280, routes in table 52, and i
 source="https://github.com/tailscale/tailscale/issues/3575"
 kind="imitated"
 packages=""
-conflicts="hetzner nftables full-tunnel-vpn"
+# A reload of firewalld or nftables deletes its chains.
+conflicts="firewalld hetzner nftables full-tunnel-vpn"
 
 network() { add_link tailscale0 1280 100.64.0; }
 

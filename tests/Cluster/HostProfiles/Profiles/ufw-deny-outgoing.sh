@@ -5,7 +5,7 @@ kind="real"
 packages="ufw"
 conflicts="firewalld nftables oracle swarm-vxlan"
 
-services() {
+firewall() {
   cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw/ # as its postinst does
   ufw default deny outgoing
   ufw allow 22/tcp
@@ -16,4 +16,4 @@ services() {
 
 verify() { iptables -S OUTPUT | grep -x -- '-P OUTPUT DROP'; }
 verify_remotely() { firewall_filters; }
-reload() { ufw reload; }
+reload_firewall() { ufw reload; }

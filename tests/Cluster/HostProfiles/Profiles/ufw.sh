@@ -5,11 +5,11 @@ kind="real"
 packages="ufw"
 conflicts="ufw-deny-outgoing firewalld nftables oracle"
 
-services() {
+firewall() {
   cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw/ # as its postinst does
   ufw allow 22/tcp
   ufw --force enable
 }
 
 verify_remotely() { firewall_filters; }
-reload() { ufw reload; }
+reload_firewall() { ufw reload; }

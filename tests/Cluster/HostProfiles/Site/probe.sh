@@ -8,6 +8,7 @@ large() { [ "$(get "http://$1/large" | md5sum)" = "$expected" ]; }
 resolves() { timeout 3 nslookup -type=a "$1" | grep -q '^Name:'; }
 step() { echo "$1" && shift && "$@" >/dev/null; }
 
+cat /etc/resolv.conf
 step "DNS for a cluster name" resolves kubernetes.default.svc.cluster.local
 step "DNS for an outside name" resolves www.outside.example
 step "resolv.conf within the kubelet's limits" awk '
