@@ -19,6 +19,7 @@ usage: ./test.sh [--golden] [--filter=NAME] [--extended | --all | --full | --con
   --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: over an hour
   --vm=storage      only its NFS and iSCSI volumes, on two machines: about half an hour
   --vm=lifecycle    only `orch cluster up`, `upgrade` from the last release, and `reboot`, under load
+  --vm=debian13     `orch cluster up` and a reboot on Debian 13 with AppArmor, ufw and Docker
   --vm=vagrant      deploy/vagrant on libvirt, with two machines
   --vm=arm64        orun's tests on an arm64 kernel, and an arm64 agent in a cluster with an x86-64 server
   --vm=wireguard    the kernel's WireGuard in one machine, with wireguard-go as its peer
@@ -40,6 +41,7 @@ for argument in "$@"; do
     --upgrade=?*) upgrades+=("${argument#*=}") ;;
     --vm) exec deploy/qemu/run.sh ;;
     --vm=storage | --vm=lifecycle) exec deploy/qemu/run.sh "${argument#*=}" ;;
+    --vm=debian13) exec deploy/qemu/debian13.sh ;;
     --vm=arm64) exec deploy/qemu/arm64.sh ;;
     --vm=wireguard) exec deploy/qemu/wireguard.sh ;;
     --vm=vagrant) exec deploy/vagrant/test/run.sh ;;

@@ -83,6 +83,13 @@ need() { # PACKAGE...
   return "$status"
 }
 
+# The first of this machine's apt sources may be a vendor's, or that of security updates.
+debian_mirror() {
+  # shellcheck disable=SC2016 # apt expands it
+  private_apt apt-get indextargets --format '$(SITE)' 'Created-By: Packages' 'Label: Debian' | sed -n 1p | grep . ||
+    echo http://deb.debian.org/debian
+}
+
 need_dotnet() {
   command -v dotnet >/dev/null && dotnet --list-sdks | grep '^10\.' >/dev/null && return 0
   echo "the .NET 10 SDK is missing; install it as https://learn.microsoft.com/dotnet/core/install/linux describes" >&2

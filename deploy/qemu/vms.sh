@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Sourced by run.sh: virtual machines without KVM, in a network namespace that has no way out. They see each other on 10.79.0.0/24 and are commanded over ssh.
-vm=artifacts/vm
+# Sourced by run.sh and debian13.sh: virtual machines without KVM, in a network namespace that has no way out. They see each other on 10.79.0.0/24 and are commanded over ssh.
+vm=artifacts/vm memory=1280 forwards=""
 space=orchvm$$
 started=$(mktemp -d)
 source deploy/qemu/tuning.sh
@@ -10,7 +10,7 @@ dilation=${VM_DILATION:-8} origin=$EPOCHSECONDS
 
 network_up() {
   {
-    printf 'HostName 127.0.0.1\nUser root\nIdentityFile "%s"\nIdentityAgent none\nLogLevel ERROR\n' "$PWD/$vm/key"
+    printf 'HostName 127.0.0.1\nUser root\nIdentityFile "%s"\nIdentityAgent none\nLogLevel ERROR\n' "$(realpath "$vm/key")"
     printf 'UserKnownHostsFile %s\nStrictHostKeyChecking accept-new\n' "$started/known_hosts"
     echo 'KexAlgorithms curve25519-sha256' # the default takes seconds on an emulated processor
     printf 'ControlMaster auto\nControlPath %s/%%n.ssh\nControlPersist 300\n' "$started"
@@ -42,10 +42,10 @@ boot() { # NUMBER: with the disk it has, or a new one
   clock=$(awk -v elapsed=$((EPOCHSECONDS - origin)) -v by="$dilation" 'BEGIN { printf "-%d x%f", elapsed - elapsed / by, 1 / by }')
   [ -e "$started/$n.img" ] || cp --sparse=always "$vm/root.img" "$started/$n.img"
   ip netns exec "$space" env LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME="$clock" FAKETIME_DONT_FAKE_MONOTONIC=0 \
-    qemu-system-x86_64 -accel tcg -cpu Westmere -smp 1 -m 1280 -display none -serial "file:$started/$n.log" \
+    qemu-system-x86_64 -accel tcg -cpu Westmere -smp 1 -m "$memory" -display none -serial "file:$started/$n.log" \
     -kernel "$vm"/vmlinuz-* -initrd "$vm/initrd" -append "root=/dev/vda rw console=ttyS0 quiet $tuning vm.number=$n" \
     -drive "file=$started/$n.img,format=raw,if=virtio,cache=unsafe" \
-    -netdev "user,id=u,restrict=on,hostfwd=tcp:127.0.0.1:$((2200 + n))-:22" -device "virtio-net-pci,netdev=u,mac=52:54:00:aa:00:0$n" \
+    -netdev "user,id=u,restrict=on,hostfwd=tcp:127.0.0.1:$((2200 + n))-:22$forwards" -device "virtio-net-pci,netdev=u,mac=52:54:00:aa:00:0$n" \
     -netdev "socket,id=c,mcast=230.79.0.1:7900,localaddr=127.0.0.1" -device "virtio-net-pci,netdev=c,mac=52:54:00:bb:00:0$n" \
     </dev/null >"$started/$n.qemu" 2>&1 &
   echo $! >"$started/$n.pid"

@@ -37,7 +37,7 @@ for part in "$@"; do
       if [ ! -e artifacts/debian13.tar ]; then
         mmdebstrap --variant=apt --format=tar --include=busybox-static --skip=cleanup/apt \
           --customize-hook='apt-get -o Dir="$1" -o Dir::State::status="$1/var/lib/dpkg/status" install -qqy --download-only --no-install-recommends nftables ca-certificates tzdata' \
-          trixie artifacts/debian13.new "$(private_apt apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | sed -n 1p)"
+          trixie artifacts/debian13.new "$(debian_mirror)"
         mv artifacts/debian13.new artifacts/debian13.tar
       fi
       isolated tests/Systems/debian13.sh "$work"
