@@ -8,7 +8,6 @@ source eng/install.sh
 need qemu-system-x86 iproute2 openssh-client busybox-static faketime curl openssl
 [ -n "$programs" ] || ./build.sh package
 deploy/qemu/image.sh debian13
-: "${VM_DILATION:=4}"
 source deploy/qemu/vms.sh
 # Requests come from outside the machine, so that they pass its firewall.
 vm=$cache/vm-debian13 memory=2560 forwards=$(for port in 443 8081 9999; do printf ',hostfwd=tcp:127.0.0.1:%s-:%s' $port $port; done)
@@ -20,8 +19,9 @@ get() { ip netns exec "$space" curl -sSf --noproxy '*' -m 60 "$@"; }
 shows() { [[ $("${@:2}") = *$1* ]]; } # TEXT COMMAND...
 orch() { on 1 orch "$@"; }
 
+# An emulated processor can miss heartbeats of the default lease.
 cluster_up() {
-  printf 'name: vm\nhosts:\n- {ssh: vm1, address: 10.0.2.15, roles: [server, agent, ingress], options: {%s}}\n' "$host_options" >"$started/cluster.yaml"
+  printf 'name: vm\nhosts:\n- {ssh: vm1, address: 10.0.2.15, roles: [server, agent, ingress], options: {node-lease: 30, %s}}\n' "$host_options" >"$started/cluster.yaml"
   ORCH_CONFIG=$started/orch.json KUBECONFIG=$started/kubeconfig ip netns exec "$space" "${programs:-artifacts/bin}/orch" cluster up \
     -f "$started/cluster.yaml" --ssh-config "$started/ssh_config" --packages "$packages" --timeout 40m --yes 2>&1 | tee "$started/up"
 }
