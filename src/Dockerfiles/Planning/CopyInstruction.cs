@@ -99,7 +99,7 @@ sealed partial class CopyInstruction(StageScope scope, Func<string, Source> sour
         return new CopyInput.Files(source, string.Join('/', names[..plain]), glob, KeepsParents: false, unpacks);
     }
 
-    CopyInput.Download Download(Instruction copy, string source)
+    static CopyInput.Download Download(Instruction copy, string source)
     {
         if (copy.Keyword != "ADD")
             throw new InstructionException("COPY can't download a URL; use ADD");

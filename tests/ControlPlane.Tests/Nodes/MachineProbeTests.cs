@@ -17,7 +17,8 @@ public sealed class MachineProbeTests
         );
         await server.Namespace.RunAsync("ip", "route", "add", "192.0.2.1", "via", node.Address);
 
-        Assert.Equal([true, false], await Task.WhenAll(IsAliveAsync(node.Address), IsAliveAsync("192.0.2.1")));
+        Assert.True(await IsAliveAsync(node.Address));
+        Assert.False(await IsAliveAsync("192.0.2.1"));
 
         async Task<bool> IsAliveAsync(string address)
         {

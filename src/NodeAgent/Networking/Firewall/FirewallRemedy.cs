@@ -119,7 +119,7 @@ sealed partial class FirewallRemedy(IReadOnlyList<FirewallTable> tables, NftFami
         && Array.Exists(lines, line => line.StartsWith($"chain {chain.Name} {{", StringComparison.Ordinal));
 
     // A packet shows only that some chain stopped it.
-    IEnumerable<(FirewallTable Table, FirewallChain Chain)> Suspects(string hook, IReadOnlyList<int> ports)
+    List<(FirewallTable Table, FirewallChain Chain)> Suspects(string hook, IReadOnlyList<int> ports)
     {
         var all = (
             from table in tables

@@ -20,7 +20,7 @@ sealed record TestPacket(IPAddress From, IPAddress To, ProtocolType Protocol, in
         byte[] addresses = [.. From.GetAddressBytes(), .. To.GetAddressBytes()];
 
         // The SYN has an MSS option, since hardened hosts drop one without.
-        byte[] rest =
+        var rest =
             Protocol == ProtocolType.Tcp
                 ? Convert.FromHexString("00000001" + "00000000" + "6002faf0" + "00000000" + "020404c4")
                 : [.. Word(8 + Payload.Length), 0, 0, .. Payload];
