@@ -62,7 +62,7 @@ cut_power() { # NUMBER
 on() { # NUMBER COMMAND...
   local n=$1
   shift
-  ip netns exec "$space" ssh -q -F "$started/ssh_config" -o ConnectTimeout=20 -o ServerAliveInterval=10 "vm$n" "$@"
+  ip netns exec "$space" ssh -q -F "$started/ssh_config" -o ConnectTimeout=$((20 * dilation)) -o ServerAliveInterval=$((10 * dilation)) "vm$n" "$@"
 }
 
 hold() { # SECONDS WHAT COMMAND...: waits, in the guests' time, until the command succeeds
