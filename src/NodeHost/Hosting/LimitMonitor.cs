@@ -11,6 +11,9 @@ sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupe
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
 
+    /// <summary>For this process to open its own ports.</summary>
+    static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(3);
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         loops.RunAsync("limit monitor", RunAsync, stoppingToken);
 
@@ -18,7 +21,7 @@ sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupe
     {
         MachineLimits limits = new(settings.Outcomes, settings.DataDirectory);
         ExposureScan exposure = new(settings.Outcomes, settings.Advertise, settings.LocalAddress, clock);
-        while (true)
+        for (var delay = FirstInterval; ; delay = Interval)
         {
             limits.Measure();
             if (!settings.Server) // a server's status has its certificate
@@ -30,8 +33,8 @@ sealed class LimitMonitor(NodeSettings settings, Membership membership, LoopSupe
                     .Measured((long)(clock.GetUtcNow() - start).TotalSeconds, (long)(end - start).TotalSeconds);
             }
 
+            await Task.Delay(delay, clock, token);
             await exposure.MeasureAsync(token);
-            await Task.Delay(Interval, clock, token);
         }
     }
 }

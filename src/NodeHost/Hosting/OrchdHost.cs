@@ -24,6 +24,7 @@ static class OrchdHost
     static async Task<int> RunAsync(NodeSettings settings, ServerFactory? createServer, HostShutdown shutdown, StarvationGuard guard, CancellationToken token)
     {
         if (settings.Agent) Machine.CheckForContainers();
+        if (settings.Agent) _ = Libc.Umask(0b000_010_010); // as in the units: pods' users must be able to read their files
         Machine.CheckDirectory(settings.DataDirectory);
         Listening.Check(settings);
         using var held = DataDirectoryLock.Take(settings.DataDirectory);

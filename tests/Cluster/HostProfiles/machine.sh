@@ -122,7 +122,8 @@ snapshot() {
     done
     sysctl -a -r '^net\.(ipv[46]|bridge|netfilter)\.' | grep -vE 'conntrack_count|fastopen_key|nf_log\.'
     sed 's/^/resolv.conf /' /etc/resolv.conf
-  } | sed -E '/^(address|route) .* ?(fe80|ff00)::/d; /veth[0-9a-f]{7}\b/d' # Docker recreates its veth on a restart
+  } | sed -E '/^(address|route) .* ?(fe80|ff00)::/d; /veth[0-9a-f]{7}\b/d' | # Docker recreates its veth on a restart
+    grep -vE '^nft inet firewalld \w+_trusted\w*:' # it keeps a zone's chains after the last rule that leads there
 }
 
 dump() {
