@@ -57,7 +57,7 @@ static class FirewallCheck
     {
         try
         {
-            return await Dns.GetHostAddressesAsync(Joining.AddressOf(server).DnsSafeHost, cancel);
+            return await Contracts.Dialing.Dialer.Direct.Resolve(Joining.AddressOf(server).DnsSafeHost, cancel);
         }
         catch (Exception failure) when (failure is SocketException or StartException or ArgumentException)
         {
