@@ -87,6 +87,14 @@ public sealed class PacketTraceTests : TwoNodeTests
     }
 
     [Fact]
+    public async Task The_remedy_leaves_a_table_alone_that_only_filters_forwarding()
+    {
+        await A.ShellAsync("iptables-legacy -P INPUT DROP; iptables-nft -A FORWARD -p tcp --dport 80 -j DROP");
+
+        Assert.StartsWith("chain iptables-legacy INPUT blocks", (await CheckPortsAsync())?.Message);
+    }
+
+    [Fact]
     public async Task Ports_that_are_open_to_certain_machines_fail_only_for_a_known_other()
     {
         await A.ShellAsync("iptables-nft -P INPUT DROP; iptables-nft -A INPUT -s 203.0.113.7 -j ACCEPT");

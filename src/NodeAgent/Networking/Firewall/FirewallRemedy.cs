@@ -123,21 +123,20 @@ sealed partial class FirewallRemedy(IReadOnlyList<FirewallTable> tables, NftFami
     {
         var all = (
             from table in tables
-            where table.Filters(family) && Denial().IsMatch(table.Text)
+            where table.Filters(family)
             from chain in table.Chains
             where chain.Hook == hook && ShellSafe().IsMatch($"{table.Name} {chain.Name}")
+            where chain.DropsByPolicy || table.DenialsOf(chain).Count > 0
             where !table.IsFirewalld || hook != "output"
             select (table, chain)
         ).ToList();
         var likely = all.FindAll(each =>
             each.table.DeniesByDefault(each.chain)
-            || ports.Any(port => each.table.Text.Contains($"dport {port} ", StringComparison.Ordinal))
+            || each.table.DenialsOf(each.chain)
+                .Exists(rule => ports.Any(port => rule.Split(' ', ',').Contains($"{port}")))
         );
         return likely is [] ? all : likely;
     }
-
-    [GeneratedRegex(@"\b(drop|reject|DROP|REJECT)\b")]
-    private static partial Regex Denial();
 
     [GeneratedRegex(@"\A[\w ./-]+\z")]
     private static partial Regex ShellSafe();

@@ -78,6 +78,19 @@ sealed partial record FirewallTable(string Program, string Name, string Text, IR
     public int EndOfSpecificRules(FirewallChain chain) =>
         chain.Rules.TakeWhile(rule => !IsCatchAll(rule, "DROP", "REJECT", "LOG")).Count();
 
+    /// <summary>The rules that drop or reject, in a chain and in those that it leads to.</summary>
+    public List<string> DenialsOf(FirewallChain chain)
+    {
+        List<FirewallChain> reached = [chain];
+        for (var i = 0; i < reached.Count; i++)
+        {
+            var words = reached[i].Rules.SelectMany(rule => rule.Split(' ', ',')).ToHashSet();
+            reached.AddRange([.. Chains.Where(next => next.Hook is null && words.Contains(next.Name)).Except(reached)]);
+        }
+
+        return [.. reached.SelectMany(each => each.Rules).Where(rule => Denial().IsMatch(rule))];
+    }
+
     // The kernel allows no loop of jumps.
     bool IsCatchAll(string rule, params string[] verdicts) =>
         (IsListedByNft ? NftCatchAll() : IptablesCatchAll()).Match(rule).Groups["target"]
@@ -86,6 +99,9 @@ sealed partial record FirewallTable(string Program, string Name, string Text, IR
             verdicts.Contains(target.ToUpperInvariant())
             || Chains.Any(chain => chain.Name == target && chain.Rules.Exists(next => IsCatchAll(next, verdicts)))
         );
+
+    [GeneratedRegex(@"\b(drop|reject|DROP|REJECT)\b")]
+    private static partial Regex Denial();
 
     [GeneratedRegex(@"^\tchain (\S+) \{[^\n]*\n(.*?)^\t\}", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex NftChain();
