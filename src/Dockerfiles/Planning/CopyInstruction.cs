@@ -67,7 +67,7 @@ sealed partial class CopyInstruction(StageScope scope, Func<string, Source> sour
             heredoc.Expands ? scope.ExpandHeredoc(heredoc.Content) : heredoc.Content
         );
 
-    CopyInput Input(Instruction copy, string source)
+    static CopyInput Input(Instruction copy, string source)
     {
         if (GitPattern().IsMatch(source))
             throw GitIsUnsupported();
