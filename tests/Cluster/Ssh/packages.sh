@@ -20,6 +20,7 @@ for name in orch orchd orun; do
     install -t $name/DEBIAN "$deploy"/debian/p*
     cp "$deploy/debian/conffiles" $name/DEBIAN/
     install -Dm600 "$deploy/config.yaml" $name/etc/orchd/config.yaml
+    install -Dm644 "$deploy/debian/needrestart.conf" $name/etc/needrestart/conf.d/orchd.conf
   fi
   dpkg-deb --root-owner-group -z1 --build $name "${name}_$3_$architecture.deb"
 done

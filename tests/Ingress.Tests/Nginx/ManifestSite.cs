@@ -17,6 +17,9 @@ namespace Orchestrator.Ingress.Tests.Nginx;
 /// <summary>What came back. The echo pods put their Service and the target into the first line, then the headers.</summary>
 sealed record Reply(int Status, string Body, ILookup<string, string> Headers)
 {
+    /// <summary>Of the server's certificate; null without TLS.</summary>
+    public string? Subject { get; init; }
+
     /// <summary>"web /path?query" from a pod; else the status, with the location if there is one.</summary>
     public string Short => Status == 200 ? Body.Split('\n')[0] : $"{Status} {this["Location"]}".Trim();
 
@@ -199,6 +202,7 @@ sealed class ManifestSite(RunningIngress ingress) : IAsyncDisposable
             target.StartsWith('/') ? $"http://{Host}{target}" : target,
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
         );
+        string? subject = null;
         using HttpClient client = new(
             new SocketsHttpHandler
             {
@@ -207,7 +211,7 @@ sealed class ManifestSite(RunningIngress ingress) : IAsyncDisposable
                 AllowAutoRedirect = false,
                 SslOptions = new SslClientAuthenticationOptions
                 {
-                    RemoteCertificateValidationCallback = (_, _, _, _) => true,
+                    RemoteCertificateValidationCallback = (_, shown, _, _) => (subject = shown?.Subject) is not null,
                     ClientCertificates = certificate is null ? null : [certificate],
                     AllowTlsResume = false,
                 },
@@ -229,7 +233,10 @@ sealed class ManifestSite(RunningIngress ingress) : IAsyncDisposable
             Encoding.Latin1.GetString(await response.Content.ReadAsByteArrayAsync()),
             all.SelectMany(each => each.Value.Select(value => (each.Key, value)))
                 .ToLookup(each => each.Key, each => each.value, StringComparer.OrdinalIgnoreCase)
-        );
+        )
+        {
+            Subject = subject,
+        };
     }
 
     public async Task ExpectAsync(params (string Request, string Expected)[] cases)

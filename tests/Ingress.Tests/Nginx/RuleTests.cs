@@ -133,7 +133,9 @@ public sealed class RuleTests
             ("https://alias.test/", "web /"),
             ("/", "web /")
         );
-        await Assert.ThrowsAsync<HttpRequestException>(() => site.SendAsync("https://unnamed.test/"));
+        foreach (var host in (string[])["shop.example", "alias.test"])
+            Assert.NotEqual(Tls.DefaultCertificate.Subject, (await site.SendAsync($"https://{host}/")).Subject);
+        Assert.Equal(Tls.DefaultCertificate.Subject, (await site.SendAsync("https://unnamed.test/")).Subject);
     }
 
     [Fact]

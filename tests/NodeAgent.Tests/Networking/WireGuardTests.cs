@@ -67,20 +67,20 @@ public sealed class WireGuardTests : MachineTests, IAsyncLifetime
     public async Task A_restart_renews_an_outdated_wireguard_go_and_keeps_its_interface_and_connections()
     {
         var (a, b) = (await MachineAsync(), await MachineAsync());
+        var program = _directory["wireguard-go"];
+        await ShellAsync(a.Host, $"cp \"$(command -v wireguard-go)\" {program}; {program} {a.Device} >/dev/null 2>&1");
         await TurnOnAsync();
         var pods = await ConnectAsync(b.Pod.Network, a);
         var (process, index) = (UserspaceRenewal.Find(a.Device), Index());
         await a.StartAsync();
         Assert.Equal(process, UserspaceRenewal.Find(a.Device));
-        FileInfo control = new($"/var/run/wireguard/{a.Device}.sock"); // the kernel's WireGuard has none
-        if (control.Exists)
-            control.LastWriteTimeUtc = DateTime.UnixEpoch; // all its libraries are newer
+        File.Delete(program); // as an update does
 
         await a.StartAsync();
 
         Assert.True(a.Report?.Problem is "", a.Report?.Problem);
         await TransferAsync(pods);
-        Assert.Equal(control.Exists, process != UserspaceRenewal.Find(a.Device));
+        Assert.NotEqual(process, UserspaceRenewal.Find(a.Device));
         Assert.Equal(index, Index());
         Assert.DoesNotContain("persist on", await ShellAsync(a.Host, "ip -details link"), StringComparison.Ordinal);
 
