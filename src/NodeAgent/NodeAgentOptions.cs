@@ -120,6 +120,9 @@ public sealed record NodeAgentOptions
     /// <summary>The tests need the node's DNS server, which runs in the edge process.</summary>
     public bool RunsSelfTests { get; init; }
 
+    /// <summary>Whether an edge process serves this node's DNS records.</summary>
+    public bool HasDnsServer { get; init; }
+
     /// <summary>The pod network's bridge: at most 15 characters.</summary>
     public string BridgeName { get; init; } = Networking.NodeNetwork.DefaultBridge;
 

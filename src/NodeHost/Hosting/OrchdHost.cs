@@ -121,6 +121,7 @@ static class OrchdHost
         BehindNat = settings.BehindNat,
         Outcomes = settings.Outcomes,
         RunsSelfTests = true,
+        HasDnsServer = true,
         WireGuardKeyLifetime = settings.WireGuardKeyLifetime,
         DataDirectory = Path.Combine(settings.DataDirectory, "agent"),
         RunDirectory = settings.RunDirectory,

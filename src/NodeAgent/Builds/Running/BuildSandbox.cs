@@ -48,6 +48,7 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
     {
         if (_addresses is null)
         {
+            NetworkReadiness.WaitAsync(options, network, cancel).GetAwaiter().GetResult();
             File.WriteAllBytes(_connected, []);
             _namespaces.Make(Hostname, hostNetwork: false);
             _addresses = _cni.IsChosen
