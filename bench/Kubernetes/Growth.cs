@@ -15,6 +15,8 @@ static class Growth
         ["servers"] = IdleServersAsync,
         ["delete"] = DeleteAsync,
         ["churn"] = ChurnAsync,
+        ["patches"] = MemoryLoad.PatchesAsync,
+        ["pressure"] = MemoryLoad.PressureAsync,
         ["nodes"] = NodesAsync,
     };
 
@@ -48,7 +50,9 @@ static class Growth
         return
         [
             new("three idle servers, least RSS", idle.Min(each => each.Rss), "MiB"),
-            new("three idle servers, most RSS", idle.Max(each => each.Rss), "MiB"),
+            new("three idle servers, most RSS", idle.Max(each => each.Rss), "MiB", Goal: 330),
+            new("three idle servers, most PSS", idle.Max(each => each.Pss), "MiB"),
+            new("three idle servers, most CPU", idle.Max(each => each.CpuSeconds) * 100, "% of a core", Goal: 3),
             new("three idle servers, mean CPU", idle.Average(each => each.CpuSeconds) * 100, "% of a core"),
         ];
     }

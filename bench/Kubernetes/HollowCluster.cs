@@ -15,9 +15,10 @@ sealed class HollowCluster(Machine machine, Joined joined) : IAsyncDisposable
 
     public Machine Machine => machine;
 
-    public static async Task<HollowCluster> StartAsync(int nodes)
+    public static async Task<HollowCluster> StartAsync(int nodes, Action<Lan>? prepare = null)
     {
         var lan = await Lan.MakeAsync(hosts: 1);
+        prepare?.Invoke(lan);
         var joined = new Joined(lan);
         var cluster = new HollowCluster(
             await Machine.ConnectAsync(lan, lan, () => StartServerAsync(lan, joined)),

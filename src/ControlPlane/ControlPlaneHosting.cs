@@ -98,6 +98,8 @@ public static class ControlPlaneHosting
             .AddHostedService<QuorumWatch>()
             .AddSingleton<StateBackups>()
             .AddSingleton<ILeaderTask, ClusterBackupTask>()
+            .AddHostedService<HistoryBackfill>()
+            .AddHostedService<MemoryGuard>()
             .AddHostedService<LocalSnapshotLoop>()
             .AddHostedService<ServerRegistration>()
             .AddHostedService<EncryptionLoop>();

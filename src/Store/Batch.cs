@@ -70,14 +70,6 @@ static class Batch
         return entry[..at];
     }
 
-    /// <summary>How many bytes each command of an entry has.</summary>
-    public static int[] LengthsOf(ReadOnlySpan<byte> entry)
-    {
-        var lengths = new List<int>();
-        for (entry = entry[1..]; !entry.IsEmpty; entry = entry[(4 + lengths[^1])..]) lengths.Add(BinaryPrimitives.ReadInt32LittleEndian(entry));
-        return [.. lengths];
-    }
-
     public static bool HasSecret(IReadOnlyList<Command> commands)
     {
         for (var i = 0; i < commands.Count; i++)

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store.Raft;
@@ -15,7 +16,8 @@ public sealed partial class ClusterStore
     public IReadOnlyList<EncryptionKey> Keys => _options.Keys?.Keys ?? [];
 
     /// <summary>Whether files here may still hold Secrets in plaintext, under a replaced key, or purged.</summary>
-    public bool HasObsoleteFiles => HasObsoleteLog || LocalSnapshots?.Obsolete(Current).Any() == true;
+    public bool HasObsoleteFiles =>
+        HasObsoleteLog || _archive?.HasObsoleteSecrets == true || LocalSnapshots?.Obsolete(Current).Any() == true;
 
     /// <summary>The part of <see cref="HasObsoleteFiles"/> that is known without reading the disk.</summary>
     public bool HasObsoleteLog => _log is RaftStateLog raft && raft.Entries.ErasedIndex < _cluster.ObsoleteIndex;
@@ -40,7 +42,8 @@ public sealed partial class ClusterStore
     )
     {
         await ReadAsync(token);
-        var versions = _cluster.History.CountPastVersions(secret);
+        var versions = Changes(new(secret.Namespace, secret.Kind, secret.Name), 0, long.MaxValue)
+            .Count(change => change.Read().Before is Secret past && !past.IsPurged());
         return (await PutAsync(SecretRecords.ForPurge(secret, _newId()), author, token), versions);
     }
 

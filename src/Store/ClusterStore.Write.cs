@@ -43,6 +43,8 @@ public sealed partial class ClusterStore
         if (command.Operations.Count > 1 && ServerFeatures.AllHave(Current, ServerFeatures.KubernetesApi)) command = command with { Indexed = true };
         command = _options.Fit?.Invoke(Current, command) ?? command;
         var proposal = Batch.Propose(command);
+        CheckMemory(proposal);
+        await WaitForArchiveAsync(command, token);
         var started = Stopwatch.GetTimestamp();
         var commandsBefore = _cluster.CommandsApplied;
         OutcomeUnknownException? unknown = null;
@@ -95,6 +97,7 @@ public sealed partial class ClusterStore
     {
         if (!IsLeader) return Task.FromException<Proposed>(new NotLeaderException(_log.Leader));
         if (!IsEssential(command.Command)) _disk.Check(command.Bytes.Length);
+        CheckMemory(command);
         return _batcher.ProposeAsync(command, token);
     }
 
@@ -119,7 +122,7 @@ public sealed partial class ClusterStore
         }
         catch (RpcException busy) when (busy.StatusCode == StatusCode.ResourceExhausted)
         {
-            throw new StoreBusyException(busy);
+            throw new StoreBusyException(busy, busy.Status.Detail);
         }
         catch (RpcException full) when (full.StatusCode == StatusCode.Aborted)
         {

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Archive;
 using Orchestrator.Store.Raft;
 
 namespace Orchestrator.Store;
@@ -17,6 +18,7 @@ public sealed partial class ClusterStore : IAsyncDisposable
 
     readonly StoreOptions _options;
     readonly ReplicatedCluster _cluster;
+    readonly HistoryArchive? _archive;
     readonly IStateLog _log;
     readonly Func<StoreMember, Peer.PeerClient> _connect;
     readonly Batcher _batcher;
@@ -26,11 +28,12 @@ public sealed partial class ClusterStore : IAsyncDisposable
     readonly TimeProvider _clock;
     readonly Func<string> _newId;
 
-    ClusterStore(StoreOptions options, ReplicatedCluster cluster, IStateLog log, Func<StoreMember, Peer.PeerClient> connect,
+    ClusterStore(StoreOptions options, ReplicatedCluster cluster, HistoryArchive? archive, IStateLog log, Func<StoreMember, Peer.PeerClient> connect,
         TimeProvider clock, Func<string> newId)
     {
         _options = options;
         _cluster = cluster;
+        _archive = archive;
         _log = log;
         _connect = connect;
         _clock = clock;
@@ -79,10 +82,21 @@ public sealed partial class ClusterStore : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(openLog);
         ArgumentNullException.ThrowIfNull(options);
-        var cluster = new ReplicatedCluster(options.HistoryRevisions, options.HistoryAge, options.HistoryBytes, options.Keys);
-        var log = await openLog(cluster);
-        DropBackups(options.DataDirectory); // nobody else works in it
-        return new ClusterStore(options, cluster, log, connect, clock, newId);
+        var cluster = new ReplicatedCluster(options.HistoryRevisions, options.HistoryAge, options.HistoryBytes, options.Keys, options.Memory);
+        var archive = options.Archive?.Open(options, cluster); // first: it says which revisions the replay must keep
+        try
+        {
+            var log = await openLog(cluster);
+            DropBackups(options.DataDirectory); // nobody else works in it
+            archive?.Start(clock);
+            options.Memory?.Shrinking += cluster.History.Trim;
+            return new ClusterStore(options, cluster, archive, log, connect, clock, newId);
+        }
+        catch
+        {
+            archive?.Dispose();
+            throw;
+        }
     }
 
     /// <summary>
@@ -135,6 +149,8 @@ public sealed partial class ClusterStore : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _batcher.DisposeAsync();
+        _options.Memory?.Shrinking -= _cluster.History.Trim;
+        _archive?.Dispose();
         await _log.DisposeAsync();
     }
 

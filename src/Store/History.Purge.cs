@@ -6,16 +6,6 @@ namespace Orchestrator.Store;
 /// <summary>Removing the past values of a Secret. Who changed it and when stays in the history.</summary>
 sealed partial class History
 {
-    /// <summary>How many replaced or deleted versions of a Secret still have their values.</summary>
-    public int CountPastVersions(ResourceKey secret)
-    {
-        lock (_access)
-            return _lasting
-                .SinceBase()
-                .SelectMany(revision => revision.Changes)
-                .Count(change => change.Key == secret && change.Before is Secret past && !past.IsPurged());
-    }
-
     public void Purge(ResourceKey secret)
     {
         lock (_access)

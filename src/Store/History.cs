@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.Store;
 
@@ -9,8 +10,11 @@ namespace Orchestrator.Store;
 /// <param name="Time">The clock of the server that proposed it, in UTC.</param>
 public sealed record RevisionChanges(long Revision, DateTimeOffset Time, string Author, ImmutableArray<Change> Changes)
 {
-    /// <summary>How long its command was in the log: about what it takes to keep it.</summary>
+    /// <summary>The memory that it takes to keep it.</summary>
     public int Bytes { get; init; }
+
+    /// <summary>A controller or a node made it. Snapshots do not keep this.</summary>
+    public bool IsFenced { get; init; }
 
     internal ClusterState AppliedTo(ClusterState state) => state.After(Revision, Changes.Select(static change => (change.Key, change.After)));
 }
@@ -19,13 +23,16 @@ public sealed record RevisionChanges(long Revision, DateTimeOffset Time, string 
 /// The past, kept twice within the same limits. The watch buffer has every recent revision: watchers read it at their own pace and hold nothing, and one that falls behind it
 /// is cut off. The users' history leaves out <see cref="TransientKinds"/>, so that Leases and Events push nothing out of it. The two share what they have in common.
 /// </summary>
-sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
+sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes, MemoryBudget? memory = null)
 {
     /// <summary>How many revisions a watcher takes at once.</summary>
     const int Take = 256;
 
-    readonly RevisionLog _buffer = new(capacity, maxAge, maxBytes);
-    readonly RevisionLog _lasting = new(capacity, maxAge, maxBytes);
+    /// <summary>A watcher whose client has stopped reading keeps what it took alive.</summary>
+    const int TakeBytes = 128 << 10;
+
+    readonly RevisionLog _buffer = new(capacity, maxAge, maxBytes, memory);
+    readonly RevisionLog _lasting = new(capacity, maxAge, maxBytes, memory);
     readonly Lock _access = new();
 
     ClusterState _latest = ClusterState.Empty;
@@ -102,7 +109,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     /// <summary>All that is kept, as it is now.</summary>
     public KeptHistory Kept()
     {
-        lock (_access) return new KeptHistory(_lasting.Base, _lasting.BaseTime, _lasting.SinceBase()) { ExactFrom = _lastInexact, Transient = KeptHistory.TransientOf(_latest) };
+        lock (_access) return _lasting.Kept() with { ExactFrom = _lastInexact, Transient = KeptHistory.TransientOf(_latest) };
     }
 
     /// <summary>The state at a revision: exact within the watch buffer, and without transient objects before it.</summary>
@@ -124,13 +131,6 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
     public ClusterState ExactStateAt(long revision)
     {
         lock (_access) return revision >= _buffer.Compacted ? StateAt(revision) : throw CompactedException.Read(revision, _buffer.Compacted);
-    }
-
-    /// <summary>The state at the last revision of the users' history made until a time, without transient objects.</summary>
-    /// <exception cref="CompactedException">It is no longer kept.</exception>
-    public ClusterState StateAt(DateTimeOffset time)
-    {
-        lock (_access) return _lasting.StateAt(time);
     }
 
     /// <summary>The revisions of the users' history from one to another, both included, as far as they are kept.</summary>
@@ -177,7 +177,7 @@ sealed partial class History(int capacity, TimeSpan maxAge, long maxBytes)
         lock (_access)
         {
             if (after < _buffer.Compacted) throw new CompactedException(after, _buffer.Compacted + 1);
-            for (var revision = after + 1; revision <= _announced && taken.Count < Take; revision++) taken.Add(_buffer.At(revision));
+            for (long revision = after + 1, bytes = 0; revision <= _announced && taken.Count < Take && bytes < TakeBytes; revision++, bytes += taken[^1].Bytes) taken.Add(_buffer.At(revision));
             return kind is null ? _more.Task : NextOf(kind);
         }
     }

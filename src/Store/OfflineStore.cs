@@ -87,6 +87,7 @@ public static class OfflineStore
             DataDirectory = options.DataDirectory + $".look-{Guid.NewGuid():N}",
             RaftEndpoint = (IPEndPoint)reserved.LocalEndPoint!, // just bound
             Join = false,
+            Archive = null,
             MinFreeBytes = 0, // a full disk may be why somebody looks
         };
         alone = alone with { Members = [new StoreMember(alone.RaftEndpoint, new Uri("http://127.0.0.1:1"))] };

@@ -108,6 +108,19 @@ public class PeerService(ClusterStore store) : Peer.PeerBase
         }
     }
 
+    /// <inheritdoc/>
+    public override Task<HistoryPage> FetchHistory(FetchHistoryRequest request, ServerCallContext context)
+    {
+        try
+        {
+            return store.Archive is { } archive ? Task.FromResult(archive.Export(request)) : base.FetchHistory(request, context);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            throw new RpcException(StatusOf(unavailable));
+        }
+    }
+
     static Status StatusOf(StoreUnavailableException unavailable) => unavailable switch
     {
         NotLeaderException => new Status(StatusCode.FailedPrecondition, unavailable.Message),

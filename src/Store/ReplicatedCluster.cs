@@ -1,13 +1,14 @@
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.Store;
 
 /// <summary>
 /// The cluster's state as the log's replicated state: entries are batches of commands, applied by the model.
 /// </summary>
-sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long historyBytes, KeyFile? keys = null) : IReplicatedState
+sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long historyBytes, KeyFile? keys = null, MemoryBudget? memory = null) : IReplicatedState
 {
     ClusterState _current = ClusterState.Empty;
     long _commandsApplied;
@@ -17,7 +18,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
     /// <summary>The state after the last applied entry.</summary>
     public ClusterState Current => Volatile.Read(ref _current);
 
-    public History History { get; } = new(historyRevisions, historyAge, historyBytes);
+    public History History { get; } = new(historyRevisions, historyAge, historyBytes, memory);
 
     /// <summary>
     /// Counts the commands applied here. Tells how many answers the state may have forgotten since an earlier count.
@@ -36,7 +37,6 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
         var keyId = Batch.KeyIdOf(entry);
         if (keyId is not null) entry = Batch.Decrypt(entry, Key(keyId));
         var commands = meaning as IReadOnlyList<Command> ?? Batch.Split(entry);
-        var lengths = Batch.LengthsOf(entry);
         var results = new ApplyResult[commands.Count];
         var state = _current;
         if (Batch.HasSecret(commands))
@@ -52,7 +52,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
             if (transition.Next.Revision != state.Revision)
             {
                 // Without the answers, which nobody reads in the past: they would keep every one alive.
-                var changes = new RevisionChanges(transition.Next.Revision, commands[i].Time, commands[i].Author, transition.Changes) { Bytes = lengths[i] };
+                var changes = new RevisionChanges(transition.Next.Revision, commands[i].Time, commands[i].Author, transition.Changes) { Bytes = RetainedSize.Of(transition.Changes), IsFenced = commands[i].Fence is not null };
                 History.Add(changes, transition.Next with { Answers = Answers.None });
                 foreach (var change in transition.Changes)
                 {
@@ -69,6 +69,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
         Interlocked.Add(ref _commandsApplied, results.Length);
         if (grew)
         {
+            memory?.Objects = state.Count;
             History.Announce();
         }
 
@@ -104,6 +105,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
 
         // How many commands went by is not known; any answer may have been forgotten.
         Interlocked.Add(ref _commandsApplied, Answers.Limit);
+        memory?.Objects = state.Count;
         History.Restart(kept);
     }
 

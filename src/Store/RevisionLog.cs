@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.Store;
 
@@ -8,8 +9,12 @@ namespace Orchestrator.Store;
 /// Not thread-safe.
 /// </summary>
 /// <param name="maxBytes">For all kept revisions together; the newest is kept whatever its size.</param>
-sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
+sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes, MemoryBudget? memory)
 {
+    /// <summary>So many may take <see cref="Overdraft"/> shares of the budget: large objects must not cut off every watcher.</summary>
+    const int MinRevisions = 256,
+        Overdraft = 4;
+
     /// <summary>
     /// Revisions from one milestone, whose state is kept, to the next; a state in between is rebuilt. Keeping every
     /// state would keep its tree nodes alive just long enough to become the most expensive garbage.
@@ -20,8 +25,9 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
     const int Part = 16;
 
     readonly int _step = int.Clamp(capacity / 16, 1, LongestStep);
-    readonly RevisionChanges?[] _slots = new RevisionChanges?[capacity + LongestStep];
     readonly Queue<ClusterState> _milestones = []; // after the base, oldest first
+    RevisionChanges?[] _slots = new RevisionChanges?[LongestStep];
+    long _heldAfter = long.MaxValue;
 
     // Positions count the revisions added. Those from _first to _kept are compacted, and wait for the base to follow.
     long _first;
@@ -29,6 +35,7 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
     long _end;
     long _bytes; // from _kept on
     int _sinceMilestone;
+    int _baseObjects;
     long _bytesSinceMilestone;
 
     public ClusterState Base { get; private set; } = ClusterState.Empty;
@@ -39,33 +46,73 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
     /// <summary>The oldest revision whose state can be read. Its own changes are no longer kept.</summary>
     public long Compacted => _kept == _first ? Base.Revision : Slot(_kept - 1).Revision;
 
+    public DateTimeOffset? CompactedTime => _kept == _first ? BaseTime : Slot(_kept - 1).Time;
+
+    public long HeldBytes { get; private set; }
+
+    // The base counts too, so that watchers can follow a mass deletion.
+    long Share => long.Min(maxBytes, memory?.ShareFor(int.Max(memory.Objects, _baseObjects)) ?? maxBytes);
+
     /// <param name="state">The state at this revision.</param>
     public void Add(RevisionChanges changes, ClusterState state)
     {
+        if (_end - _first == _slots.Length)
+            Grow();
         _slots[_end++ % _slots.Length] = changes;
         _bytes += changes.Bytes;
+        HeldBytes += changes.Revision > _heldAfter ? changes.Bytes : 0;
+        Trim();
 
-        // By what is in the log and not by this server's clock or memory, so that all members keep the same.
+        _bytesSinceMilestone += changes.Bytes;
+        if (++_sinceMilestone < _step && _bytesSinceMilestone <= Share / Part)
+            return;
+        _milestones.Enqueue(state);
+        (_sinceMilestone, _bytesSinceMilestone) = (0, 0);
+    }
+
+    /// <summary>Keeps all later revisions, whatever the limits.</summary>
+    public void HoldAfter(long revision)
+    {
+        _heldAfter = revision;
+        HeldBytes = Slice(PositionAfter(revision), _end).Sum(each => (long)each.Bytes);
+        Trim();
+    }
+
+    public void Trim()
+    {
+        var share = Share;
+        var most = memory is null ? share : long.Min(memory.MaxShare, long.Min(maxBytes, Overdraft * share));
         while (
             _kept < _end - 1
-            && (_end - _kept > capacity || _bytes > maxBytes || changes.Time - Slot(_kept).Time > maxAge)
+            && Slot(_kept).Revision <= _heldAfter
+            && (
+                _end - _kept > capacity
+                || _bytes > (_end - _kept > MinRevisions ? share : most)
+                || Slot(_end - 1).Time - Slot(_kept).Time > maxAge
+            )
         )
             _bytes -= Slot(_kept++).Bytes;
         while (_milestones.TryPeek(out var next) && next.Revision <= Compacted)
             MoveBase(_milestones.Dequeue());
+    }
 
-        _bytesSinceMilestone += changes.Bytes;
-        if (++_sinceMilestone < _step && _bytesSinceMilestone <= maxBytes / Part)
-            return;
-        _milestones.Enqueue(state);
-        (_sinceMilestone, _bytesSinceMilestone) = (0, 0);
+    /// <summary>
+    /// For a snapshot. With an archive that is only the end of the log: versions share nothing once they are read back,
+    /// and would take many times the memory.
+    /// </summary>
+    public KeptHistory Kept()
+    {
+        var start = _heldAfter == long.MaxValue ? _first : long.Min(_end - MinRevisions, PositionAfter(_heldAfter));
+        return start <= _first
+            ? new(Base, BaseTime, SinceBase())
+            : new(StateAt(Slot(start - 1).Revision), Slot(start - 1).Time, Slice(start, _end));
     }
 
     public void Reset(ClusterState state, DateTimeOffset? time)
     {
         Array.Clear(_slots);
         _milestones.Clear();
-        (Base, BaseTime) = (state, time);
+        (Base, BaseTime, HeldBytes, _baseObjects) = (state, time, 0, state.Count);
         (_first, _kept, _end, _bytes, _sinceMilestone, _bytesSinceMilestone) = (0, 0, 0, 0, 0, 0);
     }
 
@@ -123,21 +170,12 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
         return state.Revision == revision ? state : state with { Revision = revision };
     }
 
-    /// <summary>The state at the last revision made until a time.</summary>
-    /// <exception cref="CompactedException">It is no longer kept.</exception>
-    public ClusterState StateAt(DateTimeOffset time)
+    void Grow()
     {
-        // Clocks of servers differ a little, so times need not rise with revisions: no binary search.
-        for (var position = _end - 1; position >= _kept; position--)
-        {
-            if (Slot(position).Time <= time)
-                return StateAt(Slot(position).Revision);
-        }
-
-        var compactedTime = _kept == _first ? BaseTime : Slot(_kept - 1).Time;
-        return compactedTime <= time
-            ? StateAt(Compacted)
-            : throw CompactedException.Read(time, Compacted, _end > _kept ? Slot(_kept).Time : compactedTime);
+        var slots = new RevisionChanges?[2 * _slots.Length];
+        for (var position = _first; position < _end; position++)
+            slots[position % slots.Length] = Slot(position);
+        _slots = slots;
     }
 
     RevisionChanges Slot(long position) => _slots[position % _slots.Length]!; // callers stay from _first to _end
@@ -170,6 +208,6 @@ sealed class RevisionLog(int capacity, TimeSpan maxAge, long maxBytes)
             _slots[_first % _slots.Length] = null;
         }
 
-        Base = milestone;
+        (Base, _baseObjects) = (milestone, milestone.Count);
     }
 }

@@ -58,7 +58,7 @@ static partial class StateSnapshot
         foreach (var revision in kept.Revisions)
         {
             var changes = revision.Changes.Select(change => new SnapshotChange(change.Key, Plain(change.After)));
-            frames.Write(Frame.Revision, new SnapshotRevision(revision.Revision, revision.Time, revision.Author, [.. changes]) { Bytes = revision.Bytes });
+            frames.Write(Frame.Revision, new SnapshotRevision(revision.Revision, revision.Time, revision.Author, [.. changes]));
             foreach (var change in revision.Changes) secrets?.WriteIfSecret(change.After);
         }
 
@@ -118,7 +118,7 @@ static partial class StateSnapshot
             var before = state;
             state = state.After(revision.Revision, revision.Changes.Select(change => (change.Key, change.After)));
             var changes = revision.Changes.Select(change => new Change(revision.Revision, change.Key, before.Find(change.Key), change.After, revision.Author));
-            revisions.Add(new RevisionChanges(revision.Revision, revision.Time, revision.Author, [.. changes]) { Bytes = revision.Bytes > 0 ? revision.Bytes : frames.Length });
+            revisions.Add(new RevisionChanges(revision.Revision, revision.Time, revision.Author, [.. changes]) { Bytes = Memory.RetainedSize.Of(changes) });
         }
 
         return revisions;

@@ -33,8 +33,8 @@ public class OutcomeUnknownException(string why, Exception? cause = null)
 sealed class ForgottenException() : OutcomeUnknownException("too many writes followed to determine whether it was applied.");
 
 /// <summary>More writes wait than the store could take in time. Nothing was written.</summary>
-public sealed class StoreBusyException(Exception? cause = null)
-    : StoreUnavailableException("The store did not accept the write in time; nothing was written.", cause);
+public sealed class StoreBusyException(Exception? cause = null, string? message = null)
+    : StoreUnavailableException(message ?? "The store did not accept the write in time; nothing was written.", cause);
 
 /// <summary>The leader's disk is nearly full: nothing was written, and reads go on. It takes writes again when there is room.</summary>
 public sealed class DiskFullException(string message) : StoreUnavailableException(message);
@@ -67,11 +67,11 @@ public sealed class CompactedException : Exception
     /// <summary>The oldest revision of which what was asked for can be had.</summary>
     public long Oldest { get; }
 
-    internal static CompactedException Read(long revision, long oldest) =>
+    public static CompactedException Read(long revision, long oldest) =>
         new(oldest, $"Revision {revision} has been compacted; the oldest that can be read is {oldest}.");
 
     internal static CompactedException Read(DateTimeOffset time, long oldest, DateTimeOffset? oldestTime) =>
-        new(oldest, $"The state of {Text(time)} has been compacted; the oldest that can be read is revision {oldest}{(oldestTime is { } known ? $", before {Text(known)}" : "")}.");
+        new(oldest, $"The state of {Text(time)} has been compacted; the oldest that can be read is revision {oldest}{(oldestTime is { } known ? $", of {Text(known)}" : "")}.");
 
     static string Text(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", System.Globalization.CultureInfo.InvariantCulture);
 }

@@ -78,11 +78,17 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     public int HistoryRevisions { get; init; } = 16_384;
 
     /// <summary>
-    /// How much the kept revisions may have changed, by the length of their commands: thousands of ordinary ones, and a hundred of the largest objects. In memory they take about twice as much.
+    /// The most memory that the kept revisions may take, whatever <see cref="Memory"/> allows.
     /// </summary>
-    public long HistoryBytes { get; init; } = 128 << 20;
+    public long HistoryBytes { get; init; } = 256 << 20;
 
-    /// <summary>How old a kept revision may be, against the newest one: a day back is what people look for after a bad night.</summary>
+    /// <summary>Null for no other limit than <see cref="HistoryBytes"/>.</summary>
+    public Memory.MemoryBudget? Memory { get; init; }
+
+    /// <summary>Null keeps the history in memory and snapshots only.</summary>
+    public Archive.ArchiveOptions? Archive { get; init; }
+
+    /// <summary>How old a revision in memory may be, against the newest one.</summary>
     public TimeSpan HistoryAge { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>

@@ -17,8 +17,6 @@ public sealed class Visibility(ClusterState state, ResourceRegistry registry, Ca
             && Authorization.Allows(state, caller, new RequestAttributes("get", kind, key.Namespace, key.Name))
         );
 
-    public bool Shows(Resource past) => Shows(past.Key) && !IsOfEarlierTenant(past);
-
     /// <summary>Rights in a namespace show nothing of a deleted namespace that had the same name.</summary>
     public bool IsOfEarlierTenant(Resource past) =>
         !Lists(past.Key.Kind, "")

@@ -5,7 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
-using Orchestrator.Store;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -16,28 +16,28 @@ public sealed partial class ClusterService
     {
         var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, derived: true, request.AnyKind));
         if (request.Limit < 0) throw RpcErrors.Invalid("the limit must not be negative");
-        var present = await store.ReadAsync(context.CancellationToken);
-        var from = request.From is null ? store.OldestRevision : store.StateAt(PointOf(request.From)).Revision;
-        var to = request.To is null ? present.Revision : store.StateAt(PointOf(request.To)).Revision;
-        var reply = new HistoryReply { OldestRevision = store.OldestRevision };
+        var present = request.StartOnly ? store.Current : await store.ReadAsync(context.CancellationToken);
+        var filter = FilterOf(wanted.Kind, wanted.Namespace, wanted.Name) with { SkipsStatus = request.SpecOnly };
+        var from = request.From is null ? 0 : store.RevisionAt(PointOf(request.From), filter.Namespace);
+        var to = request.To is null ? present.Revision : store.RevisionAt(PointOf(request.To), filter.Namespace);
+        var start = store.HistoryStart(filter.Namespace);
+        var reply = new HistoryReply { OldestRevision = start.Revision, OldestUnixMilliseconds = start.Time?.ToUnixTimeMilliseconds() ?? 0 };
         var bytes = 0;
-        foreach (var revision in store.RevisionsBetween(from, to).Reverse())
+        foreach (var past in request.StartOnly ? [] : store.Changes(filter, from, to))
         {
-            foreach (var change in revision.Changes.Where(wanted.Takes).Reverse())
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (!wanted.MayTake(past.Key)) continue;
+            var change = past.Read();
+            if (!wanted.Takes(change) || (request.SpecOnly && !IsSpecChange(change))) continue;
+            if (bytes >= MaxAnswerBytes || (request.Limit > 0 && reply.Entries.Count >= request.Limit))
             {
-                if (request.SpecOnly && !IsSpecChange(change)) continue;
-                if (bytes >= MaxAnswerBytes || (request.Limit > 0 && reply.Entries.Count >= request.Limit))
-                {
-                    reply.Truncated = true;
-                    break;
-                }
-
-                var entry = Entry(change, revision);
-                bytes += entry.CalculateSize();
-                reply.Entries.Add(entry);
+                reply.Truncated = true;
+                break;
             }
 
-            if (reply.Truncated) break;
+            var entry = Entry(change, past);
+            bytes += entry.CalculateSize();
+            reply.Entries.Add(entry);
         }
 
         var newestFirst = reply.Entries.ToList();
@@ -51,21 +51,18 @@ public sealed partial class ClusterService
         var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind));
         if (request.From is null) throw RpcErrors.Invalid("the start time or revision is required");
         var present = await store.ReadAsync(context.CancellationToken);
-        var from = store.StateAt(PointOf(request.From));
-        var to = request.To is null ? present : store.StateAt(PointOf(request.To));
-        var revisions = store.RevisionsBetween(long.Min(from.Revision, to.Revision), long.Max(from.Revision, to.Revision));
-        var last = new Dictionary<ResourceKey, RevisionChanges>();
-        foreach (var revision in revisions)
-        {
-            foreach (var change in revision.Changes) last[change.Key] = revision;
-        }
-
+        var filter = FilterOf(wanted.Kind, wanted.Namespace, wanted.Name);
+        var from = Shown(request.From, filter, context, request.Derived);
+        var to = request.To is null ? present : Shown(request.To, filter, context, request.Derived);
         var reply = new DiffReply { FromRevision = from.Revision, ToRevision = to.Revision };
+        var unsigned = new Dictionary<ResourceKey, HistoryEntry>();
         foreach (var difference in Difference.Between(from, to, wanted.Takes))
+            reply.Objects.Add(unsigned[difference.Key] = new HistoryEntry { Before = difference.Before?.ToUserMessage(), After = difference.After?.ToUserMessage() });
+
+        foreach (var past in store.Changes(filter, long.Min(from.Revision, to.Revision), long.Max(from.Revision, to.Revision)).TakeWhile(_ => unsigned.Count > 0))
         {
-            var entry = new HistoryEntry { Before = difference.Before?.ToUserMessage(), After = difference.After?.ToUserMessage() };
-            if (last.GetValueOrDefault(difference.Key) is { } revision) Sign(entry, revision);
-            reply.Objects.Add(entry);
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (unsigned.Remove(past.Key, out var entry)) Sign(entry, past);
         }
 
         return reply;
@@ -77,10 +74,10 @@ public sealed partial class ClusterService
         && (resource is Model.Nodes.Node || Grpc.Rollback.IsUserWritten(resource))
         && (change is not { Before: { } before, After: { } after } || !Grpc.Rollback.SaysTheSame(before, after));
 
-    static HistoryEntry Entry(Change change, RevisionChanges revision) =>
+    static HistoryEntry Entry(Change change, PastChange revision) =>
         Sign(new HistoryEntry { Before = change.Before?.ToUserMessage(), After = change.After?.ToUserMessage() }, revision);
 
-    static HistoryEntry Sign(HistoryEntry entry, RevisionChanges revision)
+    static HistoryEntry Sign(HistoryEntry entry, PastChange revision)
     {
         (entry.Revision, entry.UnixMilliseconds, entry.Author) = (revision.Revision, revision.Time.ToUnixTimeMilliseconds(), revision.Author);
         return entry;
@@ -100,12 +97,17 @@ public sealed partial class ClusterService
 
         public bool Takes(Change change) => Takes(change.After ?? change.Before!); // one of the two is there
 
+        /// <summary>What can be told without decoding the object.</summary>
+        public bool MayTake(ResourceKey key) =>
+            key.Kind != Record.KindName && !TransientKinds.Has(key)
+            && (Kind is null || key.Kind == Kind.StorageName)
+            && (Namespace.Length == 0 || key.Namespace == Namespace || (key.Kind == Model.Meta.Namespace.KindName && key.Name == Namespace))
+            && (Name.Length == 0 || key.Name == Name)
+            && Visible?.Shows(key) != false;
+
         public bool Takes(Resource resource) =>
-            resource is not Record && !TransientKinds.Has(resource.Key) && (AnyKind || resource is not Unstructured)
-            && (Kind is null || resource.Key.Kind == Kind.StorageName)
-            && (Namespace.Length == 0 || resource.Namespace == Namespace || (resource is Namespace && resource.Name == Namespace))
-            && (Name.Length == 0 || resource.Name == Name)
+            MayTake(resource.Key) && (AnyKind || resource is not Unstructured)
             && (Derived || Grpc.Rollback.IsUserWritten(resource))
-            && Visible?.Shows(resource) != false;
+            && Visible?.IsOfEarlierTenant(resource) != true;
     }
 }

@@ -4,6 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.History;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ApiServer.Grpc;
 
@@ -18,9 +19,10 @@ public sealed partial class ClusterService
         var wanted = AuthorizedFilter(context, "list", request.Kind, request.Namespace, request.Selector, request.FieldSelector);
         if (request.Limit < 0) throw RpcErrors.Invalid("the limit must not be negative");
         var start = request.Continue.Length > 0 ? Continuation.Parse(request.Continue) : null;
+        var filter = FilterOf(KindOf(request.Kind), request.Namespace, "");
         var state = start is null
-            ? await StateAsync(request.At, request.Consistency, context.CancellationToken)
-            : await StateAsync(new Moment { Revision = start.Revision }, request.Consistency, context.CancellationToken);
+            ? await StateAsync(request.At, request.Consistency, filter, context)
+            : await StateAsync(new Moment { Revision = start.Revision }, request.Consistency, filter, context);
         if (start is not null && request.At is null && TransientKinds.Has(start.After)) state = store.ExactStateAt(start.Revision); // history has none of these
         var reply = new ListReply { Revision = state.Revision };
         var bytes = 0;
@@ -47,11 +49,11 @@ public sealed partial class ClusterService
     });
 
     /// <summary>The state that a read is answered from.</summary>
-    async Task<ClusterState> StateAsync(Moment? at, Consistency consistency, CancellationToken token)
+    async Task<ClusterState> StateAsync(Moment? at, Consistency consistency, HistoryFilter filter, ServerCallContext context)
     {
         // The past does not change, but what is the past does: a time may be meant up to which something was written elsewhere.
-        var present = consistency == Consistency.Serializable ? store.Current : await store.ReadAsync(token);
-        return at is null ? present : store.StateAt(PointOf(at));
+        var present = consistency == Consistency.Serializable ? store.Current : await store.ReadAsync(context.CancellationToken);
+        return at is null ? present : Shown(at, filter, context);
     }
 
     static PointInTime PointOf(Moment moment) => moment.PointCase switch

@@ -12,6 +12,9 @@ public sealed partial class ClusterService
     /// <summary>In one response: this many of the newest that failed, and as many of the newest others.</summary>
     const int MaxRemovedPods = 10;
 
+    /// <summary>The latest removals of a namespace that are searched; each has to be decoded.</summary>
+    const int MaxSearchedPods = 3000;
+
     /// <summary>The stored status does for a node that takes longer.</summary>
     static readonly TimeSpan FinalStatusTimeout = TimeSpan.FromSeconds(2);
 
@@ -20,7 +23,7 @@ public sealed partial class ClusterService
         {
             var owner = KeyOf(request.Kind, request.Namespace, request.Name);
             pipeline.Authorize(context.User(), new("list", KindOf(Pod.KindName), owner.Namespace));
-            var removed = (await RemovedAsync(context))
+            var removed = (await RemovedAsync(owner.Namespace, null, context))
                 .Where(each => BelongsTo(each.Pod, owner))
                 .GroupBy(each => PodEnding.Of(each.Pod.Status).IsFailure)
                 .SelectMany(group => group.Take(MaxRemovedPods))
@@ -55,7 +58,7 @@ public sealed partial class ClusterService
     async Task<(Pod Pod, string Node)> RemovedPodAsync(LogsRequest request, ServerCallContext context)
     {
         var key = KeyOf(Pod.KindName, request.Namespace, request.Pod);
-        var removed = await RpcErrors.Translated(() => RemovedAsync(context));
+        var removed = await RpcErrors.Translated(() => RemovedAsync(key.Namespace, key.Name, context));
         var pod = removed
             .Select(each => each.Pod)
             .FirstOrDefault(pod => pod.Key == key && pod.Metadata.Uid == request.RemovedUid)
@@ -64,15 +67,25 @@ public sealed partial class ClusterService
     }
 
     /// <summary>The pods that had a node, newest removal first.</summary>
-    async Task<IEnumerable<(Pod Pod, DateTimeOffset At)>> RemovedAsync(ServerCallContext context)
+    async Task<IEnumerable<(Pod Pod, DateTimeOffset At)>> RemovedAsync(
+        string @namespace,
+        string? name,
+        ServerCallContext context
+    )
     {
         var (present, visible) = (await store.ReadAsync(context.CancellationToken), VisibleTo(context));
-        return from revision in store.RevisionsBetween(store.OldestRevision, present.Revision).Reverse()
-            from change in revision.Changes
+        var removed =
+            from past in store.Changes(
+                new(@namespace, Pod.KindName, name) { OnlyDeletions = true },
+                0,
+                present.Revision
+            )
+            let change = past.Read()
             where
                 change is { Before: Pod { Spec.NodeName: not null }, After: null }
                 && !visible.IsOfEarlierTenant(change.Before)
-            select ((Pod)change.Before!, revision.Time); // matched above
+            select ((Pod)change.Before!, past.Time); // matched above
+        return removed.Take(MaxSearchedPods);
     }
 
     // By names, because the owners may be gone too. A Deployment's ReplicaSets and a CronJob's Jobs have its name and a suffix.

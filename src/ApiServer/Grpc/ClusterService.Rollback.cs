@@ -18,9 +18,11 @@ public sealed partial class ClusterService
         List<string> pinned = [];
         var write = Write(context, request.RequestId, draft =>
         {
-            var then = store.StateAt(PointOf(request.To));
+            var earlier = store.PastAt(PointOf(request.To), new(FilterOf(scope.Kind, scope.Namespace, scope.Name).Namespace)); // all kinds: claims and images depend on others
+            var then = earlier.State;
             RefuseDerived(scope, draft.State, then);
             pinned.Clear();
+            pinned.AddRange(MissingAutomation(earlier));
             Resource Pin(Resource past, Resource? live, Action<string> warn) =>
                 images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
             var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),

@@ -23,7 +23,7 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     {
         var key = KeyOf(request.Kind, request.Namespace, request.Name);
         pipeline.Authorize(context.User(), new RequestAttributes("get", KindOf(request.Kind), key.Namespace, key.Name));
-        var state = await StateAsync(request.At, request.Consistency, context.CancellationToken);
+        var state = await StateAsync(request.At, request.Consistency, FilterOf(KindOf(request.Kind), key.Namespace, key.Name), context);
         if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
         return state.Find(key) is { } shown && (request.At is null || !VisibleTo(context).IsOfEarlierTenant(shown)) ? shown.ToUserMessage() : throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
     });

@@ -18,15 +18,15 @@ namespace Orchestrator.ApiServer.Grpc;
 /// <summary>
 /// Decides what it takes to make objects what they were: ordinary operations of one command, each bound to what it was decided upon. Pure.
 /// </summary>
-static class Rollback
+public static class Rollback
 {
     /// <summary>The type of the Secrets that are Helm's own history. Going back in that of an installed release would corrupt it.</summary>
-    const string HelmRelease = "helm.sh/release.v1";
+    public const string HelmRelease = "helm.sh/release.v1";
 
     /// <summary>The label of Endpoints that are derived from a Service.</summary>
     const string EndpointsController = "endpoints.kubernetes.io/managed-by";
 
-    public enum Action
+    internal enum Action
     {
         Configured,
         Created,
@@ -35,9 +35,9 @@ static class Rollback
     }
 
     /// <param name="Because">For <see cref="Action.Left"/>: why nothing is done.</param>
-    public sealed record Step(Action Action, Resource? Before, Resource? After, string Because = "");
+    internal sealed record Step(Action Action, Resource? Before, Resource? After, string Because = "");
 
-    public sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims)
+    internal sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims)
     {
         public IEnumerable<WriteStep> WriteSteps() =>
             Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true, RestoresFieldManagers = true })
@@ -55,7 +55,7 @@ static class Rollback
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
-    public static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
+    internal static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
         Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default)
     {
         pin ??= static (past, _) => past;

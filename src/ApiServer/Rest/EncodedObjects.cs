@@ -1,11 +1,11 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Model.Meta;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -18,7 +18,7 @@ static class EncodedObjects
     /// <summary>Larger objects are mostly data, which is cheap to encode and expensive to hold twice.</summary>
     const int MaxCachedBytes = 32 << 10;
 
-    static readonly ConditionalWeakTable<Resource, Encoded> Cache = [];
+    static readonly BudgetedCache<Encoded> Cache = new(MemoryBudget.Process);
 
     /// <param name="version">In place of the object's own.</param>
     public static byte[] Of(ObjectCodec codec, Resource resource, ResourceVersion? version, DateTimeOffset now)
@@ -26,7 +26,7 @@ static class EncodedObjects
         var heartbeat = NodeHeartbeats.StatusTime(resource, now);
         var shown = version ?? (resource.Metadata.ResourceVersion is null ? null : ResourceVersion.Of(resource));
         if (
-            Cache.TryGetValue(resource, out var known)
+            Cache.Find(resource) is { } known
             && ReferenceEquals(known.Kind, codec.Served)
             && known.Version == shown
             && known.Heartbeat == heartbeat
@@ -36,7 +36,7 @@ static class EncodedObjects
             ? WithHeartbeat(codec.Present(resource, version), time)
             : Encode(writer => codec.Write(writer, resource, version));
         if (json.Length <= MaxCachedBytes)
-            Cache.AddOrUpdate(resource, new Encoded(codec.Served, shown, heartbeat, json));
+            Cache.Set(resource, new Encoded(codec.Served, shown, heartbeat, json), json.Length);
         return json;
     }
 

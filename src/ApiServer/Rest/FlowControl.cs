@@ -2,6 +2,9 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.Contracts;
+using Orchestrator.Store;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.ApiServer.Rest;
 
@@ -9,7 +12,7 @@ namespace Orchestrator.ApiServer.Rest;
 /// Limits the requests in flight, for each client and for the server. A client that floods or stops reading waits in its
 /// own queue, and leaves the threads to other clients and to heartbeats.
 /// </summary>
-public sealed class FlowControl : IDisposable
+public sealed class FlowControl(ClusterStore? store = null) : IDisposable
 {
     public const int ClientInFlight = 16;
 
@@ -20,6 +23,12 @@ public sealed class FlowControl : IDisposable
 
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
+    /// <summary>Of each request while memory is short, so that the collector keeps up.</summary>
+    static readonly TimeSpan PressureDelay = TimeSpan.FromMilliseconds(100);
+
+    const int LargeBodyBytes = 64 << 10;
+
+    readonly FairLimiter _large = new(store?.Memory?.LargeRequests ?? ServerInFlight);
     readonly ConcurrencyLimiter _server = Limiter(ServerInFlight, ServerInFlight);
     readonly Dictionary<string, (ConcurrencyLimiter Limiter, int Users)> _clients = [];
 
@@ -31,6 +40,11 @@ public sealed class FlowControl : IDisposable
         try
         {
             using var own = await AcquireAsync(limiter, http.RequestAborted);
+            using var memory = await ReserveMemoryAsync(
+                http,
+                caller,
+                isLarge: http.Request is { Method: "POST" or "PUT" or "PATCH", ContentLength: null or > LargeBodyBytes }
+            );
             using var shared = await AcquireAsync(_server, http.RequestAborted);
             await serve();
         }
@@ -48,6 +62,11 @@ public sealed class FlowControl : IDisposable
         try
         {
             using var own = await limiter.AcquireAsync(1, http.RequestAborted);
+            using var memory = await ReserveMemoryAsync(
+                http,
+                caller,
+                isLarge: Path.GetFileName(http.Request.Path.Value) is "Apply" or "Transact" or "Plan" or "ApplyPlan" // gRPC has no Content-Length
+            );
             await serve();
         }
         finally
@@ -81,6 +100,14 @@ public sealed class FlowControl : IDisposable
         }
 
         static ApiException TooMany() => ApiException.TooManyRequests("Too many requests, please try again later.", 1);
+    }
+
+    async ValueTask<IDisposable?> ReserveMemoryAsync(HttpContext http, Caller caller, bool isLarge)
+    {
+        var permit = isLarge ? await _large.AcquireAsync(caller.Name, http.RequestAborted) : null;
+        if (store?.Memory?.Pressure > MemoryPressure.None)
+            await Task.Delay(PressureDelay, CancellationToken.None);
+        return permit;
     }
 
     ConcurrencyLimiter Join(string client, int queued)

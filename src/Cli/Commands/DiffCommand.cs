@@ -48,7 +48,7 @@ static class DiffCommand
                     Name = target?.Name ?? "",
                     Derived = whole,
                 };
-                var reply = await cluster.AskAsync(client => client.DiffAsync(request, cancellationToken: token).ResponseAsync);
+                var reply = await cluster.AskAsync(client => client.DiffAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print));
                 foreach (var entry in reply.Objects) shown += Show(entry, parsed.GetValue(everywhere), whole) ? 1 : 0;
             }
 

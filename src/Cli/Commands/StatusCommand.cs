@@ -53,6 +53,7 @@ static class StatusCommand
                 var (scope, found) = await LoadAsync(cluster, given, shared.Namespace(parsed), health, token);
                 var (servers, serverProblems) = await health;
                 var backups = scope.Length == 0 ? await BackupHealth.ReadAsync(cluster, token) : null;
+                var undo = await UndoReach.ReadAsync(cluster, scope, token);
                 List<Finding> findings =
                 [
                     .. serverProblems,
@@ -71,13 +72,14 @@ static class StatusCommand
                         {
                             ["findings"] = new JsonArray([.. findings.Select(each => each.ToJson())]),
                             ["backups"] = backups is null ? null : BackupHealth.ToJson(backups),
+                            ["undo"] = undo.ToJson(),
                             ["warnings"] = new JsonArray([.. warnings.Select(each => each.ToJson())]),
                             ["unknown"] = new JsonArray([.. found.Diagnoser.Unknown.Select(each => each.ToJson())]),
                         }
                     );
                 else
                 {
-                    Show(scope, servers, backups, found.Diagnoser, findings, parsed.GetValue(all));
+                    Show(scope, servers, backups, undo, found.Diagnoser, findings, parsed.GetValue(all));
                     ShowWarnings(warnings, parsed.GetValue(all));
                 }
 
@@ -116,6 +118,7 @@ static class StatusCommand
         string scope,
         string? servers,
         ClusterBackupStatus? backups,
+        UndoReach undo,
         Diagnoser diagnoser,
         List<Finding> findings,
         bool all
@@ -135,6 +138,7 @@ static class StatusCommand
         );
         if (backups is not null)
             Console.WriteLine(TerminalText.Line($"Backups:  {BackupHealth.Summary(backups)}"));
+        Console.WriteLine(TerminalText.Line($"Undo:     {undo}"));
         foreach (var line in unknown)
             Console.WriteLine($"Unknown:  {line}");
         if (view.Hidden.Count > 0)

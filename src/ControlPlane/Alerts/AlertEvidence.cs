@@ -7,6 +7,7 @@ using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Store;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ControlPlane.Alerts;
 
@@ -14,6 +15,7 @@ namespace Orchestrator.ControlPlane.Alerts;
 sealed class AlertEvidence(ClusterStore store, INodeGateway nodes)
 {
     const int LogLines = 10,
+        MaxSearchedChanges = 1000,
         MaxLogBytes = 256 << 10;
 
     static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(3);
@@ -60,11 +62,18 @@ sealed class AlertEvidence(ClusterStore store, INodeGateway nodes)
         HashSet<ResourceKey> sources = state.Find(key.Subject) is { } subject
             ? [.. PrecedingChange.Sources(subject)]
             : [key.Subject];
-        return PrecedingChange.Find(
-            from revision in store.RevisionsBetween(store.OldestRevision, state.Revision)
-            from change in revision.Changes
-            where sources.Contains(change.Key)
-            select (change, revision.Time)
-        );
+        try
+        {
+            return PrecedingChange.Find(
+                from source in sources
+                let filter = new HistoryFilter(source.Namespace, source.Kind, source.Name) { SkipsStatus = true }
+                from past in store.Changes(filter, 0, state.Revision).Take(MaxSearchedChanges)
+                select (past.Read(), past.Time)
+            );
+        }
+        catch (HistoryUnavailableException)
+        {
+            return null; // the archive reports that itself, and this alert must still be sent
+        }
     }
 }

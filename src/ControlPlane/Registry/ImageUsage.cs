@@ -72,13 +72,19 @@ sealed class ImageUsage
 
     /// <summary>Also what `orch rollback` can bring back.</summary>
     /// <param name="replaced">Each object that a kept revision changed or removed, as it was before.</param>
-    public static ImageUsage WithHistory(ClusterState state, IReadOnlyList<Resource> replaced)
+    public static ImageUsage WithHistory(ClusterState state, IEnumerable<Resource> replaced)
     {
         var usage = Of(state);
         var index = new RegistryIndex(state);
+        List<TagEntry> tags = [];
         foreach (var resource in replaced)
+        {
             usage.Add(resource, index);
-        foreach (var tag in replaced.Select(RegistryEntry.From).OfType<TagEntry>())
+            if (RegistryEntry.From(resource) is TagEntry tag)
+                tags.Add(tag);
+        }
+
+        foreach (var tag in tags)
         {
             if (usage.UserOf(tag.Repository, tag.Tag) is not { } user)
                 continue;

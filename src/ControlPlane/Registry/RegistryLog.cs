@@ -20,16 +20,15 @@ sealed class RegistryLog(ClusterStore store, ControlPlaneOptions options, TimePr
             : throw RegistryException.Retry($"server {options.ServerName} does not vote yet; ask another one");
 
     /// <summary>What the pods and workloads of a state need, and those in the history too.</summary>
-    public ImageUsage UsageWithHistory(ClusterState state) =>
+    /// <param name="since">Only the versions that were replaced after it count.</param>
+    public ImageUsage UsageWithHistory(ClusterState state, DateTimeOffset? since = null) =>
         ImageUsage.WithHistory(
             state,
-            [
-                .. store
-                    .RevisionsBetween(store.OldestRevision, state.Revision)
-                    .SelectMany(revision => revision.Changes)
-                    .Select(change => change.Before)
-                    .OfType<Resource>(),
-            ]
+            store
+                .Changes(new() { OnlyReplacedImages = true }, 0, state.Revision)
+                .Where(past => since is null || past.Time > since)
+                .Select(past => past.Read().Before)
+                .OfType<Resource>()
         );
 
     /// <param name="decide">May run several times, each with a newer state.</param>

@@ -36,7 +36,7 @@ sealed partial class MaintenanceService(
             AppliedIndex = figures.AppliedIndex,
             SnapshotIndex = figures.SnapshotIndex,
             Revision = state.Revision,
-            OldestRevision = store.OldestRevision,
+            OldestRevision = long.Min(store.OldestRevision, store.Archive?.Floor ?? long.MaxValue),
             Objects = state.Count,
             DataBytes = figures.DataBytes,
             Disk = store.Disk,

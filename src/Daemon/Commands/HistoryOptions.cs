@@ -10,12 +10,12 @@ sealed class HistoryOptions
     /// <summary>Fewer would cut off watchers that are only a moment behind.</summary>
     const int MinRevisions = 1_000;
 
-    /// <summary>A few KiB each, in memory and in every snapshot.</summary>
+    /// <summary>About what the history's disk space holds.</summary>
     const int MaxRevisions = 1_000_000;
 
-    readonly Option<int> _revisions = new("--history-revisions") { Description = "the number of revisions to retain in the history; the same on all servers", DefaultValueFactory = _ => 16_384 };
+    readonly Option<int?> _revisions = new("--history-revisions") { Description = "the number of revisions to retain in the history (default: all that fit its disk space); the same on all servers" };
 
-    readonly Option<double> _hours = new("--history-hours") { Description = "the maximum age of retained revisions, in hours; the same on all servers", DefaultValueFactory = _ => 24 };
+    readonly Option<double> _hours = new("--history-hours") { Description = "the maximum age of retained revisions, in hours; the same on all servers", DefaultValueFactory = _ => Store.Archive.ArchiveOptions.DefaultAge.TotalHours };
 
     public void AddTo(Command command)
     {

@@ -76,4 +76,4 @@ sealed record ServerSettings : NodeSettings
 
 /// <param name="Revisions">How many revisions are kept.</param>
 /// <param name="Age">How old a kept revision may be.</param>
-sealed record HistorySettings(int Revisions, TimeSpan Age);
+sealed record HistorySettings(int? Revisions, TimeSpan Age);

@@ -4,6 +4,8 @@ using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Store;
+using Orchestrator.Store.Archive;
+using Orchestrator.Store.Memory;
 
 namespace Orchestrator.Daemon.Server;
 
@@ -26,11 +28,13 @@ static class StoreSettings
             Keys = new KeyFile(Path.Combine(settings.CredentialDirectory, "secrets.keys")),
             LocalSnapshots = SnapshotsOf(settings),
             ReserveBytes = ReserveBytes,
+            Memory = MemoryBudget.Process,
+            Archive = HistoryPolicy.Options(new Contracts.Time.ClockJournal(TimeProvider.System), settings.Outcomes) with { Age = settings.History?.Age ?? ArchiveOptions.DefaultAge, Revisions = settings.History?.Revisions },
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
         };
         if (settings.ElectionTimeout is { } timeout) options = options.WithElectionTimeout(timeout);
-        return (settings.History is { } history ? options with { HistoryRevisions = history.Revisions, HistoryAge = history.Age } : options).UnderstoodByAll();
+        return (settings.History is { } history ? options with { HistoryRevisions = history.Revisions ?? options.HistoryRevisions, HistoryAge = history.Age } : options).UnderstoodByAll();
     }
 
     public static string DirectoryOf(ServerSettings settings) => Path.Combine(settings.DataDirectory, "store");

@@ -76,6 +76,9 @@ static partial class Libc
     [LibraryImport("libc", EntryPoint = "gnu_get_libc_version")]
     public static partial nint GlibcVersion();
 
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    public static partial int MallocTrim(nuint pad);
+
     /// <summary>struct msghdr.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public unsafe struct MessageHeader

@@ -15,7 +15,7 @@ sealed class IdleCollector
     const long MinGarbageBytes = 4 << 20;
 
     /// <summary>The collection stops all threads, for a time that grows with the heap.</summary>
-    const long MaxHeapBytes = 64 << 20;
+    const long MaxHeapBytes = 128 << 20;
 
     /// <summary>Between two collections: two minutes.</summary>
     const int MinIntervals = 12;
@@ -32,8 +32,10 @@ sealed class IdleCollector
 
         void Check()
         {
-            if (mayPause() && collector.IsDue(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false)))
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            if (!mayPause() || !collector.IsDue(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false)))
+                return;
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
         }
     }
 

@@ -184,9 +184,9 @@ public sealed class ClusterStoreTests
     public async Task Large_objects_that_are_changed_often_do_not_fill_the_memory()
     {
         await using var store = await OpenAsync(options => options with { HistoryBytes = 10_000_000 });
-        for (var i = 0; i < 40; i++) Assert.IsType<Applied>(await store.WriteAsync(Creating($"large-{i}", new string('x', 1_000_000))));
+        for (var i = 0; i < 40; i++) Assert.IsType<Applied>(await store.WriteAsync(Creating("large", new string('x', 500_000 + i)) is var command && i == 0 ? command : command with { Operations = [new Update(((Create)command.Operations[0]).Resource)] }));
         Assert.Equal(31, store.OldestRevision); // nine of them fit, and the state before
-        Assert.Equal(31, store.StateAt(new PointInTime(31, null)).Count);
+        Assert.Equal(500_030, Assert.Single(store.StateAt(new PointInTime(31, null)).All<Record>(Record.KindName)).Data.Length);
         Assert.Equal(31, Assert.Throws<CompactedException>(() => store.StateAt(new PointInTime(20, null))).Oldest);
 
         using var written = new MemoryStream();

@@ -129,18 +129,18 @@ public sealed class HistoryTests
     public void The_state_at_a_time_is_that_of_the_last_revision_made_until_then()
     {
         Grow(20);
-        Assert.Equal(15, _history.StateAt(Noon.AddSeconds(15)).Revision);
-        Assert.Equal(15, _history.StateAt(Noon.AddSeconds(15.5)).Revision);
-        Assert.Equal(20, _history.StateAt(Noon.AddDays(1)).Revision);
-        Assert.Equal(12, _history.StateAt(Noon.AddSeconds(12)).Revision);
-        Assert.Equal(12, Assert.Throws<CompactedException>(() => _history.StateAt(Noon.AddSeconds(11))).Oldest);
+        Assert.Equal(15, _history.RevisionAt(Noon.AddSeconds(15)));
+        Assert.Equal(15, _history.RevisionAt(Noon.AddSeconds(15.5)));
+        Assert.Equal(20, _history.RevisionAt(Noon.AddDays(1)));
+        Assert.Equal(12, _history.RevisionAt(Noon.AddSeconds(12)));
+        Assert.Null(_history.RevisionAt(Noon.AddSeconds(11)));
     }
 
     [Fact]
     public void Before_anything_was_written_there_was_nothing()
     {
         Grow(3);
-        Assert.Equal(0, _history.StateAt(Noon).Revision);
+        Assert.Equal(0, _history.RevisionAt(Noon));
         Assert.Equal(0, _history.StateAt(0).Revision);
     }
 

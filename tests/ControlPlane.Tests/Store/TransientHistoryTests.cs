@@ -35,7 +35,10 @@ public sealed class TransientHistoryTests
         {
             Assert.Equal(25, history.Between(0, long.MaxValue).Count);
             Assert.Equal(["a"], Names(history.StateAt(first)));
-            Assert.Equal(["a", "hour-0"], Names(history.StateAt(Start.AddHours(1))));
+            Assert.Equal(
+                ["a", "hour-0"],
+                Names(history.StateAt(history.RevisionAt(Start.AddHours(1)) ?? -1).WithoutTransient())
+            );
             Assert.Throws<CompactedException>(() => history.ExactStateAt(member.State.Revision - Capacity - 1));
             Assert.Equal(Names(member.State), Names(history.ExactStateAt(member.State.Revision)));
         }
@@ -78,7 +81,7 @@ public sealed class TransientHistoryTests
         Assert.Equal(newest - 5, history.StateAt(newest - 5).Revision);
         Assert.Equal(newest - 4, Assert.Throws<CompactedException>(() => history.ExactStateAt(newest - 5)).Oldest);
         Assert.Throws<FutureRevisionException>(() => history.ExactStateAt(newest + 1));
-        Assert.Equal(["a", "b"], Names(history.StateAt(Start.AddDays(1))));
+        Assert.Equal(["a", "b"], Names(history.StateAt(history.RevisionAt(Start.AddDays(1)) ?? -1).WithoutTransient()));
         Assert.Equal("b", Assert.Single(Assert.Single(history.Between(mixed, newest)).Changes).Key.Name);
         Assert.Empty(Difference.Between(history.StateAt(mixed), member.State, _ => true));
     }

@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Hosting;
+using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Model.Outcomes;
+using Orchestrator.Store;
+using Orchestrator.Store.Memory;
+
+namespace Orchestrator.ControlPlane.Servers;
+
+/// <summary>Measures the memory that is left, sets the budget's pressure, and returns garbage to the kernel under it.</summary>
+sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, TimeProvider clock) : BackgroundService
+{
+    static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(100),
+        Idle = TimeSpan.FromSeconds(1),
+        MaxReadingAge = TimeSpan.FromSeconds(10);
+
+    /// <summary>Until this much more is allocated, only other programs can have changed the reading.</summary>
+    const long BytesPerReading = 4 << 20;
+
+    /// <summary>A compacting collection pauses the process, and of a larger heap could cost an election.</summary>
+    const long MaxCompactedBytes = 512 << 20;
+
+    /// <summary>Collections take at most a tenth of the time.</summary>
+    const int RestPerPause = 10;
+
+    (long At, TimeSpan Pause) _collected;
+    long _heapBytes;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        for (long allocated = 0, readAt = 0; store.Memory is { } budget; )
+        {
+            var isBusy = GC.GetTotalAllocatedBytes() - allocated > BytesPerReading;
+            if (isBusy || clock.GetElapsedTime(readAt) > MaxReadingAge)
+            {
+                (allocated, readAt) = (GC.GetTotalAllocatedBytes(), clock.GetTimestamp());
+                Check(budget);
+            }
+
+            await Task.Delay(isBusy ? Busy : Idle, clock, stoppingToken);
+        }
+    }
+
+    // In a cgroup the runtime limits its heap to three quarters, and fails allocations beyond that.
+    static MemoryReading Read()
+    {
+        var reading = MemoryReading.Read();
+        var heapRoom = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(false);
+        return reading with { Available = long.Min(reading.Available, heapRoom) };
+    }
+
+    void Check(MemoryBudget budget)
+    {
+        var outcome = outcomes.For(DependencyChecks.ServerMemory);
+        try
+        {
+            budget.Update(Read(), _heapBytes);
+            if (
+                budget.Pressure != MemoryPressure.None
+                && clock.GetElapsedTime(_collected.At) > RestPerPause * _collected.Pause
+            )
+            {
+                Collect();
+                budget.Update(Read(), _heapBytes);
+            }
+
+            outcome.Record(
+                budget.Pressure switch
+                {
+                    MemoryPressure.None => null,
+                    MemoryPressure.High => $"little of {budget.Limit >> 20} MiB is left, so it slows clients",
+                    _ => $"little of {budget.Limit >> 20} MiB is left, so it rejects new objects",
+                }
+            );
+        }
+        catch (IOException failure)
+        {
+            outcome.Failed(ErrorText.Of(failure));
+        }
+    }
+
+    void Collect()
+    {
+        var (started, compacts) = (clock.GetTimestamp(), GC.GetTotalMemory(false) < MaxCompactedBytes);
+        GC.Collect(
+            GC.MaxGeneration,
+            compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced,
+            compacts,
+            compacts
+        );
+        _heapBytes = compacts ? GC.GetTotalMemory(false) : GC.GetGCMemoryInfo(GCKind.Background).PromotedBytes;
+        _collected = (clock.GetTimestamp(), compacts ? clock.GetElapsedTime(started) : Idle);
+    }
+}

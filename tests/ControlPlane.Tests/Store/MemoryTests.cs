@@ -1,0 +1,131 @@
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Store;
+using Orchestrator.Store.Memory;
+using static Orchestrator.ControlPlane.Tests.Store.ArchivedStore;
+
+namespace Orchestrator.ControlPlane.Tests.Store;
+
+public sealed class MemoryTests
+{
+    const long Limit = 512 << 20;
+
+    [Fact]
+    public void A_change_is_charged_for_the_heap_that_only_its_old_version_holds()
+    {
+        NewPod();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var pod = NewPod();
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.InRange(SizeOf(pod, null), 0.8 * allocated, 1.2 * allocated);
+        Assert.InRange(
+            SizeOf(pod, ModelJson.DecodeResource(ModelJson.Encode((Resource)pod))),
+            0.8 * allocated,
+            1.2 * allocated
+        );
+        Assert.InRange(SizeOf(pod, pod with { Status = new() }), 1, 1000);
+        Assert.InRange(SizeOf(null, pod), 1, 1000);
+
+        int SizeOf(Resource? old, Resource? next) => RetainedSize.Of([new(1, pod.Key, old, next, "")]);
+
+        static Pod NewPod() =>
+            new()
+            {
+                Metadata = new() { Name = "web" },
+                Spec = new()
+                {
+                    Containers =
+                    [
+                        new()
+                        {
+                            Name = "main",
+                            Image = "web",
+                            Env =
+                            [
+                                .. Enumerable
+                                    .Range(0, 100)
+                                    .Select(i => new EnvVar { Name = new('n', 10), Value = new('v', i + 1) }),
+                            ],
+                        },
+                    ],
+                },
+            };
+    }
+
+    [Fact]
+    public async Task Under_pressure_history_shrinks_and_only_growth_is_rejected()
+    {
+        using TempDirectory temp = new();
+        MemoryBudget budget = new(Limit);
+        await using var store = await RaftMember.OpenStoreAsync(
+            RaftMember.Alone(temp["store"]) with
+            {
+                Memory = budget,
+            }
+        );
+        await WriteAsync(new Create(Map("shop", "large", "")));
+        for (var i = 0; i < 40; i++)
+            await WriteAsync(new Update(Map("shop", "large", new string('x', 500_000 + i))));
+        Assert.Equal(33, store.Current.Revision - store.OldestRevision); // a sixteenth of the limit
+
+        budget.Update(new(Limit, 1 << 20), heapBytes: 30 << 20); // pods have the memory
+        Assert.Equal(2, store.Current.Revision - store.OldestRevision);
+        await WriteAsync(new Create(Map("shop", "a", "")));
+
+        budget.Update(new(Limit, 80 << 20), heapBytes: 300 << 20);
+        await Assert.ThrowsAsync<StoreBusyException>(() => WriteAsync(new Create(Map("shop", "b", ""))));
+        await WriteAsync(new Create(Map("shop", "replacement", "")), new() { LeaderEpoch = 0 });
+        await WriteAsync(new Update(Map("shop", "a", "small")));
+        await WriteAsync(new Delete(Map("shop", "large", "").Key));
+
+        budget.Update(new(Limit, 300 << 20), heapBytes: 30 << 20);
+        await WriteAsync(new Create(Map("shop", "b", "")));
+
+        async Task WriteAsync(Operation operation, Fence? fence = null) =>
+            Assert.IsType<Applied>(
+                await store.WriteAsync(
+                    new($"{Guid.NewGuid()}", DateTimeOffset.UnixEpoch, "alice")
+                    {
+                        Operations = [operation],
+                        Fence = fence,
+                    }
+                )
+            );
+    }
+
+    [Fact]
+    public void A_cache_stays_within_its_share_and_is_dropped_under_pressure()
+    {
+        MemoryBudget budget = new(Limit);
+        BudgetedCache<string> cache = new(budget);
+        var keys = Enumerable.Range(0, 100).Select(_ => new object()).ToList();
+        keys.ForEach(key => cache.Set(key, "value", 1 << 20));
+
+        Assert.InRange(keys.Count(key => cache.Find(key) is not null), 1, budget.ShareFor(0) >> 20);
+        Assert.NotNull(cache.Find(keys[^1]));
+        budget.Update(new(Limit, 0), 0);
+        Assert.Null(cache.Find(keys[^1]));
+    }
+
+    [Theory]
+    [InlineData("0::/system.slice/orchd", "system.slice", "memory.max", "anon 300\nfile 600\nshmem 100")]
+    [InlineData("0::/system.slice/orchd", "system.slice/orchd", "memory.high", "anon 400\nanon_thp 7")]
+    [InlineData("4:memory:/docker/abc\n0::/", "memory", "memory.limit_in_bytes", "total_rss 400\ntotal_cache 600")]
+    public void The_tightest_cgroup_sets_the_limit(string membership, string group, string file, string statistics)
+    {
+        using TempDirectory root = new();
+        Directory.CreateDirectory(root["proc/self"]);
+        var directory = Directory.CreateDirectory(root[$"sys/fs/cgroup/{group}"]).FullName;
+        File.WriteAllText(root["proc/meminfo"], "MemTotal:    8 kB\nMemAvailable:    4 kB\n");
+        File.WriteAllText(root["proc/self/cgroup"], membership);
+        File.WriteAllText($"{directory}/memory.stat", statistics);
+
+        File.WriteAllText($"{directory}/{file}", "max\n");
+        Assert.Equal(new(8192, 4096), MemoryReading.Read(root.Path));
+        File.WriteAllText($"{directory}/{file}", "1000\n");
+        Assert.Equal(new(1000, 600), MemoryReading.Read(root.Path));
+    }
+}
