@@ -1,3 +1,5 @@
+using Orchestrator.Model.Nodes;
+
 namespace Orchestrator.Contracts;
 
 /// <summary>
@@ -18,12 +20,11 @@ public sealed class SessionPatience
     /// <summary>What servers take for the handshake and the hello of each further one.</summary>
     static readonly TimeSpan EachNode = TimeSpan.FromMilliseconds(5);
 
-    static readonly TimeSpan Most = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan Most = ClusterTiming.MaxSessionSilence;
 
     // A dead server and the pause after it must cost less than a lease, or a living node is lost with the server it happened to try.
-    static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200), LongestPause = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan FirstPause = ClusterTiming.Reconnect, LongestPause = ClusterTiming.NodeHeartbeat;
 
-    TimeSpan? _least;
     TimeSpan _roundTrip;
     TimeSpan _pause = FirstPause;
     int _silences, _answered;
@@ -32,15 +33,18 @@ public sealed class SessionPatience
     TimeSpan _spread;
 
     /// <summary>From one beat to the next.</summary>
-    public static TimeSpan BeatEvery { get; } = TimeSpan.FromSeconds(1);
+    public static TimeSpan BeatEvery { get; } = ClusterTiming.NodeHeartbeat;
+
+    /// <summary>Null before the first welcome.</summary>
+    public ClusterTiming? Timing { get; private set; }
 
     /// <summary>For the welcome, and for each word after it.</summary>
-    public TimeSpan Silence => _spread + (_roundTrip * RoundTrips) + (_least is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
+    public TimeSpan Silence => _spread + (_roundTrip * RoundTrips) + (Timing?.SessionSilence is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
 
     /// <summary>Takes whatever a server has said.</summary>
     public void Heard(ServerMessage message)
     {
-        if (message.Welcome is { } welcome) (_least, _answered, _pause) = (TimeSpan.FromSeconds(Math.Max(welcome.LeaseSeconds / 2, BeatEvery.TotalSeconds * 1.5)), 0, FirstPause);
+        if (message.Welcome is { } welcome) (Timing, _answered, _pause) = (ClusterTiming.OfLease(welcome.LeaseSeconds), 0, FirstPause);
         if (message.Peers is { } peers) _spread = EachNode * Math.Max(0, peers.Nodes.Count - Few);
         if (message.Beat is { } beat) _roundTrip = TimeSpan.FromMilliseconds(beat.RoundTripMilliseconds);
         if (message.Beat is not null && ++_answered == Steady) _silences = 0;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 
 namespace Orchestrator.ControlPlane;
@@ -42,14 +43,10 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>This server's --pod-encryption; null leaves the cluster as it is.</summary>
     public string? PodEncryption { get; init; }
 
-    /// <summary>How long a node counts as alive after a beat.</summary>
-    public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
+    public ClusterTiming Timing { get; init; } = ClusterTiming.Default;
 
-    /// <summary>With the usual lease it makes fifteen seconds, in which a whole cluster starts again.</summary>
-    public static TimeSpan UsualRestartGrace { get; } = TimeSpan.FromSeconds(12);
-
-    /// <summary>How much longer than its lease a node keeps its pods while its machine answers.</summary>
-    public TimeSpan RestartGrace { get; init; } = UsualRestartGrace;
+    /// <inheritdoc cref="ClusterTiming.NodeLease"/>
+    public TimeSpan NodeLease { get => Timing.NodeLease; init => Timing = Timing with { NodeLease = value }; }
 
     /// <summary>Upstream's five minutes.</summary>
     public static TimeSpan UsualToleration => Reconcile.Nodes.NodeFailurePolicy.Default.DefaultToleration;

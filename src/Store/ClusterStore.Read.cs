@@ -67,7 +67,7 @@ public sealed partial class ClusterStore
                 }
 
                 var reply = await WhileLeaderAsync(
-                    leader, static (peer, calling) => peer.ReadIndexAsync(new ReadIndexRequest(), deadline: InCallTime(), cancellationToken: calling), time.Token);
+                    leader, (peer, calling) => peer.ReadIndexAsync(new ReadIndexRequest(), deadline: InCallTime(), cancellationToken: calling), time.Token);
                 return reply.Index;
             }
             catch (Exception cause) when (cause is NotLeaderException or RpcException && !time.IsCancellationRequested)

@@ -30,7 +30,7 @@ public sealed partial class ClusterStore
         {
             try
             {
-                var index = (await server.ReadIndexAsync(new ReadIndexRequest(), deadline: InCallTime(), cancellationToken: token)).Index;
+                var index = (await server.ReadIndexAsync(new ReadIndexRequest(), deadline: DateTime.UtcNow + options.Timing.PeerCall, cancellationToken: token)).Index;
                 await FetchSnapshotAsync(server, new SnapshotDirectory(fresh), index, token);
                 Replace(options, fresh);
                 return;

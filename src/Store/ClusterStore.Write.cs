@@ -22,7 +22,7 @@ public sealed partial class ClusterStore
     const long MaxCommandsBetweenTries = Answers.Limit / 2;
 
     /// <summary>One call to another server, after which it is taken to be hung.</summary>
-    static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    TimeSpan CallTimeout => Timing.PeerCall;
 
     /// <summary>The pause before the next try, so that an election is not disturbed by a busy loop.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
@@ -180,5 +180,5 @@ public sealed partial class ClusterStore
         }
     }
 
-    static DateTime InCallTime() => DateTime.UtcNow + CallTimeout; // gRPC measures the distance by the same clock
+    DateTime InCallTime() => DateTime.UtcNow + CallTimeout; // gRPC measures the distance by the same clock
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;
@@ -17,36 +18,42 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 {
     /// <summary>
     /// An election starts after a random silence of the leader between this and <see cref="ElectionTimeoutUpper"/>.
-    /// Long enough for a flush on a slow disk, short enough for a failover in about half a second.
+    /// A server sets this and the other timeouts by <see cref="WithTiming"/>.
     /// </summary>
-    public TimeSpan ElectionTimeoutLower { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan ElectionTimeoutLower { get; init; } = ClusterTiming.Fastest.ElectionTimeout;
 
-    /// <summary>Times the heartbeats of a leader that started as the only member.</summary>
+    public ClusterTiming Timing { get; private init; } = ClusterTiming.Fastest;
+
+    /// <summary>Whether a member may have the election timeout of release 0.3.</summary>
+    internal Func<IReplicatedState, bool> NeedsFastHeartbeats { get; init; } =
+        state => state is ReplicatedCluster cluster && !Model.Meta.ServerFeatures.AllHave(cluster.Current, Model.Meta.ServerFeatures.SlowHeartbeats);
+
+    /// <summary>Times the heartbeats that DotNext does not send by itself.</summary>
     internal TimeProvider HeartbeatClock { get; init; } = TimeProvider.System;
 
     /// <summary>See <see cref="ElectionTimeoutLower"/>.</summary>
-    public TimeSpan ElectionTimeoutUpper { get; init; } = TimeSpan.FromMilliseconds(400);
+    public TimeSpan ElectionTimeoutUpper { get; init; } = ClusterTiming.Fastest.MaxElectionTimeout;
 
     /// <summary>
     /// How long a member may be silent when entries or a heartbeat are sent to it: a flush on a slow disk. A leader that
     /// reaches no majority for so long is none.
     /// </summary>
-    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromMilliseconds(400);
+    public TimeSpan RequestTimeout { get; init; } = ClusterTiming.Fastest.RaftRequest;
 
     /// <summary>
-    /// How long a member may take to vote or to be connected to. An election waits for every answer, so that it costs
+    /// How long a member may take to answer a pre-vote or to be connected to. An election waits for every answer, so that it costs
     /// thrice this when one member hangs or is cut off: for the question, the vote and the first entry.
     /// </summary>
-    public TimeSpan VoteTimeout { get; init; } = TimeSpan.FromMilliseconds(80);
+    public TimeSpan VoteTimeout { get; init; } = ClusterTiming.Fastest.RaftPreVote;
 
     /// <summary>How long a member may be silent in the middle of a snapshot, and at its end, when it flushes and verifies it.</summary>
-    public TimeSpan SnapshotTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan SnapshotTimeout { get; init; } = ClusterTiming.RaftSnapshot;
 
     /// <summary>What this server is called when it claims the leadership.</summary>
     public string ServerName { get; init; } = RaftEndpoint.ToString();
 
     /// <summary>How long a write or a linearizable read may look for a leader and wait for its answer.</summary>
-    public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan OperationTimeout { get; init; } = ClusterTiming.StoreOperation;
 
     /// <summary>
     /// A snapshot is written after this many bytes of log, and of a large state after as much as the state itself.
@@ -123,7 +130,16 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
         file.Add(keys);
     }
 
-    /// <summary>For slow disks or long ways: elections, and all that members wait for in them, take longer in proportion. So does a failover.</summary>
+    public StoreOptions WithTiming(ClusterTiming timing) => this with
+    {
+        Timing = timing,
+        ElectionTimeoutLower = timing.ElectionTimeout,
+        ElectionTimeoutUpper = timing.MaxElectionTimeout,
+        RequestTimeout = timing.RaftRequest,
+        VoteTimeout = timing.RaftPreVote,
+    };
+
+    /// <summary>Scales only Raft's timeouts, without limit. Tests choose a leader with it.</summary>
     public StoreOptions WithElectionTimeout(TimeSpan lower)
     {
         var times = lower / ElectionTimeoutLower;

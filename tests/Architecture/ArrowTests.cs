@@ -25,11 +25,11 @@ public sealed class ArrowTests
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
         ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci", "Diagnosis"],
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
-        ["Ingress"] = ["Contracts"],
+        ["Ingress"] = ["Model", "Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose", "Diagnosis", "Provisioning"],
         ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent"],
         ["NodeDaemon"] = ["NodeHost"],
-        ["Daemon"] = ["NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
+        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
         ["Runtime"] = [],
     };
 

@@ -6,7 +6,7 @@ namespace Orchestrator.Cluster;
 /// <summary>A cluster whose servers have a prefix of IPv6 addresses, on hosts that have none themselves.</summary>
 public sealed class BothFamiliesTests(BothFamiliesTests.DualStack reusable) : IClassFixture<BothFamiliesTests.DualStack>
 {
-    public sealed class DualStack() : ReusableCluster(["--ipv6-prefix", "fd6a:52c1:90e7::/48", .. TestCluster.Patient]);
+    public sealed class DualStack() : ReusableCluster(["--ipv6-prefix", "fd6a:52c1:90e7::/48"]);
 
     [Fact]
     public async Task Pods_services_names_routes_and_policies_are_of_both_families()

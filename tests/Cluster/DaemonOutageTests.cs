@@ -31,7 +31,7 @@ public sealed class DaemonOutageTests
     [Fact]
     public async Task A_host_whose_daemon_stands_still_loses_its_pods_and_the_others_none()
     {
-        await using var cluster = await TestCluster.StartAsync(options: ["--node-lease", "12"]);
+        await using var cluster = await TestCluster.StartAsync();
         await cluster.ApplyAsync(Given.StatefulSet("kept", replicas: 3, version: "1"));
         var before = await PodView.ReadyAsync(cluster, "kept", 3);
         Assert.Equal(3, before.Select(pod => pod.Node).Distinct().Count());

@@ -12,7 +12,7 @@ public sealed class DataSequenceTests
     [Fact]
     public async Task Pods_see_all_their_rows_after_moves_deletions_rollbacks_and_a_restore()
     {
-        await using var cluster = await TestCluster.StartApartAsync(agents: 2, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartApartAsync(agents: 2, []);
         Shop shop = new(cluster);
         await shop.ApplyAsync("log");
         await shop.CheckAndWriteAsync();
@@ -72,7 +72,7 @@ public sealed class DataSequenceTests
             Directory.Delete(server.DataDirectory, recursive: true);
             (await server.OrchdAsync(["server", "restore", backup, .. NameOf(server)])).Succeeded();
             _restores++;
-            server.Start(["server", .. NameOf(server), .. TestCluster.Patient]);
+            server.Start(["server", .. NameOf(server)]);
             await new Joined(cluster.Lan).FollowAsync(server);
             await ApplyAsync(later);
             foreach (var agent in cluster.Hosts.Skip(1))

@@ -18,13 +18,10 @@ public sealed class DatabaseMoveTests
     /// <summary>Transactions a second.</summary>
     static readonly int Rate = Scale > 1 ? 200 : 25;
 
-    /// <summary>On a busy machine the usual election timeout adds elections, and each one starts a copy over.</summary>
-    static readonly string[] Options = ["--node-lease", "10", "--election-timeout", "2000"];
-
     [Fact]
     public async Task PostgreSQL_is_drained_under_load_and_moved_under_faults_without_a_lost_row_and_restored_from_S3_after_its_node_is_destroyed()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 3, Options);
+        await using var cluster = await TestCluster.StartAsync(hosts: 3);
         var first = (await Postgres.StartAsync(cluster, Scale)).Host;
         await using (var load = await PgbenchLoad.StartAsync(cluster, first, Rate))
         {

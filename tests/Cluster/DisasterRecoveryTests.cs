@@ -6,8 +6,6 @@ namespace Orchestrator.Cluster;
 /// <summary>A whole cluster comes back from SeaweedFS and its recovery key.</summary>
 public sealed class DisasterRecoveryTests
 {
-    static readonly string[] Options = ["--node-lease", "15", "--restart-grace", "0", "--election-timeout", "2000"];
-
     TestCluster _cluster = null!; // until the test has started it
 
     string Files => _cluster.Lan.Directory;
@@ -17,7 +15,7 @@ public sealed class DisasterRecoveryTests
     [CondaFact("helm")]
     public async Task Three_destroyed_hosts_come_back_on_other_machines_and_a_survivor_keeps_its_newer_data()
     {
-        await using var cluster = _cluster = await TestCluster.StartApartAsync(agents: 2, Options, spareHosts: 2);
+        await using var cluster = _cluster = await TestCluster.StartApartAsync(agents: 2, [], spareHosts: 2);
         await using var s3 = await S3Server.StartAsync(cluster);
         var (first, server, agent) = (cluster.Hosts[0], cluster.Hosts[3], cluster.Hosts[4]);
         await InstallAsync();
@@ -173,7 +171,7 @@ public sealed class DisasterRecoveryTests
     // With the administrator's certificate from before the disaster.
     Task StartServerAsync(LanHost host, params string[] more)
     {
-        host.Start(["server", "--name", host.Name, "--advertise", host.Address, .. Options, .. more]);
+        host.Start(["server", "--name", host.Name, "--advertise", host.Address, .. more]);
         return _cluster.HoldsAsync(
             async () => (await _cluster.TryOrchAtAsync(host, "get", "secret", "postgres")).ExitCode == 0,
             $"server {host.Name}"

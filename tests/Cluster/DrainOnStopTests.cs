@@ -3,8 +3,8 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>A machine whose orchd is stopped for good, or for a while.</summary>
-[Collection(nameof(PatientCluster))]
-public sealed class DrainOnStopTests(PatientCluster reusable)
+[Collection(nameof(RestartedCluster))]
+public sealed class DrainOnStopTests(RestartedCluster reusable)
 {
     [Fact]
     public async Task A_stop_that_drains_has_the_pods_replaced_first_without_a_failed_request_and_the_next_start_takes_the_cordon_back()
@@ -14,7 +14,7 @@ public sealed class DrainOnStopTests(PatientCluster reusable)
         await leaving.StopAsync();
         // Or its readiness of before the stop would be taken for that of after the start.
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 2, "the third node is missed");
-        leaving.Start(["server", "--name", leaving.Name, "--advertise", leaving.Address, "--agent", "--drain-on-stop", "--drain-timeout", "60", .. TestCluster.Patient]);
+        leaving.Start(["server", "--name", leaving.Name, "--advertise", leaving.Address, "--agent", "--drain-on-stop", "--drain-timeout", "60"]);
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the third node again");
         await cluster.OrchAsync("cordon", cluster.Hosts[0].Name, cluster.Hosts[1].Name);
         // Its goodbye takes longer than a stop that does not drain may take.

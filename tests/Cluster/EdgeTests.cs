@@ -17,7 +17,7 @@ public sealed class EdgeTests
         try
         {
             await Shell.RunAsync("cp", "-a", $"{Path.GetDirectoryName(Programs.Orchd)}/.", installed);
-            await using var cluster = await TestCluster.StartAsync($"{installed}/orchd", hosts: 1, TestCluster.Patient);
+            await using var cluster = await TestCluster.StartAsync($"{installed}/orchd", hosts: 1, []);
             await RestartsFailNothingAsync(cluster, installed);
             await StopsLeaveNoListenerAsync(cluster);
         }

@@ -13,10 +13,7 @@ public sealed class EncryptedNetworkTests
     [Fact]
     public async Task Once_it_is_turned_on_no_payload_shows_through_NAT_rotation_and_restarts()
     {
-        await using var cluster = await TestCluster.StartBehindNatAsync(
-            hosts: 4,
-            ["--vxlan-mode", "always", .. TestCluster.Patient]
-        );
+        await using var cluster = await TestCluster.StartBehindNatAsync(hosts: 4, ["--vxlan-mode", "always"]);
         var (lan, server, open, home, other) = (
             cluster.Lan,
             cluster.Hosts[0],

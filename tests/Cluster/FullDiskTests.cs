@@ -7,12 +7,7 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_leader_with_a_full_disk_steps_down_and_every_server_accepts_writes()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            Programs.Orchd,
-            3,
-            TestCluster.Patient,
-            diskMebibytes: 512
-        );
+        await using var cluster = await TestCluster.StartAsync(Programs.Orchd, 3, [], diskMebibytes: 512);
         var full = await cluster.SomeLeaderAsync();
         var free = new DriveInfo(full.DataDirectory).AvailableFreeSpace;
 

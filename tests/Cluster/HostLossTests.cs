@@ -3,11 +3,8 @@ using static Orchestrator.Cluster.FailoverChecks;
 namespace Orchestrator.Cluster;
 
 /// <summary>A host loses its power or its network, and comes back.</summary>
-public sealed class HostLossTests(HostLossTests.ShortLease reusable) : IClassFixture<HostLossTests.ShortLease>
+public sealed class HostLossTests(DefaultCluster reusable) : IClassFixture<DefaultCluster>
 {
-    /// <summary>On a starved machine a live node, too, may miss its heartbeats for the default three seconds.</summary>
-    public sealed class ShortLease() : ReusableCluster("--node-lease", "6");
-
     [Fact]
     public async Task The_pods_of_a_host_without_power_run_elsewhere_and_its_return_leaves_no_double()
     {

@@ -8,12 +8,10 @@ public sealed class MachineIdentityTests
 {
     const string NewAddress = "10.88.0.77";
 
-    static readonly string[] Lease = ["--node-lease", "8"];
-
     [CondaFact("kubectl")]
     public async Task Clones_are_rejected_and_reported_and_the_original_keeps_its_node()
     {
-        await using var cluster = await TestCluster.StartApartAsync(agents: 1, Lease, spareHosts: 1);
+        await using var cluster = await TestCluster.StartApartAsync(agents: 1, [], spareHosts: 1);
         var (server, node, clone) = (cluster.Hosts[0], cluster.Hosts[1], cluster.Hosts[2]);
         var processes = await RunPodAsync(cluster, "exec sleep 1000");
 
@@ -61,7 +59,7 @@ public sealed class MachineIdentityTests
     [Fact]
     public async Task A_pod_outlives_new_addresses_of_its_node_and_server_and_stops_cleanly_at_a_shutdown()
     {
-        await using var cluster = await TestCluster.StartApartAsync(agents: 1, Lease, spareHosts: 1);
+        await using var cluster = await TestCluster.StartApartAsync(agents: 1, [], spareHosts: 1);
         var (server, node, spare) = (cluster.Hosts[0], cluster.Hosts[1], cluster.Hosts[2]);
         var processes = await RunPodAsync(cluster, "trap 'echo clean; exit' TERM; sleep 1000 & wait");
         string[] agent = ["agent", "--name", node.Name, "--advertise", NewAddress];
@@ -81,7 +79,7 @@ public sealed class MachineIdentityTests
         (
             await server.OrchdAsync("server", "recover", "--name", server.Name, "--advertise", spare.Address, "--yes")
         ).Succeeded();
-        server.Start(["server", "--name", server.Name, "--advertise", spare.Address, .. Lease]);
+        server.Start(["server", "--name", server.Name, "--advertise", spare.Address]);
         node.Start([.. agent, "--join", spare.Address]);
         await cluster.HoldsAsync(
             async () => (await cluster.TryOrchAtAsync(spare, "logs", "app")).ExitCode == 0,
@@ -105,7 +103,7 @@ public sealed class MachineIdentityTests
     [Fact]
     public async Task A_wiped_first_server_reports_that_its_old_cluster_calls_it()
     {
-        await using var cluster = await TestCluster.StartAsync(2, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync(2);
         var first = cluster.Hosts[0];
         await first.StopAsync();
         (await first.ResetAsync()).Succeeded();

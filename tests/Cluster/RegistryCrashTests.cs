@@ -5,8 +5,8 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>Real processes under what <c>ReplicationTests</c> checks in one.</summary>
-[Collection(nameof(PatientCluster))]
-public sealed class RegistryCrashTests(PatientCluster reusable)
+[Collection(nameof(RestartedCluster))]
+public sealed class RegistryCrashTests(RestartedCluster reusable)
 {
     const int LayerBytes = 24 << 20;
 

@@ -89,12 +89,12 @@ public sealed class OnTheReusableCluster : ICollectionFixture<DefaultCluster>
     public const string Name = "reusable cluster";
 }
 
-public sealed class PatientCluster() : ReusableCluster(TestCluster.Patient);
+public sealed class RestartedCluster : ReusableCluster;
 
-[CollectionDefinition(nameof(PatientCluster))]
-public sealed class OnThePatientCluster : ICollectionFixture<PatientCluster>;
+[CollectionDefinition(nameof(RestartedCluster))]
+public sealed class OnTheRestartedCluster : ICollectionFixture<RestartedCluster>;
 
-public sealed class SingleHostCluster() : ReusableCluster(TestCluster.Patient)
+public sealed class SingleHostCluster : ReusableCluster
 {
     protected override int HostCount => 1;
 }

@@ -17,7 +17,7 @@ public sealed class RoleCombinationTests
     [Fact]
     public async Task Machines_without_an_agent_reach_pods_with_and_without_encryption()
     {
-        string[] options = ["--ipv6-prefix", "fd00:79::/48", "--vip", Vip, .. TestCluster.Patient];
+        string[] options = ["--ipv6-prefix", "fd00:79::/48", "--vip", Vip];
         await using var cluster = await TestCluster.StartApartAsync(agents: 1, options, spareHosts: 1);
         var (server, node, edge) = (cluster.Hosts[0], cluster.Hosts[1], cluster.Hosts[2]);
         await cluster.Lan.MoveToSecondSubnetAsync(edge);

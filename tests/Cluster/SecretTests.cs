@@ -54,7 +54,7 @@ public sealed class SecretOutageTests
     [Fact]
     public async Task A_node_serves_its_Secrets_without_a_quorum_and_a_server_fetches_its_lost_keys()
     {
-        await using var cluster = await TestCluster.StartAsync(3, "--node-lease", "90");
+        await using var cluster = await TestCluster.StartAsync(3);
         var secret = new MarkedSecret(cluster);
         var (node, second, keyless) = (secret.Host, cluster.Hosts[1], cluster.Hosts[2]);
         await cluster.ApplyAsync(secret.Manifest);

@@ -9,7 +9,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public TestCluster Cluster => _cluster ?? throw new InvalidOperationException("the cluster is started before the first test");
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(hosts: 3, ["--insecure-registry", $"{Lan.OuterAddress}:{Registry.Port}", "--election-timeout", "2000", "--kubelet-port", "10250", .. TestCluster.Patient]);
+    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(hosts: 3, ["--insecure-registry", $"{Lan.OuterAddress}:{Registry.Port}", "--kubelet-port", "10250"]);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }

@@ -7,7 +7,7 @@ public sealed class SpreadTests
     [Fact]
     public async Task Replicas_on_one_node_are_warned_of_and_spread_without_a_failed_request()
     {
-        await using var cluster = await TestCluster.StartAsync(2, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync(2);
         await cluster.OrchAsync("cordon", "s2");
         await cluster.ApplyAsync(Given.Site("web", replicas: 4, graceSeconds: 10));
         await PodView.ReadyAsync(cluster, "web", 4);

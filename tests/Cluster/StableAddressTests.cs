@@ -11,10 +11,7 @@ public sealed class StableAddressTests(ITestOutputHelper output)
     [CondaFact("kubectl")]
     public async Task The_virtual_IP_outlives_a_restart_a_cordon_a_shutdown_a_power_cut_and_the_quorum()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            3,
-            ["--vip", Vip, "--restart-grace", "600", .. TestCluster.Patient]
-        );
+        await using var cluster = await TestCluster.StartAsync(3, ["--vip", Vip, "--restart-grace", "600"]);
         await cluster.ApplyAsync(Given.Site("site", replicas: 3, graceSeconds: 1));
         await PodView.ReadyAsync(cluster, "site", 3);
         foreach (var host in cluster.Hosts)
@@ -34,7 +31,7 @@ public sealed class StableAddressTests(ITestOutputHelper output)
 
         var rebooted = await PlannedChangesFailNoRequestAsync(cluster, client);
         var holder = await client.HolderAsync(rebooted);
-        Start(rebooted, "--vip", Vip); // with the default timeout, for the figure below
+        Start(rebooted, "--vip", Vip);
         await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync(rebooted) == 3, "its return");
         Assert.Same(holder, await client.HolderAsync());
 

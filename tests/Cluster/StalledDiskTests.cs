@@ -7,12 +7,13 @@ public sealed class StalledDiskTests
     /// <summary>The runtime alone takes several leases to add a thread for each.</summary>
     const int Pods = 60;
 
-    const int LeaseSeconds = 10;
+    /// <summary>Three default leases.</summary>
+    const int FrozenSeconds = 9;
 
     [Fact]
     public async Task A_node_stays_ready_while_all_its_pods_wait_for_the_disk()
     {
-        await using var cluster = await TestCluster.StartApartAsync(agents: 1, ["--node-lease", $"{LeaseSeconds}"]);
+        await using var cluster = await TestCluster.StartApartAsync(agents: 1, []);
         var (image, journal) = ($"{cluster.Lan.Directory}/disk", $"{cluster.Hosts[1].DataDirectory}/agent/pods");
         await Shell.RunAsync("truncate", "-s", "64M", image);
         await Shell.RunAsync("mkfs.btrfs", "-q", "--mixed", image);
@@ -29,7 +30,7 @@ public sealed class StalledDiskTests
 
             using PeriodicTimer pace = new(TimeSpan.FromSeconds(1));
             for (
-                var watched = Task.Delay(TimeSpan.FromSeconds(1.5 * LeaseSeconds));
+                var watched = Task.Delay(TimeSpan.FromSeconds(FrozenSeconds));
                 !watched.IsCompleted;
                 await pace.WaitForNextTickAsync()
             )

@@ -8,7 +8,7 @@ public sealed class TeamTests
     [Fact]
     public async Task Neither_a_listener_nor_an_address_nor_a_variable_reaches_beyond_its_own()
     {
-        await using var cluster = await TestCluster.StartAsync(1, [.. TestCluster.Patient, "--ingress-port", "8080"]);
+        await using var cluster = await TestCluster.StartAsync(1, ["--ingress-port", "8080"]);
         await cluster.ApplyAsync(Given.Site("shop", replicas: 1));
         await PodView.ReadyAsync(cluster, "shop", 1);
         var pod = (await cluster.ListAsync("pods")).Single();

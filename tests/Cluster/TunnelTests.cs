@@ -9,7 +9,7 @@ public sealed class TunnelTests
     [Fact]
     public async Task Pods_of_hosts_on_one_link_are_reached_by_the_tunnel_when_that_is_asked_for()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 2, ["--vxlan-mode", "always", "--cluster-cidr", "172.21.64.0/20", .. TestCluster.Patient]);
+        await using var cluster = await TestCluster.StartAsync(hosts: 2, ["--vxlan-mode", "always", "--cluster-cidr", "172.21.64.0/20"]);
         await cluster.ApplyAsync(Given.Site("tunnelled", replicas: 2));
         var pods = await PodView.ReadyAsync(cluster, "tunnelled", 2);
         Assert.All(pods, pod => Assert.True(IPNetwork.Parse("172.21.64.0/20").Contains(IPAddress.Parse(pod.Ip!)), pod.Ip)); // it is ready

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 using Orchestrator.Store.Raft;
@@ -59,7 +60,7 @@ static class StoreMemberProgram
             PeerAt = raft => members.First(each => each.Raft.Equals(raft)).Peer,
             Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(JoinVariable) is not null,
         };
-        if (Environment.GetEnvironmentVariable(ElectionVariable) is { } timeout) options = options.WithElectionTimeout(TimeSpan.FromMilliseconds(int.Parse(timeout)));
+        options = options.WithTiming(Environment.GetEnvironmentVariable(ElectionVariable) is { } timeout ? new() { ElectionTimeout = TimeSpan.FromMilliseconds(int.Parse(timeout)) } : ClusterTiming.Fastest);
 
         var channels = new ConcurrentDictionary<StoreMember, Peer.PeerClient>();
         if (Environment.GetEnvironmentVariable(FailpointVariable) is { } failpoint) ArmedFailpoint.Arm(failpoint);

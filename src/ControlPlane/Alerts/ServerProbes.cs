@@ -16,7 +16,7 @@ sealed record ServerProbe(string Name, bool IsVoter, ServerStatus? Status, bool 
 /// <summary>Asks each server for its status, as <c>orch status</c> does.</summary>
 sealed class ServerProbes(ClusterStore store, PeerClients peers)
 {
-    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    TimeSpan Timeout => peers.Timing.PeerCall;
 
     /// <summary>Sorted by name.</summary>
     public Task<ServerProbe[]> AllAsync(CancellationToken token) =>

@@ -9,7 +9,7 @@ namespace Orchestrator.ControlPlane.Metrics;
 /// <summary>What all servers together have heard. One that does not answer holds no stream for long: its nodes are left out until they have found another.</summary>
 sealed class ClusterMetrics(ClusterStore store, HeardMetrics heard, PeerClients peers, ControlPlaneOptions options, TimeProvider clock) : IClusterMetrics
 {
-    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
+    TimeSpan AskTimeout => options.Timing.ServerStall;
 
     public async Task<MetricsReply> GatherAsync(CancellationToken token)
     {

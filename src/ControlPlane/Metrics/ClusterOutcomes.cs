@@ -14,7 +14,7 @@ sealed class ClusterOutcomes(
     TimeProvider clock
 )
 {
-    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    TimeSpan Timeout => store.Timing.PeerCall;
 
     /// <summary>This server's own, and those that were reported to it.</summary>
     public async Task<OutcomeReport> LocalAsync(bool runTests, CancellationToken token)

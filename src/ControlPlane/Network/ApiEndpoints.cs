@@ -4,6 +4,7 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
@@ -24,12 +25,12 @@ sealed class ApiEndpoints(
     /// <summary>Failed probes in a row after which a server is taken out.</summary>
     const int FailureThreshold = 2;
 
-    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+    TimeSpan ProbeTimeout => peers.Timing.PeerConnect + peers.Timing.PeerCall;
 
     readonly ClusterStore _store = store;
     Dictionary<string, int> _failures = [];
 
-    protected override TimeSpan Interval => _failures.Count == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2);
+    protected override TimeSpan Interval => _failures.Count == 0 ? Timeout.InfiniteTimeSpan : ClusterTiming.Stall * 2;
 
     protected override bool Concerns(Change change) =>
         change.Key.Name is KubernetesService.Name or Namespace.Default

@@ -8,10 +8,10 @@ namespace Orchestrator.ControlPlane.Network;
 sealed class Followers(ClusterStore store, TimeProvider clock)
 {
     /// <summary>How long an ingress may take to find its next server, past two that don't answer. One that takes longer counts as stopped.</summary>
-    public static readonly TimeSpan Return = TimeSpan.FromSeconds(4);
+    public TimeSpan Return => store.Timing.RouteReconnect;
 
     /// <summary>How often it is looked whether a node that is waited for has been lost meanwhile: its stream may stay open for long.</summary>
-    static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan Look = ClusterTiming.Tick;
 
     readonly List<Follower> _all = [];
     readonly List<(Follower Ingress, long At)> _left = [];

@@ -5,6 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Reconcile.Routes;
@@ -18,9 +19,6 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
 {
     /// <summary>The least time between two tables: a change after quiet goes out at once, those of a burst together.</summary>
     static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>How often it is looked whether this server still hears of changes, and how long that may take: together with what <see cref="MajorityContact"/> allows, less than others wait for this server's ingresses.</summary>
-    static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500), LookTimeout = TimeSpan.FromMilliseconds(500);
 
     public override async Task Watch(IAsyncStreamReader<RoutesRequest> requestStream, IServerStreamWriter<Contract.RouteTable> responseStream, ServerCallContext context)
     {
@@ -49,7 +47,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     /// <summary>An ingress that stayed with a server that is cut off would go on sending to pods that are gone. Another server may have what is new; if none has, the last table stays in force.</summary>
     async Task WhileHeardAsync(CancellationToken token)
     {
-        using PeriodicTimer timer = new(BetweenLooks, clock);
+        using PeriodicTimer timer = new(ClusterTiming.NodeHeartbeat, clock); // shares the quorum read of the heartbeats
         while (store.IsSoleMember || await HearsAsync(token)) await timer.WaitForNextTickAsync(token); // a sole member is its own quorum
         throw Deaf();
     }
@@ -58,7 +56,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     {
         var stands = majority.StandsAsync(token);
         if (stands.IsCompleted) return await stands;
-        return await Task.WhenAny(stands, Task.Delay(LookTimeout, clock, token)) == stands && await stands;
+        return await Task.WhenAny(stands, Task.Delay(options.Timing.RouteQuorumWait, clock, token)) == stands && await stands;
     }
 
     static RpcException Deaf() => RpcErrors.Unavailable("this server has no contact with a quorum");
@@ -128,6 +126,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
             AddProtectedRanges(table, state);
             TestTargets.AddTo(table, state);
             var nextRound = metrics.Outcomes.NextRound; // taken first, so that none is missed
+            table.LeaseSeconds = options.NodeLease.TotalSeconds;
             table.TestRound = metrics.Outcomes.Round;
             if (sent is null || !SameRoutes(sent, table))
             {

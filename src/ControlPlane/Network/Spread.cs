@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
@@ -12,13 +14,10 @@ namespace Orchestrator.ControlPlane.Network;
 sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, ControlPlaneOptions options, TimeProvider clock)
 {
     /// <summary>How long another server may take: its own followers answer in milliseconds, or are lost within a lease.</summary>
-    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(3);
-
-    /// <summary>How long a server that does not answer may still feed an ingress, which has to notice that it is silent, and to find another one.</summary>
-    static readonly TimeSpan Lingering = TimeSpan.FromSeconds(7);
+    TimeSpan AskTimeout => options.Timing.PeerConnect + options.Timing.PeerCall;
 
     /// <summary>Between questions to a server that refuses them, and for an ingress that is between two servers.</summary>
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan Pause = ClusterTiming.Tick;
 
     /// <summary>Since when a server has answered nothing: one that is gone for long holds nobody up again.</summary>
     readonly ConcurrentDictionary<string, long> _silent = new(StringComparer.Ordinal);
@@ -61,9 +60,11 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
                 _silent.TryRemove(server.Name, out _);
                 return reply;
             }
-            catch (RpcException) when (!token.IsCancellationRequested)
+            catch (RpcException failure) when (!token.IsCancellationRequested)
             {
-                if (clock.GetElapsedTime(_silent.GetOrAdd(server.Name, asked)) >= Lingering) return new AppliedReply();
+                // The ingresses of a process that has ended wait for no ping, however long the lease is.
+                var hasEnded = failure.Status.DebugException?.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+                if (clock.GetElapsedTime(_silent.GetOrAdd(server.Name, asked)) >= (hasEnded ? ClusterTiming.Default : options.Timing).RouteStaleness) return new AppliedReply();
                 await Task.Delay(Pause, clock, token);
             }
         }

@@ -15,9 +15,9 @@ namespace Orchestrator.ControlPlane.Nodes;
 sealed partial class AgentSession
 {
     /// <summary>After so many beats in vain the fault may be this server's after all: a lost silo's grains have moved by then, which takes longer between distant servers.</summary>
-    int MostInVain => store.RoundTrip > TimeSpan.Zero ? 8 : 4;
+    double MostInVain => (store.RoundTrip > TimeSpan.Zero ? 8 : 4) * (options.Timing.SiloProbe / ClusterTiming.NodeHeartbeat);
 
-    static readonly TimeSpan SlowRenewal = TimeSpan.FromMilliseconds(100);
+    static readonly TimeSpan SlowRenewal = ClusterTiming.NodeHeartbeat / 10;
 
     int _inVain;
     Task _reassuring = Task.CompletedTask;

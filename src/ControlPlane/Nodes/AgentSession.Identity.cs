@@ -16,10 +16,10 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// </summary>
 sealed partial class AgentSession
 {
-    static readonly TimeSpan LeasePollInterval = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan LeasePollInterval = ClusterTiming.Tick;
 
     /// <summary>Less than a starting agent waits for its welcome.</summary>
-    static readonly TimeSpan LeaseWatchTimeout = TimeSpan.FromSeconds(6);
+    static readonly TimeSpan LeaseWatchTimeout = ClusterTiming.MaxSessionSilence * 0.6;
 
     /// <exception cref="RpcException">ALREADY_EXISTS for a clone, which then stops its pods.</exception>
     async Task CheckMachineAsync(ClusterState state, Node said, bool isAddressLost, CancellationToken token)

@@ -8,6 +8,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Mesh;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
@@ -22,7 +23,7 @@ sealed class NetworkMembersService(
     TimeProvider clock
 ) : NetworkMembers.NetworkMembersBase
 {
-    static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan LongPoll = ClusterTiming.MemberPoll;
 
     public override Task<NetworkMemberConfig> Sync(NetworkMemberReport request, ServerCallContext context) =>
         RpcErrors.Translated(async () =>
@@ -40,6 +41,7 @@ sealed class NetworkMembersService(
                 Peers = digest == request.PeersDigest ? null : current,
                 PeersDigest = digest,
                 Problem = problem ?? "",
+                LeaseSeconds = options.NodeLease.TotalSeconds,
             };
         });
 

@@ -17,18 +17,18 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     const string NoSession = "no-session";
 
     /// <summary>How long a call waits for the session of a node that is not lost: its agent is looking for another server, or the others have yet to notice the end of one.</summary>
-    static readonly TimeSpan MostWithoutSession = TimeSpan.FromSeconds(8);
+    TimeSpan MostWithoutSession => options.Timing.SessionMove;
 
     static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(100);
 
     /// <summary>In this time another server has refused a call, or it never will: older ones answer only with their first frame.</summary>
-    static readonly TimeSpan MostUntilRefusal = TimeSpan.FromSeconds(1);
+    TimeSpan MostUntilRefusal => options.Timing.ServerStall;
 
     /// <summary>How long an agent may take to open the stream of a call, if its lease has expired by then.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    TimeSpan Patience => options.Timing.ClientResponse;
 
     /// <summary>The same for a node that keeps its lease: it or this server is only slow.</summary>
-    static readonly TimeSpan LiveNodeTimeout = TimeSpan.FromSeconds(30);
+    TimeSpan LiveNodeTimeout => Patience * 3;
 
     /// <summary>Frames in flight in each direction: enough to keep a stream busy, few enough to hold a slow reader's data back.</summary>
     const int Window = 16;

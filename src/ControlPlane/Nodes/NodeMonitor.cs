@@ -19,19 +19,18 @@ namespace Orchestrator.ControlPlane.Nodes;
 sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, ControlPlaneOptions options, TimeProvider clock, ILogger<NodeMonitor> log)
 {
     /// <summary>How often a node is looked at whose lease is near its end: a lost node is noticed at most this much after its lease has run out.</summary>
-    static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan Period = ClusterTiming.Tick;
 
     /// <summary>Of the nodes that are not ready, so many are looked at in a round: when all are silent the servers are too busy, and asking all four times a second keeps them so.</summary>
     const int SilentInARound = 50;
 
     /// <summary>
-    /// How long a new leader takes no node for lost: while nobody led, no session could be opened, and the nodes whose server hung are opening theirs. An election and
-    /// this are shorter than a lease, so a node that is lost with the leader is replaced no later.
+    /// How long a new leader takes no node for lost: while nobody led, no session could be opened, and the nodes whose server hung are opening theirs.
     /// </summary>
-    TimeSpan Settling => options.NodeLease / 2;
+    TimeSpan Settling => options.Timing.LeaderGrace;
 
     /// <summary>The silence after which a node's machine is knocked at.</summary>
-    TimeSpan Suspicious => options.NodeLease - SilentMachine.Patience - Period;
+    TimeSpan Suspicious => options.Timing.NodeOverdue;
 
     TimeSpan Now => clock.GetElapsedTime(0);
 
@@ -46,6 +45,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         Dictionary<string, Watched> nodes = new(StringComparer.Ordinal);
         HashSet<string> servers = [];
         ClusterState? known = null;
+        if (store.LostLeader is { } lost && ServerInfo.All(store.Current).FirstOrDefault(server => server.Raft == $"{lost.Member}") is { } previous)
+            nodes[previous.Name] = new Watched(previous.Name) { LastRaftSign = new LastSign(Now - lost.Silent, IsFinal: true) };
         try
         {
             do
@@ -63,7 +64,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
                     watched.IsServer = servers.Contains(node.Name);
                     var isBack = node.Status.SessionEpoch != watched.Epoch;
                     watched.Epoch = node.Status.SessionEpoch;
-                    if (watched.IsServer || (node.IsReady() ? Now >= watched.Due : isBack)) Look(watched);
+                    if (node.IsReady() ? Now >= watched.Due : isBack || watched.IsServer) Look(watched);
                     else if (!node.IsReady()) silent.Add(watched);
                 }
 
@@ -113,17 +114,23 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         var lease = await sessions.ObserveAsync(watched.Name, token);
         var now = Now;
         watched.Sign = LastSign.After(settling ? null : watched.Sign, lease, asked, now);
+        if (lease is { Epoch: > 0 }) watched.LastRaftSign = null;
+        else if (!settling) watched.Sign ??= watched.LastRaftSign;
         var isOverdue = lease?.Expired == true || lease?.Silent >= Suspicious;
         if (isOverdue) _overdue[watched.Name] = true;
         else _overdue.TryRemove(watched.Name, out _);
         var suspect = isOverdue || (watched.IsServer && lease is not { Epoch: > 0 });
         watched.Machine = suspect ? KnockAt(watched, token) : null;
         if (lease is null || (settling && lease.Expired)) return null;
-        watched.Due = asked + Suspicious - lease.Silent;
+        watched.Due = asked + (watched.IsServer ? UntilNextLookAtServer(lease) : Suspicious - lease.Silent);
         watched.Lost = lease.Expired ? watched.Lost ?? now : null;
         if (watched.Sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(watched.Name)) lease = lease with { Expired = true };
-        return lease with { IsAwaited = lease.Expired && now - (watched.Lost ?? now) < options.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
+        return lease with { IsAwaited = lease.Expired && now - (watched.Lost ?? now) < options.Timing.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
     }
+
+    /// <summary>Every other round while its heartbeats are on time, and else every round.</summary>
+    TimeSpan UntilNextLookAtServer(LeaseObservation lease) =>
+        lease.Epoch > 0 && lease.Silent + Period < ClusterTiming.NodeHeartbeat && lease.Silent + Period < Suspicious ? Period * 1.5 : TimeSpan.Zero;
 
     /// <summary>At the port that was reached when the machine joined. Not at one that is lost already.</summary>
     SilentMachine? KnockAt(Watched watched, CancellationToken token)
@@ -157,7 +164,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     {
         public string Name => name;
 
-        /// <summary>Its session may be lost with it: it is looked at in every round, so that its last sign is known.</summary>
+        /// <summary>Its session may be lost with it: it is looked at often, so that its last sign is known.</summary>
         public bool IsServer { get; set; }
 
         public Task Judging { get; set; } = Task.CompletedTask;
@@ -176,6 +183,9 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         public Revocation? Revocation { get; set; }
 
         public LastSign? Sign { get; set; }
+
+        /// <summary>Of the previous leader, until a session tells of it: its lease may have been lost with it.</summary>
+        public LastSign? LastRaftSign { get; set; }
 
         public SilentMachine? Machine { get; set; }
 

@@ -7,9 +7,6 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// <summary>The node sessions on all servers, through their grains, or those of the only server. While the silo is down nothing is concluded about any node.</summary>
 sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneOptions options)
 {
-    /// <summary>How long a grain may take to answer: well below a lease, so that a hung server costs a beat and not the node.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
     /// <summary>Whether leases can be renewed through this server.</summary>
     public bool CanRenew => silo.Local is not null || silo.Grains is not null;
 
@@ -61,7 +58,7 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
         if (silo.Grains is not { } grains) return default;
         try
         {
-            return await ask(grains.GetGrain<INodeSession>(node)).WaitAsync(Patience, token);
+            return await ask(grains.GetGrain<INodeSession>(node)).WaitAsync(options.Timing.LeaseCall, token);
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException or ObjectDisposedException or InvalidOperationException)
         {

@@ -10,7 +10,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 sealed class SilentMachine(IPEndPoint address, TimeProvider clock, CancellationToken token)
 {
     /// <summary>How long a knock waits for its answer, and the least time from one to the next.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Patience = ClusterTiming.MachineProbe;
 
     Task<SocketError> _newest = Knock.AtAsync(address, Patience, token);
     Task<SocketError>? _ended;

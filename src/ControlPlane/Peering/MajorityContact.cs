@@ -1,3 +1,4 @@
+using Orchestrator.Model.Nodes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Peering;
@@ -9,13 +10,13 @@ namespace Orchestrator.ControlPlane.Peering;
 sealed class MajorityContact(ClusterStore store, TimeProvider clock)
 {
     /// <summary>
-    /// How long an answer counts. Most elections are over by then, so that they cost no lease. For so long a server may answer the beats of a node
+    /// How long an answer counts. For so long a server may answer the beats of a node
     /// that the log has as silent, and the leader waits as much longer for its fence.
     /// </summary>
-    public static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
+    public static readonly TimeSpan Lasts = ClusterTiming.QuorumValidity;
 
     /// <summary>How long an answer is as good as a new one: a round of the log for every beat of every node would keep the servers busy.</summary>
-    static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(100);
+    static readonly TimeSpan Fresh = ClusterTiming.Tick;
 
     readonly Lock _lock = new();
     Task<bool> _asking = Task.FromResult(false);

@@ -3,19 +3,19 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.ControlPlane.Peering;
 
 /// <summary>One channel to each other server, kept open.</summary>
-public sealed class PeerClients(CredentialFiles credentials) : IDisposable
+public sealed class PeerClients(CredentialFiles credentials, ClusterTiming? timing = null) : IDisposable
 {
     /// <summary>The largest answer that is taken: all objects of a full transaction as they were stored, and some room.</summary>
     const int MaxMessageBytes = 16 << 20;
 
-    /// <summary>A server that does not respond within this is not counted on.</summary>
-    static readonly TimeSpan AliveTimeout = TimeSpan.FromSeconds(2);
-
     readonly ConcurrentDictionary<Uri, GrpcChannel> _channels = new();
+
+    public ClusterTiming Timing { get; } = timing ?? ClusterTiming.Default;
 
     public Peer.PeerClient At(Uri address) => new(Channel(address));
 
@@ -23,7 +23,7 @@ public sealed class PeerClients(CredentialFiles credentials) : IDisposable
 
     /// <exception cref="RpcException">The server did not respond in time, or rejected the call.</exception>
     internal async Task<ServerStatus> StatusAsync(ServerInfo server, CancellationToken token) =>
-        await new Maintenance.MaintenanceClient(Channel(new Uri(server.Api))).StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + AliveTimeout, cancellationToken: token);
+        await new Maintenance.MaintenanceClient(Channel(new Uri(server.Api))).StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow + Timing.PeerCall, cancellationToken: token);
 
     internal async Task<bool> RespondsAsync(ServerInfo? server, CancellationToken token)
     {
@@ -46,7 +46,7 @@ public sealed class PeerClients(CredentialFiles credentials) : IDisposable
 
     GrpcChannel Open(Uri address)
     {
-        var handler = GrpcHandler.Create(connectTimeout: TimeSpan.FromSeconds(1), silence: TimeSpan.FromSeconds(2));
+        var handler = GrpcHandler.Create(Timing.PeerConnect, Timing.PeerPing);
         credentials.Secure(handler);
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MaxMessageBytes });
     }

@@ -7,13 +7,10 @@ namespace Orchestrator.ControlPlane.Security;
 /// <summary>Puts TLS between the silos: Orleans' own package for that is not needed for one stream around another.</summary>
 static class SiloTls
 {
-    /// <summary>A handshake beyond this is of nobody who belongs here.</summary>
-    static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
-
-    public static void Secure(this SiloConnectionOptions connections, ServerTls tls)
+    public static void Secure(this SiloConnectionOptions connections, ServerTls tls, TimeSpan handshakeTimeout)
     {
-        connections.ConfigureSiloInboundConnection(builder => builder.Use(next => context => CarryAsync(context, tls.AcceptAsync, next)));
-        connections.ConfigureSiloOutboundConnection(builder => builder.Use(next => context => CarryAsync(context, tls.ConnectAsync, next)));
+        connections.ConfigureSiloInboundConnection(builder => builder.Use(next => context => CarryAsync(context, tls.AcceptAsync, handshakeTimeout, next)));
+        connections.ConfigureSiloOutboundConnection(builder => builder.Use(next => context => CarryAsync(context, tls.ConnectAsync, handshakeTimeout, next)));
         connections.ConfigureGatewayInboundConnection(builder => builder.Use(_ => static context =>
         {
             context.Abort(); // grains are called from inside the servers only
@@ -21,11 +18,11 @@ static class SiloTls
         }));
     }
 
-    static async Task CarryAsync(ConnectionContext context, Func<Stream, CancellationToken, Task<Stream>> secure, ConnectionDelegate next)
+    static async Task CarryAsync(ConnectionContext context, Func<Stream, CancellationToken, Task<Stream>> secure, TimeSpan handshakeTimeout, ConnectionDelegate next)
     {
         var plain = context.Transport;
         using var time = CancellationTokenSource.CreateLinkedTokenSource(context.ConnectionClosed);
-        time.CancelAfter(HandshakeTimeout);
+        time.CancelAfter(handshakeTimeout);
         Stream secured;
         try
         {

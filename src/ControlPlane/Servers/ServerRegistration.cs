@@ -19,10 +19,10 @@ sealed partial class ServerRegistration(
     VipMonitor? vipMonitor = null)
     : BackgroundService
 {
-    /// <summary>Between looks; elections are over long before.</summary>
+    /// <summary>Between looks.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+    TimeSpan AskTimeout => options.Timing.PeerCall;
 
     /// <summary>The others send a new voter all that it lacks first.</summary>
     static readonly TimeSpan PromoteTimeout = TimeSpan.FromMinutes(5);

@@ -22,10 +22,10 @@ public sealed partial class VipMonitor(
     ILogger<VipMonitor> log
 ) : BackgroundService
 {
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan Interval = ClusterTiming.VipReport;
 
     /// <summary>Longer than any takeover or handover.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan Patience = ClusterTiming.VipSettling;
 
     readonly string _vip = $"{options.Vip}";
     readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Orchestrator.ControlPlane;
 using Orchestrator.Daemon.Server;
+using Orchestrator.Model.Nodes;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Hosting;
 
@@ -11,13 +12,6 @@ static class ServerCommand
 {
     /// <summary>90 days, as SwarmKit's.</summary>
     const double MaxCertificateHours = 90 * 24;
-
-    const double MinLeaseSeconds = 2,
-        MaxLeaseSeconds = 3600;
-
-    /// <summary>The longest election has to fit into the time that a write waits for a leader.</summary>
-    const int MinElectionMilliseconds = 200,
-        MaxElectionMilliseconds = 4000;
 
     public static Command Create()
     {
@@ -37,13 +31,13 @@ static class ServerCommand
         {
             Description =
                 "seconds without a heartbeat after which a node is not ready and traffic leaves its pods; the same on all servers",
-            DefaultValueFactory = _ => 3,
+            DefaultValueFactory = _ => ClusterTiming.Default.NodeLease.TotalSeconds,
         };
         var grace = new Option<double>("--restart-grace")
         {
             Description =
                 "additional seconds for which a node's pods keep their traffic while its machine is reachable, as during a restart of orchd; the same on all servers",
-            DefaultValueFactory = _ => ControlPlaneOptions.UsualRestartGrace.TotalSeconds,
+            DefaultValueFactory = _ => ClusterTiming.Default.RestartGrace.TotalSeconds,
         };
         var toleration = new Option<int>("--default-toleration")
         {
@@ -55,7 +49,7 @@ static class ServerCommand
         {
             Description =
                 "the Raft election timeout in milliseconds; raise it for slow disks or high latency; the same on all servers",
-            DefaultValueFactory = _ => MinElectionMilliseconds,
+            DefaultValueFactory = _ => (int)ClusterTiming.Default.ElectionTimeout.TotalMilliseconds,
         };
         var addresses = new AddressOptions();
         var vxlan = VxlanOption.Create();
@@ -110,30 +104,36 @@ static class ServerCommand
                         $"--certificate-hours {hours}: must be more than 0 and at most {MaxCertificateHours} (90 days)"
                     );
                 var seconds = parsed.GetValue(lease);
-                if (seconds is not (>= MinLeaseSeconds and <= MaxLeaseSeconds))
+                if (seconds is not (>= ClusterTiming.MinLeaseSeconds and <= ClusterTiming.MaxLeaseSeconds))
                     throw new StartException(
-                        $"--node-lease {seconds}: must be {MinLeaseSeconds} to {MaxLeaseSeconds} seconds; agents send a heartbeat every second"
+                        $"--node-lease {seconds}: must be {ClusterTiming.MinLeaseSeconds} to {ClusterTiming.MaxLeaseSeconds} seconds; agents send a heartbeat every second"
                     );
                 var longer = parsed.GetValue(grace);
-                if (longer is not (>= 0 and <= MaxLeaseSeconds))
-                    throw new StartException($"--restart-grace {longer}: 0 to {MaxLeaseSeconds} seconds");
+                if (longer is not (>= 0 and <= ClusterTiming.MaxLeaseSeconds))
+                    throw new StartException($"--restart-grace {longer}: 0 to {ClusterTiming.MaxLeaseSeconds} seconds");
                 var tolerated = parsed.GetValue(toleration);
                 if (tolerated < 0)
                     throw new StartException($"--default-toleration {tolerated}: must be 0 or more seconds");
                 var milliseconds = parsed.GetValue(election);
-                if (milliseconds is not (>= MinElectionMilliseconds and <= MaxElectionMilliseconds))
+                if (
+                    milliseconds
+                    is not (>= ClusterTiming.MinElectionMilliseconds and <= ClusterTiming.MaxElectionMilliseconds)
+                )
                     throw new StartException(
-                        $"--election-timeout {milliseconds}: {MinElectionMilliseconds} to {MaxElectionMilliseconds} milliseconds"
+                        $"--election-timeout {milliseconds}: {ClusterTiming.MinElectionMilliseconds} to {ClusterTiming.MaxElectionMilliseconds} milliseconds"
                     );
                 settings = settings with
                 {
-                    ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds),
-                    RestartGrace = TimeSpan.FromSeconds(longer),
+                    Timing = new()
+                    {
+                        ElectionTimeout = TimeSpan.FromMilliseconds(milliseconds),
+                        RestartGrace = TimeSpan.FromSeconds(longer),
+                        NodeLease = TimeSpan.FromSeconds(seconds),
+                    },
                     DefaultToleration = TimeSpan.FromSeconds(tolerated),
                 };
                 settings = settings with
                 {
-                    NodeLease = TimeSpan.FromSeconds(seconds),
                     Learner = parsed.GetValue(learner),
                     CertificateLife = TimeSpan.FromHours(hours),
                     TlsSans = parsed.GetValue(sans) ?? [],

@@ -10,6 +10,7 @@ using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Model.Nodes;
 using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;
 using Orchestrator.Store;
@@ -88,7 +89,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             ),
             logs.CreateLogger<ServerCertificate>()
         );
-        _peers = new(membership.Files);
+        _peers = new(membership.Files, settings.Timing);
         Gate gate = new(membership.Files, logs);
         _opened = new(await OpenStoreAsync(membership, gate, _peers, agent, token), _peers, gate, membership);
         _certificate.Store = _opened.Store;
@@ -101,8 +102,8 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             // Without keepalive pings, a dead peer goes unnoticed until TCP times out after 15 minutes.
-            kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(5);
-            kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
+            kestrel.Limits.Http2.KeepAlivePingDelay = settings.Timing.StreamPing;
+            kestrel.Limits.Http2.KeepAlivePingTimeout = settings.Timing.ClientResponse;
             foreach (
                 var address in new[] { settings.Advertise, settings.BindAddress, settings.Vip }.OfType<IPAddress>()
             )
@@ -117,8 +118,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         {
             Version = BuildInfo.Version,
             Outcomes = settings.Outcomes,
-            NodeLease = settings.NodeLease,
-            RestartGrace = settings.RestartGrace,
+            Timing = settings.Timing,
             DefaultToleration = settings.DefaultToleration,
             ClusterCidr = settings.ClusterCidr,
             Ipv6Prefix = settings.Ipv6Prefix,
@@ -226,7 +226,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             }
             catch (NoLeaderException)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), token);
+                await Task.Delay(ClusterTiming.Stall, token);
             }
         }
     }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ControlPlane;
+using Orchestrator.Model.Nodes;
 using Orchestrator.NodeAgent.Networking.Vip;
 using Orchestrator.NodeHost.Hosting;
 
@@ -37,14 +38,7 @@ sealed record ServerSettings : NodeSettings
     /// <summary>How much of the past the store keeps; null for what it keeps by itself.</summary>
     public HistorySettings? History { get; init; }
 
-    /// <summary>The least silence of a leader after which another one is elected; null for the store's own.</summary>
-    public TimeSpan? ElectionTimeout { get; init; }
-
-    /// <summary>How long a node counts as alive after a sign of it.</summary>
-    public TimeSpan NodeLease { get; init; } = TimeSpan.FromSeconds(3);
-
-    /// <inheritdoc cref="ControlPlaneOptions.RestartGrace"/>
-    public TimeSpan RestartGrace { get; init; } = ControlPlaneOptions.UsualRestartGrace;
+    public ClusterTiming Timing { get; init; } = ClusterTiming.Default;
 
     /// <inheritdoc cref="ControlPlaneOptions.DefaultToleration"/>
     public TimeSpan DefaultToleration { get; init; } = ControlPlaneOptions.UsualToleration;
@@ -61,7 +55,6 @@ sealed record ServerSettings : NodeSettings
     /// <summary>Whether they take the tunnel where a direct route carries nothing.</summary>
     public bool TunnelFallback { get; init; } = true;
 
-    /// <summary>The timeout follows the node lease, up to what still fails over within 10 s.</summary>
     public override VipOptions? VipOptions =>
         Vip is null
             ? null
@@ -69,8 +62,8 @@ sealed record ServerSettings : NodeSettings
                 $"{Vip}",
                 $"{new IPEndPoint(Advertise, Ports.Api)}",
                 CredentialDirectory,
-                TimeSpan.FromSeconds(Math.Clamp(NodeLease.TotalSeconds, 3, 8)),
-                NodeLease + RestartGrace
+                Timing.VipTimeout,
+                Timing.VipGrace
             );
 }
 

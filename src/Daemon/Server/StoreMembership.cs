@@ -11,8 +11,6 @@ namespace Orchestrator.Daemon.Server;
 /// <summary>How a server becomes a member of the Raft cluster.</summary>
 static class StoreMembership
 {
-    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
-
     /// <summary>
     /// Before a store is first opened, joins as a learner and fetches a snapshot, unless this is the first server.
     /// A former member without its data is rejected: it has lost its log and vote, so committed writes could be lost.
@@ -49,7 +47,7 @@ static class StoreMembership
                 var asked = new Maintenance.MaintenanceClient(peers.Channel(server));
                 var members = await asked.ListMembersAsync(
                     new ListMembersRequest(),
-                    deadline: DateTime.UtcNow + AskTimeout,
+                    deadline: DateTime.UtcNow + settings.Timing.PeerCall,
                     cancellationToken: token
                 );
                 if (
@@ -74,7 +72,7 @@ static class StoreMembership
                     ? (
                         await asked.StatusAsync(
                             new StatusRequest(),
-                            deadline: DateTime.UtcNow + AskTimeout,
+                            deadline: DateTime.UtcNow + settings.Timing.PeerCall,
                             cancellationToken: token
                         )
                     ).AppliedIndex
@@ -121,7 +119,7 @@ static class StoreMembership
                 {
                     await new Maintenance.MaintenanceClient(peers.Channel(settings.ApiOf(member.Address))).StatusAsync(
                         new StatusRequest { MisplacedAt = misplaced.Self.ToString() },
-                        deadline: DateTime.UtcNow + (2 * AskTimeout),
+                        deadline: DateTime.UtcNow + (2 * settings.Timing.PeerCall),
                         cancellationToken: token
                     );
                 }

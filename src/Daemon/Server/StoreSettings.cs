@@ -33,7 +33,7 @@ static class StoreSettings
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
         };
-        if (settings.ElectionTimeout is { } timeout) options = options.WithElectionTimeout(timeout);
+        options = options.WithTiming(settings.Timing);
         return (settings.History is { } history ? options with { HistoryRevisions = history.Revisions ?? options.HistoryRevisions, HistoryAge = history.Age } : options).UnderstoodByAll();
     }
 

@@ -1,15 +1,17 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Daemon.Server;
 
 /// <summary>HTTP/1.1 has no pings: without probes, an idle watch or exec of a client that lost power would never end.</summary>
 static class TcpKeepAlive
 {
-    const int IdleSeconds = 30,
-        IntervalSeconds = 10,
-        Probes = 3;
+    const int Probes = 3;
+
+    static readonly int IntervalSeconds = (int)ClusterTiming.TcpKeepAlive.TotalSeconds,
+        IdleSeconds = IntervalSeconds * Probes;
 
     public static void UseTcpKeepAlive(this ListenOptions listen) =>
         listen.Use(next =>

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Ingress.Routing;
 using Orchestrator.Ingress.Tls;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Ingress.Feed;
 
@@ -13,13 +14,16 @@ namespace Orchestrator.Ingress.Feed;
 sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider routes, Sites sites, Challenges challenges, TableFile file, Reports reports, TimeProvider clock, ILogger<RouteFeed> log) : BackgroundService
 {
     /// <summary>The pause before the next server is tried.</summary>
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+    static readonly TimeSpan Pause = ClusterTiming.Reconnect * 1.5;
 
     /// <summary>A table has all certificates with their chains: thousands of sites take some megabytes.</summary>
     const int MostTableBytes = 256 << 20;
 
     /// <summary>The failures logged since the last table: an outage of hours must not log three lines a second.</summary>
     readonly Dictionary<Uri, string> _logged = [];
+
+    /// <summary>From the last table, for the next connection; null before the first.</summary>
+    ClusterTiming? _timing;
 
     /// <summary>The last table is in force before the proxy, which starts after this, takes requests.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
@@ -35,7 +39,7 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
             for (var i = 0; ; i++)
             {
                 Uri[] servers = [.. options.Servers]; // they come and go
-                await FollowAsync(servers[i % servers.Length], stoppingToken);
+                await FollowAsync(servers[i % servers.Length], i / servers.Length, stoppingToken);
                 await Task.Delay(Pause, clock, stoppingToken);
             }
         }
@@ -48,14 +52,15 @@ sealed partial class RouteFeed(IngressOptions options, RouteConfigProvider route
     // A host's certificate is there before its routes are.
     Task<bool> PublishAsync(RouteTable table, CancellationToken token)
     {
+        _timing = ClusterTiming.OfLease(table.LeaseSeconds);
         sites.Publish(table.Certificates);
         challenges.Publish(table.Challenges);
         return routes.PublishAsync(table, token);
     }
 
-    async Task FollowAsync(Uri server, CancellationToken token)
+    async Task FollowAsync(Uri server, int round, CancellationToken token)
     {
-        var handler = GrpcHandler.Create(connectTimeout: TimeSpan.FromSeconds(1), silence: TimeSpan.FromSeconds(2));
+        var handler = GrpcHandler.Create(_timing?.NodeConnect ?? ClusterTiming.FirstConnect(round), (_timing ?? ClusterTiming.Default).RoutePing);
         options.ConfigureConnections?.Invoke(handler);
         using var channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MostTableBytes });
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);

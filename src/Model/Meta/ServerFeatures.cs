@@ -57,6 +57,9 @@ public static class ServerFeatures
     /// <summary>Lists ingresses without an agent among the nodes' peers, and reserves their pod CIDRs.</summary>
     public const string NetworkMembers = "network-members";
 
+    /// <summary>Has a default election timeout of more than a second, so a leader may send fewer heartbeats.</summary>
+    public const string SlowHeartbeats = "slow-heartbeats";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -72,6 +75,7 @@ public static class ServerFeatures
         PodEncryption,
         DiscordAlerts,
         NetworkMembers,
+        SlowHeartbeats,
     ];
 
     // Every write asks, and the records seldom change.

@@ -2,16 +2,16 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.NodeAgent.Members;
 
 /// <summary>Polls one server for the peers, and moves to the next when that fails.</summary>
 sealed class MemberClient(NodeAgentOptions options, TimeProvider time) : IDisposable
 {
-    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2),
-        CallTimeout = TimeSpan.FromSeconds(6),
-        RetryDelay = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    ClusterTiming _timing = ClusterTiming.Default;
     GrpcChannel? _channel;
     ByteString _digest = ByteString.Empty;
     int _server;
@@ -41,10 +41,11 @@ sealed class MemberClient(NodeAgentOptions options, TimeProvider time) : IDispos
             NetworkMembers.NetworkMembersClient client = new(_channel ??= Connect());
             var config = await client.SyncAsync(
                 report,
-                deadline: DateTime.UtcNow + CallTimeout,
+                deadline: DateTime.UtcNow + _timing.MemberCall,
                 cancellationToken: cancel
             );
             (Peers, _digest, Failure) = (config.Peers ?? Peers, config.PeersDigest, null);
+            _timing = ClusterTiming.OfLease(config.LeaseSeconds);
             Rejection = config.Problem is "" ? null : config.Problem;
         }
         catch (RpcException failure)
@@ -64,7 +65,7 @@ sealed class MemberClient(NodeAgentOptions options, TimeProvider time) : IDispos
     GrpcChannel Connect()
     {
         Uri[] servers = [.. options.Servers];
-        var handler = GrpcHandler.Create(ConnectTimeout, CallTimeout);
+        var handler = GrpcHandler.Create(_timing.NodeConnect * 2, _timing.MemberCall);
         options.ConfigureConnections?.Invoke(handler);
         return GrpcChannel.ForAddress(
             servers[_server++ % servers.Length],

@@ -3,6 +3,7 @@ using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Devices;
@@ -28,9 +29,6 @@ sealed partial class ControlPlaneSession(
     const int BeatsPerMetrics = 5, BeatsPerInventory = 10;
     /// <summary>The rest after a report, for each pod in it and at most: a change after quiet is told at once, those of a burst together.</summary>
     static readonly TimeSpan RestPerPod = TimeSpan.FromMilliseconds(25), LongestRest = TimeSpan.FromMilliseconds(200);
-    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
-    // A call outlives the session that it came with, and only its connection tells that the server is gone.
-    static readonly TimeSpan CallSilence = TimeSpan.FromSeconds(5);
     // Logs and images travel on streams of their own in small frames; this bounds the list of all pods.
     const int MessageBytes = 64 * 1024 * 1024;
 
@@ -57,7 +55,7 @@ sealed partial class ControlPlaneSession(
             var server = servers[turn % servers.Length];
             try
             {
-                while (true) await OneAsync(server, cancel); // it returns only to register another fence promise, or a lost address
+                while (true) await OneAsync(server, turn / servers.Length, cancel); // it returns only to register another fence promise, or a lost address
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -78,9 +76,9 @@ sealed partial class ControlPlaneSession(
         }
     }
 
-    async Task OneAsync(Uri server, CancellationToken cancel)
+    async Task OneAsync(Uri server, int round, CancellationToken cancel)
     {
-        using var connection = Open(server);
+        using var connection = Open(server, round);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         using var call = connection.Client.Session(cancellationToken: ending.Token);
         ending.CancelAfter(_patience.Silence);
@@ -289,9 +287,11 @@ sealed partial class ControlPlaneSession(
         }
     }
 
-    ServerConnection Open(Uri server)
+    ServerConnection Open(Uri server, int round)
     {
-        var handler = GrpcHandler.Create(ConnectTimeout, CallSilence);
+        // A call outlives the session that it came with, and only its connection's pings tell that the server is gone.
+        var timing = _patience.Timing;
+        var handler = GrpcHandler.Create(timing?.NodeConnect ?? ClusterTiming.FirstConnect(round), (timing ?? ClusterTiming.Default).StreamPing);
         options.ConfigureConnections?.Invoke(handler);
         return new ServerConnection(GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MessageBytes }));
     }

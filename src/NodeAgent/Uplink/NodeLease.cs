@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.NodeAgent.Uplink;
 
@@ -11,13 +12,13 @@ sealed class NodeLease(TimeProvider time)
     /// <summary>
     /// How much longer than the lease a pod that must run at most once may go on: an agent that is restarted or upgraded within this time finds it running.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Patience = ClusterTiming.FenceDelay;
 
     /// <summary>The most time between the stop signal of a fence and its SIGKILL. Every failover of a StatefulSet waits for it.</summary>
-    public static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan StopGrace = ClusterTiming.FenceStopGrace;
 
     /// <summary>How long after the end of the lease such a pod has surely ended: its patience, its grace, the kill, and clocks that run a little apart.</summary>
-    public static readonly TimeSpan Fence = Patience + StopGrace + TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Fence = ClusterTiming.Fence;
 
     // Those without an answer are forgotten with their session.
     readonly ConcurrentDictionary<long, long> _sent = new();

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.NodeHost.Hosting;
 
@@ -47,7 +48,7 @@ sealed class Draining(Membership membership, TimeProvider clock, Serilog.ILogger
     {
         foreach (var server in membership.Servers)
         {
-            using var handler = GrpcHandler.Create(TimeSpan.FromSeconds(1));
+            using var handler = GrpcHandler.Create(ClusterTiming.Default.NodeConnect);
             membership.Files.Secure(handler);
             using var channel = GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler });
             try

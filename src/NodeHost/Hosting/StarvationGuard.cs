@@ -1,3 +1,5 @@
+using Orchestrator.Model.Nodes;
+
 namespace Orchestrator.NodeHost.Hosting;
 
 /// <summary>
@@ -17,10 +19,10 @@ sealed class StarvationGuard : IDisposable
     const int BacklogChecks = 40;
 
     /// <summary>A quarter of the shortest election timeout.</summary>
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+    static readonly TimeSpan Interval = ClusterTiming.Fastest.ElectionTimeout / 4;
 
     /// <summary>While the pool is idle and only leases are at stake, which last seconds.</summary>
-    static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan IdleInterval = ClusterTiming.Tick;
 
     readonly Thread _thread;
     readonly ManualResetEvent _disposed = new(false);
@@ -60,7 +62,10 @@ sealed class StarvationGuard : IDisposable
                 wanted = Math.Max(wanted, BacklogThreads);
             if (wanted != minimum && ThreadPool.SetMinThreads(wanted, completions))
                 minimum = wanted;
-            pause = busy == 0 && minimum == usual && !HasElections() ? IdleInterval : Interval;
+            pause =
+                busy > 0 || minimum != usual ? Interval
+                : HasElections() ? IdleInterval / 2
+                : IdleInterval;
         }
 
         ThreadPool.SetMinThreads(usual, completions);

@@ -13,7 +13,7 @@ public sealed record RemovedNodePods(string NodeName) : GarbageTask
     /// A StatefulSet's pod keeps its name for its grace period, a lease and this: by then the node's fence has stopped
     /// it. A pod without a fence is replaced too: by removing the node, the operator confirms that it has stopped.
     /// </summary>
-    internal static readonly TimeSpan Fence = TimeSpan.FromSeconds(12);
+    internal static readonly TimeSpan Fence = ClusterTiming.RemovalFence;
 
     /// <summary>How long a pod that was created with a nodeName waits for that node to join, as upstream.</summary>
     static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(40);

@@ -9,7 +9,7 @@ namespace Orchestrator.Reconcile.Nodes;
 public static class EvictionBrake
 {
     /// <summary>Agents reconnect one by one; the first must not release the brake for the others.</summary>
-    static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(15);
+    static readonly TimeSpan ReconnectTime = ClusterTiming.MaxSessionSilence * 1.5;
 
     public static bool IsEngaged(Node node) =>
         node.Status.Conditions.Find(NodeConditions.Ready)?.Reason == NodeConditions.EvictionPaused;

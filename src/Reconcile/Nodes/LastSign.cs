@@ -1,3 +1,5 @@
+using Orchestrator.Model.Nodes;
+
 namespace Orchestrator.Reconcile.Nodes;
 
 /// <summary>
@@ -8,7 +10,7 @@ namespace Orchestrator.Reconcile.Nodes;
 /// <param name="IsFinal">The session that told of it has stopped answering.</param>
 public sealed record LastSign(TimeSpan At, bool IsFinal = false)
 {
-    static readonly TimeSpan BetweenBeats = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan BetweenBeats = ClusterTiming.NodeHeartbeat;
 
     /// <summary>What is known after one more look; null while no session has ever told of the node.</summary>
     /// <param name="seen">Null when the session did not answer.</param>

@@ -37,10 +37,10 @@ public static class NodeHealth
     const string Silence = "the node's agent has stopped renewing its lease";
 
     /// <summary>A toleration may have run out while no server could hear the node: it gets this long to reconnect.</summary>
-    static readonly TimeSpan MinWitnessed = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan MinWitnessed = ClusterTiming.MaxSessionSilence * 3;
 
     /// <summary>Later than this, another node's overdue heartbeat is not part of the same cut.</summary>
-    static readonly TimeSpan SameCut = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan SameCut = ClusterTiming.NodeHeartbeat * 3;
 
     /// <summary>Whether a node's lease was seen to run out, and it has not been seen to be back. Its beats get no answer then.</summary>
     public static bool IsSilent(Node node) =>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Reconcile.Nodes;
 
@@ -55,7 +56,7 @@ public readonly record struct VipObservation(VipHealth Health, int KnownPeers, b
 public sealed record VipElection(VipCandidate Self, TimeSpan Timeout, TimeSpan Grace)
 {
     /// <summary>After this long a peer counts for <see cref="VipCandidate.Reach"/>.</summary>
-    static readonly TimeSpan Settled = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan Settled = ClusterTiming.Stall * 2;
 
     /// <summary>Well above the three of a takeover, to which servers that don't hear each other would yield in turns.</summary>
     const int SustainedAnnouncements = 8;
@@ -76,7 +77,7 @@ public sealed record VipElection(VipCandidate Self, TimeSpan Timeout, TimeSpan G
     public bool IsHandingOver => HandoverSince is not null;
 
     /// <summary>New connections wait during a handover, so it must cost them less than a failover.</summary>
-    TimeSpan MaxHandover => Timeout - TimeSpan.FromSeconds(0.5);
+    TimeSpan MaxHandover => Timeout - (ClusterTiming.VipHeartbeat * 2);
 
     TimeSpan ListensUntil { get; init; } = Timeout;
 

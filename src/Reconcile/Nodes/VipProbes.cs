@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Reconcile.Nodes;
 
@@ -41,8 +42,7 @@ public readonly record struct VipProbeTarget(string Peer, VipListeners Listener)
 /// <summary>Debounces one server's TCP probes of its peers, and paces them.</summary>
 public sealed class VipProbes
 {
-    /// <summary>Allows for one retransmitted SYN.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.5);
+    public static readonly TimeSpan Timeout = ClusterTiming.VipProbe;
 
     internal static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
 

@@ -8,11 +8,8 @@ namespace Orchestrator.Store.Raft;
 /// Makes connections to members. Who asks for one is impatient, because a member that hangs must not hold up an election; a handshake may take longer than that on a starved machine, and
 /// broken off each time it would never end. So it goes on while nobody waits, and the next who asks takes what has come of it.
 /// </summary>
-sealed class Dialing(RaftTls? tls)
+sealed class Dialing(RaftTls? tls, TimeSpan timeout)
 {
-    /// <summary>A member that takes longer is not there.</summary>
-    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
-
     readonly ConcurrentDictionary<EndPoint, Lazy<Task<(Socket Socket, Stream Stream)>>> _underWay = new();
 
     public async Task<(Socket Socket, Stream Stream)> ConnectAsync(EndPoint member, CancellationToken token)
@@ -32,7 +29,7 @@ sealed class Dialing(RaftTls? tls)
 
     async Task<(Socket Socket, Stream Stream)> DialAsync(EndPoint member)
     {
-        using var time = new CancellationTokenSource(Timeout);
+        using var time = new CancellationTokenSource(timeout);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {

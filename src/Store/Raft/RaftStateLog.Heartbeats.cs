@@ -1,39 +1,53 @@
 using DotNext.Net.Cluster.Consensus.Raft;
+using Orchestrator.Model.Nodes;
 using LibraryNotLeader = DotNext.Net.Cluster.Consensus.Raft.NotLeaderException;
 
 namespace Orchestrator.Store.Raft;
 
 /// <summary>
-/// A member that starts alone has nobody to send heartbeats to, so it gives DotNext the longest period that it
-/// accepts. That can't be changed later: once others join, the rounds are started from here at the usual rate.
+/// DotNext's heartbeat period can't be changed, so a leader that needs a shorter one starts the rounds from here: one
+/// that started alone, with the longest period that DotNext accepts, and one with followers of release 0.3.
 /// </summary>
 public sealed partial class RaftStateLog
 {
-    /// <summary>A heartbeat goes out after this share of the lower election timeout without other traffic.</summary>
-    const double HeartbeatShare = 0.3;
-
     const double SoleHeartbeatShare = 0.99;
+
+    /// <summary>A new leader sends these at once: to find the ends of the logs, to commit its first entry, and to say so.</summary>
+    const int FirstRounds = 4;
 
     readonly TaskCompletionSource _growing = NewSignal();
     readonly bool _startedAlone;
     Task _heartbeats = Task.CompletedTask;
 
-    async Task SendHeartbeatsAsync(CancellationToken closing)
+    static double HeartbeatShare(StoreOptions options) => options.Timing.RaftHeartbeat / options.Timing.ElectionTimeout;
+
+    async Task SendHeartbeatsAsync(IReplicatedState state, CancellationToken closing)
     {
         if (_cluster.Members.Count == 1)
             await _growing.Task.WaitAsync(closing);
-        while (true)
+        for (Task? known = null; ; )
         {
             var changed = Volatile.Read(ref _leaderChanged).Task;
-            var period = _options.ElectionTimeoutLower * HeartbeatShare;
-            await using var timer = Self.Equals(Leader)
-                ? _options.HeartbeatClock.CreateTimer(state => _ = StartRoundAsync(closing), null, period, period)
-                : null;
-            await changed.WaitAsync(closing);
+            if (!Self.Equals(Leader))
+            {
+                await changed.WaitAsync(closing);
+                continue;
+            }
+
+            for (var round = 0; changed != known && round < FirstRounds; round++)
+                await StartRoundAsync(closing);
+            known = changed;
+            var period =
+                _options.NeedsFastHeartbeats(state) ? ClusterTiming.Fastest.RaftHeartbeat
+                : _startedAlone ? _options.ElectionTimeoutLower * HeartbeatShare(_options)
+                : (TimeSpan?)null;
+            await Task.Delay(period ?? ClusterTiming.Stall, _options.HeartbeatClock, closing);
+            if (period is not null)
+                _ = StartRoundAsync(closing);
         }
     }
 
-    // Not awaited: calls during a slow round share the next one.
+    // Calls during a slow round share the next one.
     async Task StartRoundAsync(CancellationToken closing)
     {
         try

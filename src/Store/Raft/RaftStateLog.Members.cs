@@ -67,6 +67,7 @@ public sealed partial class RaftStateLog
             Failpoints.Reach(Failpoint.MembersChanging);
             if (await change() is { } failed) throw new MembershipException(failed);
             Failpoints.Reach(Failpoint.MembersChanged);
+            await StartRoundAsync(CancellationToken.None); // so that followers apply it before the next heartbeat
         }
         catch (LibraryNotLeader cause)
         {

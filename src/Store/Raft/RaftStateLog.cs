@@ -53,7 +53,7 @@ public sealed partial class RaftStateLog : IStateLog
         _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger(LogCategory + nameof(RaftMachine)));
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
-        _transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Tls, options.BindAddress);
+        _transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Timing, options.Tls, options.BindAddress);
         _cluster = new RaftCluster(Configuration(options, _transport, _memberFile, _startedAlone, logs)) { AuditTrail = PersistentState.Of(_log) };
         _log.IsAlone = () => _cluster.Members.Count == 1;
         _cluster.MemberAdded += (_, added) =>
@@ -63,6 +63,7 @@ public sealed partial class RaftStateLog : IStateLog
         _cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is { IsRemote: false }) Interlocked.Exchange(ref _ledTerm, Term);
+            NoteLeader((IPEndPoint?)leader?.EndPoint);
             Interlocked.Exchange(ref _leaderChanged, NewSignal()).SetResult();
         };
     }
@@ -139,7 +140,7 @@ public sealed partial class RaftStateLog : IStateLog
             await log.WaitForAppliedAsync(log._log.Committed, token); // first: it may change who the members are
             await log._cluster.StartAsync(token);
             log._watching = log.WatchForFailureAsync();
-            if (log._startedAlone) log._heartbeats = log.SendHeartbeatsAsync(log._closing.Token);
+            log._heartbeats = log.SendHeartbeatsAsync(state, log._closing.Token);
             return log;
         }
         catch (Exception failure)
@@ -291,7 +292,7 @@ public sealed partial class RaftStateLog : IStateLog
             ColdStart = false, // the member file names everyone from the start, even for one member alone
             LowerElectionTimeout = (int)options.ElectionTimeoutLower.TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutUpper.TotalMilliseconds,
-            HeartbeatThreshold = isAlone ? SoleHeartbeatShare : HeartbeatShare,
+            HeartbeatThreshold = isAlone ? SoleHeartbeatShare : HeartbeatShare(options),
             MaxReplicationLag = WaitingRounds.Most,
             RequestTimeout = TransferTimeout, // the transport breaks off long before what is not a snapshot
             ConnectTimeout = options.VoteTimeout,

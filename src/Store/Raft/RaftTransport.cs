@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.Store.Raft;
 
@@ -10,11 +11,11 @@ namespace Orchestrator.Store.Raft;
 /// The connections between members. The library's own have one timeout for all: long enough for a snapshot, it lets one hung member hold up
 /// every election, whose votes are all waited for. These know what is being asked, and break off each kind of request in its own time.
 /// </summary>
-sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bindAddress = null) : IConnectionFactory, IConnectionListenerFactory
+sealed class RaftTransport(MessageTimeouts timeouts, ClusterTiming timing, RaftTls? tls, IPAddress? bindAddress) : IConnectionFactory, IConnectionListenerFactory
 {
     readonly ConcurrentDictionary<EndPoint, MemberPatience> _patience = new();
     readonly ConcurrentDictionary<IPAddress, TimeSpan> _roundTrips = new();
-    readonly Dialing _dialing = new(tls);
+    readonly Dialing _dialing = new(tls, timing.PeerConnect * 2);
 
     /// <summary>To the farthest of these members, as of their latest connections.</summary>
     public TimeSpan RoundTrip(IEnumerable<EndPoint> members) =>
@@ -33,7 +34,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
         {
             socket.Bind(bindAddress is not null && endpoint is IPEndPoint own ? new IPEndPoint(bindAddress, own.Port) : endpoint);
             socket.Listen();
-            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, timeouts, tls, Measure));
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, timing.PeerHandshake, tls, Accepted));
         }
         catch
         {
@@ -41,6 +42,8 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
             throw;
         }
     }
+
+    RaftConnection Accepted(Socket socket, Stream stream) => new(socket, new AskedStream(stream, timeouts, Measure(socket)));
 
     Func<TimeSpan> Measure(Socket socket)
     {
@@ -51,23 +54,20 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
 
     sealed class Listener : IConnectionListener
     {
-        /// <summary>A handshake beyond this is of nobody who belongs here.</summary>
-        static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
-
         /// <summary>Each member has one connection; others wait in the kernel.</summary>
         const int Greeted = 16;
 
         readonly Socket _socket;
-        readonly MessageTimeouts _timeouts;
+        readonly TimeSpan _handshakeTimeout;
         readonly RaftTls? _tls;
-        readonly Func<Socket, Func<TimeSpan>> _measure;
+        readonly Func<Socket, Stream, RaftConnection> _accepted;
         readonly Channel<ConnectionContext> _connections = Channel.CreateBounded<ConnectionContext>(Greeted);
         readonly CancellationTokenSource _unbound = new();
         readonly Task _accepting;
 
-        public Listener(Socket socket, MessageTimeouts timeouts, RaftTls? tls, Func<Socket, Func<TimeSpan>> measure)
+        public Listener(Socket socket, TimeSpan handshakeTimeout, RaftTls? tls, Func<Socket, Stream, RaftConnection> accepted)
         {
-            (_socket, _timeouts, _tls, _measure) = (socket, timeouts, tls, measure);
+            (_socket, _handshakeTimeout, _tls, _accepted) = (socket, handshakeTimeout, tls, accepted);
             _accepting = AcceptAllAsync();
         }
 
@@ -131,11 +131,11 @@ sealed class RaftTransport(MessageTimeouts timeouts, RaftTls? tls, IPAddress? bi
                 if (_tls is not null)
                 {
                     using var time = CancellationTokenSource.CreateLinkedTokenSource(_unbound.Token);
-                    time.CancelAfter(HandshakeTimeout);
+                    time.CancelAfter(_handshakeTimeout);
                     stream = await _tls.Accept(stream, time.Token);
                 }
 
-                await _connections.Writer.WriteAsync(new RaftConnection(socket, new AskedStream(stream, _timeouts, _measure(socket))), _unbound.Token);
+                await _connections.Writer.WriteAsync(_accepted(socket, stream), _unbound.Token);
             }
             catch (Exception cause) when (cause is IOException or SocketException or System.Security.Authentication.AuthenticationException
                 or OperationCanceledException or ObjectDisposedException or ChannelClosedException)

@@ -116,6 +116,7 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
 
     TimeSpan Limit => Timeouts.Of(_kind) switch
     {
+        _ when _kind == MessageTimeouts.RequestVote && !_new => Timeouts.SlowVote + roundTrip(), // it has answered the pre-vote, and flushes now
         var limit when limit == Timeouts.Vote => (patience.Limit < Timeouts.SlowVote ? patience.Limit : Timeouts.SlowVote) + roundTrip(),
         var limit when limit == Timeouts.Entries && _new => patience.Limit + roundTrip(),
         var limit => limit + (roundTrip() * MessageTimeouts.RetransmitRoundTrips),

@@ -8,7 +8,7 @@ public sealed class BuildCrashTests
     [Fact]
     public async Task After_kill_9_in_a_step_the_image_is_absent_and_the_node_is_clean()
     {
-        await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartAsync(hosts: 1);
         var host = cluster.Hosts[0];
         var context = await BuildTests.ExampleAsync(cluster, "crash");
         await File.AppendAllTextAsync(

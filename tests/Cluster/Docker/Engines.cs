@@ -31,7 +31,7 @@ public sealed class Engines : IAsyncLifetime
             log,
             DockerHost.Namespace.Enter($"{Folder}/dockerd.sh", DockerHost.DataDirectory, DockerHost.CgroupRoot)
         );
-        _cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+        _cluster = await TestCluster.StartAsync(hosts: 1);
         await Eventually.HoldsAsync(
             async () => (await DockerAsync("version")).ExitCode == 0,
             "dockerd",

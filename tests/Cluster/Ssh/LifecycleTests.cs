@@ -195,7 +195,7 @@ public sealed class LifecycleTests(ITestOutputHelper output)
             _machines.PathOf("cluster.yaml"),
             [
                 "name: test",
-                $"options: {{pod-log-dir: none, election-timeout: 500, {option}}}",
+                $"options: {{pod-log-dir: none, {option}}}",
                 "hosts:",
                 .. hosts.Select(host =>
                     $"- {{ssh: {(host.Number == 1 ? "root" : "deployer")}@{host.Name}, roles: [server, agent, ingress], options: {{data-dir: {host.DataDirectory}, cgroup-root: {host.CgroupRoot}}}}}"

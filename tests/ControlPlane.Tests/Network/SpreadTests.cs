@@ -28,7 +28,7 @@ public sealed class SpreadTests : IAsyncLifetime
         Assert.False(spread.IsCompleted);
 
         using var next = Serving(Withdrawn);
-        _time.Advance(Followers.Return / 2);
+        _time.Advance(_followers.Return / 2);
         await spread;
     }
 
@@ -37,7 +37,7 @@ public sealed class SpreadTests : IAsyncLifetime
     {
         Serving(Withdrawn - 1).Dispose();
         var spread = SpreadAsync();
-        _time.Advance(Followers.Return);
+        _time.Advance(_followers.Return);
         await spread;
     }
 

@@ -1,4 +1,5 @@
 // Preloaded: whatever waits for the disk takes half a second more, for as long as the file that SLOW_DISK names is there.
+// With STALLED_DISK instead, it waits until that file is gone.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdlib.h>
@@ -6,7 +7,9 @@
 #include <unistd.h>
 
 static void linger(void) {
-    if (access(getenv("SLOW_DISK"), F_OK) == 0) usleep(500000);
+    const char *slow = getenv("SLOW_DISK"), *stalled = getenv("STALLED_DISK");
+    if (slow && access(slow, F_OK) == 0) usleep(500000);
+    while (stalled && access(stalled, F_OK) == 0) usleep(5000);
 }
 
 int fsync(int fd) {

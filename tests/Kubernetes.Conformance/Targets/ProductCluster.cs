@@ -21,8 +21,6 @@ static class ProductCluster
             server.Name,
             "--advertise",
             server.Address,
-            "--node-lease",
-            "60",
             .. await RuntimeOfAsync(server),
         ]);
         await joined.FollowAsync(server);

@@ -1,5 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Session;
 
 namespace Orchestrator.NodeAgent.Tests.Session;
 
@@ -13,7 +12,7 @@ public sealed class SilenceTests
     {
         var lease = TimeSpan.FromSeconds(leaseSeconds);
         var patience = Welcomed(leaseSeconds, nodes: 100);
-        Assert.True(patience.Silence + patience.NextPause(chance: 1) + ControlPlaneSession.ConnectTimeout < lease);
+        Assert.True(patience.Silence + patience.NextPause(chance: 1) + patience.Timing?.NodeConnect < lease);
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace Orchestrator.Testing.Clusters;
 /// <summary>A cluster of real processes: on each host of a network an orchd that is server, agent and ingress.</summary>
 public sealed class TestCluster : IAsyncDisposable
 {
-    /// <summary>For tests that wait for the loss of no node: on a machine that stalls, a living one, too, may give no sign for some seconds.</summary>
+    /// <summary>For benchmarks that saturate the machine. Tests use the default timing.</summary>
     public static readonly IReadOnlyList<string> Patient = ["--node-lease", "20"];
 
     readonly Lan _lan;
@@ -44,7 +44,7 @@ public sealed class TestCluster : IAsyncDisposable
     });
 
     /// <summary>One host, from a data directory that the caller puts there.</summary>
-    public static Task<TestCluster> BootAsync(Func<Lan, Task> prepare) => StartAsync(hosts: 1, Patient, async cluster =>
+    public static Task<TestCluster> BootAsync(Func<Lan, Task> prepare) => StartAsync(hosts: 1, [], async cluster =>
     {
         await prepare(cluster.Lan);
         cluster._hasSans = true;
@@ -64,7 +64,7 @@ public sealed class TestCluster : IAsyncDisposable
     });
 
     /// <summary>Two hosts: the first is only a server, the second only an agent.</summary>
-    public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, Patient);
+    public static Task<TestCluster> StartApartAsync() => StartApartAsync(agents: 1, []);
 
     /// <summary>The first host is only a server, with these options; the others are only agents, or spare.</summary>
     public static Task<TestCluster> StartApartAsync(int agents, IReadOnlyList<string> options, int spareHosts = 0) => StartAsync(hosts: agents + 1 + spareHosts, options, async cluster =>

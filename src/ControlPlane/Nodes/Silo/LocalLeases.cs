@@ -1,10 +1,12 @@
+using Orchestrator.Model.Nodes;
+
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>The leases of a cluster's only server, which needs no silo to share them.</summary>
 sealed class LocalLeases(TimeSpan length, TimeProvider clock) : IDisposable
 {
     /// <summary>For agents to reconnect to a server that has just started, and is slow at its first requests.</summary>
-    internal static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan StartGrace = ClusterTiming.StartGrace;
 
     /// <summary>Only the lease of a deleted node is unused for so long.</summary>
     static readonly TimeSpan Retention = TimeSpan.FromHours(1);

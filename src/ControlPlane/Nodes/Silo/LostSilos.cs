@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
@@ -9,7 +10,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// </summary>
 static class LostSilos
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan Patience = ClusterTiming.MachineProbe;
 
     /// <summary>Declares the active silos of the table dead, if none of them can be reached. As long as one can, it is left to that one.</summary>
     /// <returns>Those that were declared dead.</returns>

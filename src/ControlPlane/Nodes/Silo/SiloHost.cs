@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 using Orleans.Configuration;
@@ -25,6 +26,9 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
 
     /// <summary>How long a silo may take to leave; one that can't say goodbye is left to its peers.</summary>
     static readonly TimeSpan Goodbye = TimeSpan.FromSeconds(2);
+
+    /// <summary>Silos exchange their load to place grains, by default every second. Leases weigh next to nothing.</summary>
+    static readonly TimeSpan LoadInterval = TimeSpan.FromSeconds(30);
 
     readonly ILogger _log = logs.CreateLogger<SiloHost>();
     volatile IGrainFactory? _grains;
@@ -144,9 +148,8 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     /// <summary>Between distant servers, two lost packets would be enough to declare a silo dead. Orleans reads these options for each probe.</summary>
     async Task AdaptProbesAsync(ClusterMembershipOptions membership, CancellationToken token)
     {
-        var near = (membership.MinProbeTimeout, membership.NumMissedProbesLimit);
         using PeriodicTimer timer = new(Again, clock);
-        do (membership.MinProbeTimeout, membership.NumMissedProbesLimit) = store.RoundTrip > TimeSpan.Zero ? (membership.MaxProbeTimeout, near.NumMissedProbesLimit + 1) : near;
+        do membership.NumMissedProbesLimit = ClusterTiming.SiloMissedProbes + (store.RoundTrip > TimeSpan.Zero ? 1 : 0);
         while (await timer.WaitForNextTickAsync(token));
     }
 
@@ -200,18 +203,20 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
                 cluster.ClusterId = "orchestrator";
                 cluster.ServiceId = "orchestrator";
             })
-            .Configure<SiloConnectionOptions>(connections => connections.Secure(new ServerTls(gate, "node sessions")))
+            .Configure<SiloConnectionOptions>(connections => connections.Secure(new ServerTls(gate, "node sessions"), options.Timing.PeerHandshake))
             .Configure<SiloOptions>(self => self.SiloName = options.ServerName)
+            .Configure<DeploymentLoadPublisherOptions>(load => load.DeploymentLoadPublisherRefreshTime = LoadInterval)
             .Configure<GrainDirectoryOptions>(directory => directory.CacheSize = KnownGrains)
             .Configure<ClusterMembershipOptions>(membership =>
             {
                 // A silo that is killed, or stands still, is out after about two seconds; a lease survives that, because a new grain starts with a whole one. A connection
                 // that had a word for us lately proves nothing: those of a machine without power stay open.
-                membership.ProbeTimeout = TimeSpan.FromSeconds(1);
-                membership.MaxProbeTimeout = TimeSpan.FromSeconds(1);
+                membership.ProbeTimeout = options.Timing.SiloProbe;
+                membership.MinProbeTimeout = options.Timing.SiloProbe;
+                membership.MaxProbeTimeout = options.Timing.SiloProbe;
                 membership.EnableConnectionLivenessCheck = false;
-                membership.TableRefreshTimeout = TimeSpan.FromSeconds(5);
-                membership.NumMissedProbesLimit = 2;
+                membership.TableRefreshTimeout = options.Timing.SiloTableRefresh;
+                membership.NumMissedProbesLimit = ClusterTiming.SiloMissedProbes;
                 membership.DefunctSiloCleanupPeriod = TimeSpan.FromMinutes(10);
                 membership.DefunctSiloExpiration = TimeSpan.FromHours(1);
             })

@@ -1,3 +1,5 @@
+using Orchestrator.Model.Nodes;
+
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// </summary>
 sealed class WakingTime : IDisposable
 {
-    static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan Period = ClusterTiming.Tick;
 
     /// <summary>The most that counts between two looks: more, and they were missed.</summary>
     static readonly TimeSpan Most = Period * 2;

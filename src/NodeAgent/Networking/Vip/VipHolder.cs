@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Model.Nodes;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.Reconcile.Nodes;
 
@@ -23,10 +24,10 @@ public enum VipExit
 /// <summary>Carries out <see cref="VipElection"/> on a thread of its own, so that a busy ingress delays no heartbeat.</summary>
 public sealed partial class VipHolder
 {
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan Interval = ClusterTiming.VipHeartbeat;
 
     /// <summary>The daemon reports twice a second.</summary>
-    static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan ReportLifetime = ClusterTiming.VipReportValidity;
 
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
