@@ -25,6 +25,9 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   quiet     deploys, drains, reboots, an upgrade and scanners must send no alert   (root; MINUTES=20)
   self-tests
             an idle agent's CPU and memory beside a baseline's; its probes with 4 and 8 nodes   (root; BASELINE=DIR, or the last release)
+  year      400 days in clock steps: credentials renew, schedules run, no request fails, and usage levels off; plots go to
+            artifacts/year   (root; MEMORY_MIB=512 for each machine's daemons; ORCH_PROGRAMS=DIR for another build)
+  soak      the same cluster in real time under light churn, into artifacts/soak   (root; MINUTES=150)
   ingress   the ingress beside nginx, haproxy and Traefik: HTTP/1.1, TLS, HTTP/2, POST, new, idle and slow connections (root; ROUNDS=3)
   images    500 MB in 12 layers: builds beside buildah, pulls beside podman, one changed file until it is served   (root; ROUNDS=5)
   volumes   PostgreSQL of 1 GB under pgbench: downtime of a drain with its volume, pause of a backup to S3   (root; SCALE=64)
@@ -47,7 +50,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             of workloads: replicas, agents, churn, cold-starts; or all
   packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10;
             OPENB=DIR adds Alibaba's GPU trace from the CSV files there)
-  all       all of them but the races, the chaos, the game day, faults, quiet and self-tests (the default)
+  all       all of them but the races, the chaos, the game day, faults, quiet, self-tests, year and soak (the default)
 TEXT
 }
 source eng/install.sh
@@ -95,6 +98,12 @@ self_tests() {
   [ -n "${BASELINE:-}" ] || { release=$(last_release); "$release/build.sh"; }
   bench/detection.sh self-tests "${BASELINE:-$release/artifacts/bin}"
 }
+long_run() {
+  need restic faketime wireguard-go wireguard-tools iproute2 nftables netbase busybox-static util-linux; need_dotnet
+  [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
+  compile build bench/Year -c Release
+  exec bench/year.sh "$@"
+}
 ingress() { need nginx haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
 images() {
   need buildah podman docker-registry busybox-static iproute2 nftables netbase curl util-linux; need_dotnet; ./build.sh
@@ -137,6 +146,8 @@ case "${1:-all}" in
   faults) shift; faults "$@" ;;
   quiet) quiet ;;
   self-tests) self_tests ;;
+  year) long_run year ;;
+  soak) long_run soak "${MINUTES:-150}" ;;
   ingress) ingress ;;
   images) images ;;
   service) service ;;

@@ -193,7 +193,7 @@ public sealed class Diagnoser(ClusterView view, DateTimeOffset now)
     }
 
     public bool IsRecent(DateTimeOffset? time, int extraSeconds = 0) =>
-        now - time < Grace + TimeSpan.FromSeconds(extraSeconds);
+        now - time < Grace + TimeSpan.FromSeconds(extraSeconds) && !StoredTimes.IsFuture(time, now + ClockTolerance);
 
     Finding? Examine(Resource resource) =>
         resource switch
@@ -239,7 +239,7 @@ public sealed class Diagnoser(ClusterView view, DateTimeOffset now)
         && last > now + ClockTolerance
             ? new(resource.Key, $"does not run, because its last run is dated in the future, at {last:u}")
             {
-                Advice = "check the servers' clocks, then delete it and apply it again",
+                Advice = "check the clocks of this machine and of the servers",
             }
             : null;
 

@@ -30,7 +30,7 @@ static class PodFindings
         if (pod.Metadata.DeletionTimestamp is { } deadline)
             return new(pod.Key, "terminating")
             {
-                InProgress = diagnoser.IsRecent(deadline),
+                InProgress = deadline > diagnoser.Now || diagnoser.IsRecent(deadline),
                 Details = [.. pod.Metadata.Finalizers.Select(each => $"waits for the finalizer {each}")],
             };
         var findings = pod

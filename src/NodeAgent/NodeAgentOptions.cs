@@ -103,10 +103,13 @@ public sealed record NodeAgentOptions
     /// <summary>Pods are evicted when less than this is left of something: <see cref="EvictionThresholds"/>.</summary>
     public string EvictionHard { get; init; } = EvictionThresholds.Usual;
 
-    public static readonly TimeSpan UsualVolumeTrash = TimeSpan.FromHours(24);
+    public static readonly TimeSpan UsualVolumeTrash = TimeSpan.FromDays(7);
 
     /// <summary>How long deleted volumes are kept; zero deletes them at once.</summary>
     public TimeSpan VolumeTrash { get; init; } = UsualVolumeTrash;
+
+    /// <inheritdoc cref="Volumes.VolumeLedger.MinTrashTime"/>
+    public TimeSpan? MinVolumeTrash { get; init; }
 
     /// <summary>The cgroup below which all containers stand, absolute in every hierarchy.</summary>
     public string CgroupRoot { get; init; } = "/orch";

@@ -89,7 +89,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         {
             External = storage.Volumes.Records,
         };
-        VolumeLedger ledger = new(volumes.Directories, options.VolumeTrash, time, log);
+        VolumeLedger ledger = new(volumes.Directories, options.VolumeTrash, time, log) { MinTrashTime = options.MinVolumeTrash };
+        volumes.Directories.MakeRoom = ledger.MakeRoom;
         ledger.Rescan();
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log) { Ledger = ledger };
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);

@@ -10,7 +10,8 @@ static class PodAvailability
     public static DateTimeOffset? AvailableFrom(this Pod pod, int minReadySeconds, DateTimeOffset now)
     {
         if (!pod.IsReady() || pod.IsBeingDeleted()) return null;
-        return minReadySeconds == 0 ? DateTimeOffset.MinValue : (pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime ?? now).AddSeconds(minReadySeconds);
+        var since = pod.Status.Conditions.Find(PodConditions.Ready)?.LastTransitionTime ?? now;
+        return minReadySeconds == 0 || StoredTimes.IsFuture(since, now) ? DateTimeOffset.MinValue : since.AddSeconds(minReadySeconds);
     }
 
     public static bool IsAvailable(this Pod pod, int minReadySeconds, DateTimeOffset now) => pod.AvailableFrom(minReadySeconds, now) <= now;

@@ -291,23 +291,23 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
     /// <param name="nodeLease">How long a node may be silent.</param>
     /// <param name="pods">The cluster's range of pods' addresses.</param>
     /// <param name="ipv6">How those of IPv6 follow from them; null in a cluster of IPv4 alone.</param>
-    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6 = null) =>
-        Reconcile(state, now, ids, nodeLease, pods, ipv6).WithoutRepeatedDeletes(state);
+    public Plan Decide(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6 = null, TimeRebase? rebase = null) =>
+        Reconcile(state, now, ids, nodeLease, pods, ipv6, rebase).WithoutRepeatedDeletes(state);
 
-    Plan Reconcile(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6) => Controller switch
+    Plan Reconcile(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6, TimeRebase? rebase) => Controller switch
     {
-        Controller.Deployments => OfOwner<Deployment>(state, Deployment.KindName, now, deployment => DeploymentReconciler.Reconcile(state, deployment, now, ids)),
+        Controller.Deployments => OfOwner<Deployment>(state, Deployment.KindName, now, deployment => DeploymentReconciler.Reconcile(state, DeploymentObservation.Rebased(deployment, rebase), now, ids)),
         Controller.ReplicaSets => OfOwner<ReplicaSet>(state, ReplicaSet.KindName, now, set => ReplicaSetReconciler.Reconcile(state, set, now, ids)),
         Controller.StatefulSets => OfOwner<StatefulSet>(state, StatefulSet.KindName, now, set => StatefulSetReconciler.Reconcile(state, set, now, ids)),
         Controller.DaemonSets => OfOwner<DaemonSet>(state, DaemonSet.KindName, now, set => DaemonSetReconciler.Reconcile(state, set, now, ids)),
-        Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, job => JobReconciler.Reconcile(state, job, now, ids)),
+        Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, job => JobReconciler.Reconcile(state, job, now, ids, rebase)),
         Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
         Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
         Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name)
             is { } claim
             ? ExternalClaims.Reconcile(state, claim, now) ?? ClaimReconciler.Reconcile(state, claim) : Plan.Nothing,
-        Controller.Attachments => Attachments.Reconcile(state, Name, now, nodeLease, ids),
+        Controller.Attachments => Attachments.Reconcile(state, Name, now, nodeLease, ids, rebase),
         Controller.EphemeralClaims => state.Find<Pod>(Pod.KindName, Namespace, Name) is { } pod
             ? EphemeralClaims.Reconcile(state, pod, ids) : Plan.Nothing,
         Controller.Dependencies => DependencyReconciler.Reconcile(state, Namespace, now),
@@ -316,7 +316,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.LoadBalancers => ControllerSwitches.IsOn(state, ControllerSwitches.MetalLb) ? LoadBalancerReconciler.Reconcile(state, ipv6) : LoadBalancerHandover.Reconcile(state, now),
         Controller.Volumes => ClaimReconciler.Phases(state),
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
-        Controller.Taints => TaintReconciler.Reconcile(state, now),
+        Controller.Taints => Nodes.NodeDates.Repair(state, now) ?? TaintReconciler.Reconcile(state, now, rebase),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),
         Controller.ReplicationControllers => OfOwner<ReplicationController>(state, ReplicationController.KindName, now,
             each => ReplicaSetReconciler.Reconcile(state, ReplicaOwner.Of(each), now, ids)),
@@ -325,6 +325,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Adoption => Adoption.Reconcile(state, Namespace, now),
         Controller.Quotas => QuotaReconciler.Reconcile(state, Namespace, Name),
         Controller.Budgets => BudgetReconciler.Reconcile(state, Namespace, Name, now),
+        Controller.Garbage when Garbage is RemovedNodePods removed => (removed with { Rebase = rebase }).Reconcile(state, now, nodeLease),
         Controller.Garbage => Garbage?.Reconcile(state, now, nodeLease) ?? Plan.Nothing,
     };
 

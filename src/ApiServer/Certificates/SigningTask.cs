@@ -26,13 +26,13 @@ sealed class SigningTask(ClusterStore store, RequestPipeline pipeline, TimeProvi
         while (true)
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
-            retries = retries.Where(each => each.Value > now).ToDictionary();
+            retries = retries.Where(each => each.Value > now && !StoredTimes.IsFuture(each.Value, now)).ToDictionary();
             var waiting = CertificatePlan
                 .All(state)
                 .Where(plan =>
                     plan.CanIssue && plan.Spec.Key.IsSlow == slowKeys && !retries.ContainsKey(InputsOf(state, plan))
                 )
-                .Select(plan => (Plan: plan, At: NextWrite(state, plan)))
+                .Select(plan => (Plan: plan, At: IsPostdated(plan) ? now : NextWrite(state, plan)))
                 .ToList();
             if (
                 waiting
@@ -92,7 +92,7 @@ sealed class SigningTask(ClusterStore store, RequestPipeline pipeline, TimeProvi
         try
         {
             KeyPair? issued = null;
-            if (plan.Issuer is { Acme: null } issuer && plan.DueAt <= clock.GetUtcNow())
+            if (plan.Issuer is { Acme: null } issuer && (plan.DueAt <= clock.GetUtcNow() || IsPostdated(plan)))
             {
                 using var key = await PrivateKeys.ForAsync(plan, token);
                 issued = LocalIssuer.Sign(state, issuer, plan.Spec, key, clock.GetUtcNow());
@@ -108,4 +108,8 @@ sealed class SigningTask(ClusterStore store, RequestPipeline pipeline, TimeProvi
             return failure.Message;
         }
     }
+
+    /// <summary>Signed while the clock was ahead, so that clients reject it.</summary>
+    bool IsPostdated(CertificatePlan plan) =>
+        plan.Issuer is { Acme: null } && StoredTimes.IsFuture(plan.Stored?.NotBefore, clock.GetUtcNow());
 }

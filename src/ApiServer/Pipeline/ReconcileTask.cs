@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
@@ -17,6 +18,8 @@ public abstract class ReconcileTask(string author, ClusterStore store, RequestPi
         AfterOutage = TimeSpan.FromMilliseconds(250);
 
     protected DateTimeOffset Now => clock.GetUtcNow();
+
+    protected bool HasElapsed(DateTimeOffset? since, TimeSpan age) => since is { } time && clock.HasElapsed(time, age);
 
     public async Task RunAsync(Fence fence, CancellationToken token)
     {
@@ -80,14 +83,14 @@ public static class StoreWaits
     )
     {
         using var timer = new CancellationTokenSource(timeout, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, timer.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, timer.Token, clock.NextJump());
         try
         {
             await store.ChangeAsync(after, concerns, either.Token);
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
-            // The timeout.
+            // The timeout, or a jump of the clock from which it was computed.
         }
     }
 }

@@ -67,6 +67,8 @@ static class ContextRenewal
         };
         if (!Valid(renewed).Identity.IsRenewable)
             throw new CliException($"server {cluster.Server.Authority} can't extend certificates until it is upgraded");
+        if (!Renewal.IsCurrent(Valid(renewed).Certificate, DateTimeOffset.UtcNow))
+            throw new CliException($"the clock of server {cluster.Server.Authority} is ahead of this machine's");
         saved.Replace(old, renewed);
         return renewed;
     }

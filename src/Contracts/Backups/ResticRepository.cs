@@ -57,9 +57,14 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
     public async Task<IReadOnlyList<BackupSnapshot>> ListAsync(CancellationToken cancel)
     {
         if (await FindAsync(cancel) is not null)
-            return InOrder(
-                Items(JsonNode.Parse(await OutputAsync(["snapshots", "--no-lock", "--json", "--tag", OwnTag], cancel)))
-            );
+        {
+            var json = await OutputAsync(["snapshots", "--no-lock", "--json", "--tag", OwnTag], cancel);
+
+            // Those of a clock that was ahead must not pass for the latest.
+            var now = clock.GetUtcNow().ToUnixTimeSeconds();
+            return [.. InOrder(Items(JsonNode.Parse(json))).OrderBy(each => !IsFuture(each, now))];
+        }
+
         return !repository.Root.StartsWith('/') && await LacksBucketAsync(cancel)
             ? throw new IOException($"{repository.Root}: the {NoSuchBucket}")
             : [];
@@ -109,6 +114,23 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
         CancellationToken cancel
     )
     {
+        // Either clock may be the wrong one, so snapshots dated after this one stay, and take no other's place.
+        var (all, expired) = await ApplyRetentionAsync(like, keep, 0, cancel);
+        if (all.Count(each => IsFuture(each, like.UnixSeconds)) is > 0 and var future)
+            (all, expired) = await ApplyRetentionAsync(like, keep, future, cancel);
+        return [.. Superseded(all.Where(each => !IsFuture(each, like.UnixSeconds))).Intersect(expired)];
+    }
+
+    static bool IsFuture(BackupSnapshot snapshot, long nowUnixSeconds) =>
+        snapshot.UnixSeconds - nowUnixSeconds > Model.Meta.StoredTimes.Tolerance.TotalSeconds;
+
+    async Task<(List<BackupSnapshot> All, List<BackupSnapshot> Expired)> ApplyRetentionAsync(
+        BackupSnapshot like,
+        IEnumerable<KeyValuePair<string, int>> keep,
+        long extra,
+        CancellationToken cancel
+    )
+    {
         var json = await OutputAsync(
             [
                 "forget",
@@ -118,7 +140,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
                 "--group-by=host",
                 $"--host={like.Claim}",
                 $"--tag={OwnTag},schedule={like.Schedule}",
-                .. keep.Select(rule => $"--keep-{rule.Key}={rule.Value}"),
+                .. keep.Select(rule => $"--keep-{rule.Key}={rule.Value + (rule.Value > 0 ? extra : 0)}"),
             ],
             cancel
         );
@@ -128,7 +150,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
             .ToList();
         var expired = groups.SelectMany(group => Items(group["remove"])).ToList();
         var all = InOrder(groups.SelectMany(group => Items(group["keep"])).Concat(expired));
-        return [.. Superseded(all).Intersect(InOrder(expired))];
+        return (all, InOrder(expired));
     }
 
     /// <summary>Those that a later snapshot of the same data follows. Retention may remove no others.</summary>

@@ -53,11 +53,12 @@ public sealed class Credential
     public Identity? Judge(X509Certificate2? certificate, out string why) => Judge(certificate, _roots, out why);
 
     /// <summary>The same against given roots.</summary>
-    public static Identity? Judge(X509Certificate2? certificate, X509Certificate2Collection roots, out string why)
+    public static Identity? Judge(X509Certificate2? certificate, X509Certificate2Collection roots, out string why, bool ignoresTime = false)
     {
         why = "no certificate was presented";
         if (certificate is null) return null;
         using var chain = new X509Chain { ChainPolicy = OfflineChain.Policy(roots) };
+        if (ignoresTime) chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         var built = chain.Build(certificate);
         why = built ? "" : string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()).Distinct());
         if (built && chain.ChainElements.Count != ChainLength) (built, why) = (false, "it is not signed directly by the CA");

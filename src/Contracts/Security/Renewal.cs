@@ -13,6 +13,9 @@ public static class Renewal
 
     public const double Middle = 2.0 / 3;
 
+    public static bool IsCurrent(X509Certificate2 certificate, DateTimeOffset now) =>
+        certificate.NotBefore.ToUniversalTime() <= now && now < certificate.NotAfter.ToUniversalTime();
+
     /// <param name="share">Of its life, between <see cref="Earliest"/> and <see cref="Latest"/>.</param>
     public static DateTimeOffset Due(X509Certificate2 certificate, double share)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Certificates;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Certificates;
@@ -41,9 +42,19 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         Dictionary<string, RenewalAdvice> advice = [];
         List<string> served = []; // namespaces, the most recent last: one with many orders must not hold up the others
         var registrations = new AcmeRegistrations(scope, writer, clock);
+        var previous = clock.GetUtcNow();
         while (scope.Length == 0 || store.Current.In<Resource>(CertManagerApi.Issuers, scope).Any())
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
+            if (StoredTimes.IsFuture(previous, now))
+            {
+                // The clock was set back, so all retries and checks are dated too late.
+                attempts.Clear();
+                advice.Clear();
+                (validations, registrations) = (new(attempts), new(scope, writer, clock));
+            }
+
+            previous = now;
             await CheckRenewalsAsync(state, scope, advice, token);
             var (due, next) = CertificateOrders.Due(state, now, order => advice.GetValueOrDefault(order.Name)?.RenewAt, scope);
             foreach (var (name, attempt) in attempts)
@@ -125,7 +136,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     {
         var left = until is { } time ? TimeSpan.FromTicks(Math.Clamp((time - clock.GetUtcNow()).Ticks, 0, LongestLook.Ticks)) : LongestLook;
         using var due = new CancellationTokenSource(left, clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token, due.Token, clock.NextJump());
         try
         {
             await store.ChangeAsync(revision, CertManagerApi.Concerns, limit.Token);

@@ -1,5 +1,6 @@
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Volumes;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Volumes.Backups;
 
@@ -57,6 +58,15 @@ sealed record BackupProgress(string Repository)
         Run is not null || settings.Requested > Served ? DateTimeOffset.MinValue
         : settings.Suspended ? null
         : new[] { DueAfter(settings, Started), Started != Saved ? Started + RetryDelay : null }.Min();
+
+    /// <summary>Without the times that are in the future, so that a backup and a verification are due.</summary>
+    public BackupProgress Repaired(DateTimeOffset now) =>
+        this with
+        {
+            Started = Run is null && StoredTimes.IsFuture(Started, now) ? null : StoredTimes.Repair(Started, now),
+            Saved = StoredTimes.IsFuture(Saved, now) ? null : Saved,
+            Verified = StoredTimes.IsFuture(Verified, now) ? null : Verified,
+        };
 
     // Runs start a moment apart each day, which must not postpone a verification by a whole day.
     public bool NeedsVerification(BackupSettings settings) =>

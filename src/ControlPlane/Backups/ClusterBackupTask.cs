@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Volumes;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 
@@ -43,6 +45,11 @@ sealed class ClusterBackupTask(
                 recovery is null ? LongestWait
                 : recovery.Activity is null ? StalledInterval
                 : RecoveryInterval;
+            if (
+                Repairs(store.Current, clock.GetUtcNow()).ToList() is [_, ..] repairs
+                && await cluster.WriteAsync(repairs, token) is not Applied
+            )
+                wait = RecoveryInterval;
             var state = store.Current;
             if (
                 recovery?.Activity is null
@@ -61,6 +68,18 @@ sealed class ClusterBackupTask(
 
             await cluster.ChangeAsync(state.Revision, change => change.Key.Name == BackupSettings.Name, wait, token);
         }
+    }
+
+    /// <summary>Times from a clock that was ahead would suspend the schedule until then.</summary>
+    internal static IEnumerable<Operation> Repairs(ClusterState state, DateTimeOffset now)
+    {
+        if (BackupSettings.Of(state) is not { } settings)
+            yield break;
+        if (StoredTimes.IsFuture(settings.Since, now))
+            yield return state.Put(BackupSettings.Name, settings with { Since = now });
+        var progress = BackupProgress.Of(state, settings);
+        if (progress.Repaired(now) is var repaired && repaired != progress)
+            yield return state.Put(BackupProgress.Name, repaired);
     }
 
     string NetworkOptions() =>

@@ -1,6 +1,7 @@
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -16,7 +17,13 @@ namespace Orchestrator.ControlPlane.Backups;
 
 /// <summary>The next step of a recovery: which volumes have survived, and where the others are restored. Pure.</summary>
 /// <param name="probed">Whether a volume exists, for nodes that are back and have reported no inventory.</param>
-sealed class RecoveryPlan(ClusterState state, IReadOnlyDictionary<string, bool> probed, DateTimeOffset now, Ids ids)
+sealed class RecoveryPlan(
+    ClusterState state,
+    IReadOnlyDictionary<string, bool> probed,
+    DateTimeOffset now,
+    Ids ids,
+    TimeRebase? rebase = null
+)
 {
     const int MaxProblems = 20,
         MaxNodesNamed = 5;
@@ -42,7 +49,10 @@ sealed class RecoveryPlan(ClusterState state, IReadOnlyDictionary<string, bool> 
         var nodes = state.All<Node>(Node.KindName).ToList();
         if (nodes.Count + pending.Count > 0 && !nodes.Exists(node => node.IsReady() && IsBack(state, node.Name)))
             return recovery with { Activity = "restoring: waiting for a node to join" };
-        recovery = recovery with { Deadline = recovery.Deadline ?? now.AddSeconds(recovery.WaitSeconds) };
+        var wait = TimeSpan.FromSeconds(recovery.WaitSeconds);
+        var start = StoredTimes.Repair(recovery.Deadline - wait, now) ?? now;
+        recovery = recovery with { Deadline = start + wait };
+        var deadline = rebase.Apply(start) + wait;
 
         // Until its lease has expired, a lost node counts as ready and could be given a volume.
         var absent = RestoreEpoch
@@ -50,11 +60,11 @@ sealed class RecoveryPlan(ClusterState state, IReadOnlyDictionary<string, bool> 
             .Select(name => state.Find<Node>(Node.KindName, "", name))
             .OfType<Node>()
             .ToList();
-        if (absent.Exists(node => now < recovery.Deadline || node.IsReady()))
+        if (absent.Exists(node => now < deadline || node.IsReady()))
             return recovery with
             {
                 Activity =
-                    $"restoring: waiting until {recovery.Deadline:u} for nodes to return ({string.Join(", ", absent.Take(MaxNodesNamed).Select(node => node.Name))}); `orch node rm` gives one up now, with any newer data on it",
+                    $"restoring: waiting until {deadline:u} for nodes to return ({string.Join(", ", absent.Take(MaxNodesNamed).Select(node => node.Name))}); `orch node rm` gives one up now, with any newer data on it",
             };
 
         _supposed = state;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.State;
@@ -21,7 +22,13 @@ sealed partial class VolumeRecovery(VolumeCluster cluster, ILogger log)
             return null;
         var probed = await ProbeAsync(cluster.Current(), token);
         var state = cluster.Current();
-        RecoveryPlan plan = new(state, probed, cluster.Clock.GetUtcNow(), new Ids(Random.Shared.Next()));
+        RecoveryPlan plan = new(
+            state,
+            probed,
+            cluster.Clock.GetUtcNow(),
+            new Ids(Random.Shared.Next()),
+            cluster.Clock.Rebase
+        );
         if (plan.Decide(before) is not { } next)
         {
             if (await cluster.WriteAsync([new Delete(JsonRecords.KeyOf(Recovery.Name))], token) is not Applied)

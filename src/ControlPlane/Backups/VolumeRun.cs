@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Meta;
@@ -44,8 +45,8 @@ sealed class VolumeRun(
     {
         Dictionary<ResourceKey, string> rejected = [];
         List<PersistentVolumeClaim> claims = [];
-        var deadline = cluster.Clock.GetUtcNow() + Timeout;
-        for (var round = 0; round < Rounds && cluster.Clock.GetUtcNow() < deadline; round++)
+        var deadline = cluster.Clock.GetMonotonicNow() + Timeout;
+        for (var round = 0; round < Rounds && cluster.Clock.GetMonotonicNow() < deadline; round++)
         {
             if (claims.Exists(claim => BackupOf(claim)?.Status.Phase == VolumeOperationPhase.Failed))
                 await cluster.ChangeAsync(cluster.Current().Revision, _ => false, RetryDelay, token);
@@ -155,7 +156,7 @@ sealed class VolumeRun(
 
     async Task WaitAsync(List<PersistentVolumeClaim> claims, DateTimeOffset deadline, CancellationToken token)
     {
-        while (cluster.Clock.GetUtcNow() < deadline)
+        while (cluster.Clock.GetMonotonicNow() < deadline)
         {
             var revision = cluster.Current().Revision;
             var active = claims.Count(claim => BackupOf(claim)?.IsActive() == true);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Outcomes;
@@ -45,11 +46,12 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
     {
         while (true)
         {
+            using var untilJump = CancellationTokenSource.CreateLinkedTokenSource(token, clock.NextJump());
             var state = store.Current;
             foreach (var work in Work.All(state)) queue.Add(work);
             try
             {
-                await foreach (var revision in store.WatchAsync(state.Revision, token))
+                await foreach (var revision in store.WatchAsync(state.Revision, untilJump.Token))
                 {
                     var now = store.Current;
                     foreach (var change in revision.Changes)
@@ -61,6 +63,10 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
                         }
                     }
                 }
+            }
+            catch (OperationCanceledException) when (untilJump.IsCancellationRequested && !token.IsCancellationRequested)
+            {
+                // Every delay in the queue was computed from the old clock.
             }
             catch (CompactedException)
             {
@@ -97,7 +103,7 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
     }
 
     Plan Decide(Work work, ClusterState state) =>
-        work.Decide(state, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6);
+        work.Decide(state, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6, clock.Rebase);
 
     /// <summary>The workload may be scaled or deleted while its plan waits.</summary>
     static async Task<Plan> UnlessOutdatedAsync(Task<Plan> deciding, Resource? workload)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
@@ -120,7 +121,11 @@ sealed partial class EventLoop(RequestPipeline pipeline, ClusterStore store, Tim
     async Task ExpireAsync(CancellationToken token)
     {
         // A batch that loses a race is found again in the next period.
-        foreach (var batch in EventWrites.Expire(store.Current, clock.GetUtcNow()).Chunk(MaxOperationsPerCommand))
+        foreach (
+            var batch in EventWrites
+                .Expire(store.Current, clock.GetUtcNow(), clock.Rebase)
+                .Chunk(MaxOperationsPerCommand)
+        )
             await WriteAsync(batch, token);
     }
 

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Pods;
@@ -31,7 +32,7 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
         while (true)
         {
             var state = store.Current;
-            var now = clock.GetUtcNow();
+            var now = clock.GetMonotonicNow();
             var due = Reclaim.Due(state);
             foreach (var gone in refused.Keys.Except(due.Select(each => each.Volume.Name)).ToList()) refused.Remove(gone);
             foreach (var each in due.Where(each => !refused.TryGetValue(each.Volume.Name, out var last) || now - last.Since >= last.Delay))

@@ -1,6 +1,8 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Peering;
+using Orchestrator.Model.Outcomes;
+using Orchestrator.Model.Tables;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;
@@ -25,6 +27,7 @@ sealed class ClusterOutcomes(
         foreach (var outcome in report.Outcomes)
             outcome.Reporter = options.ServerName;
         report.Outcomes.AddRange(heard.Outcomes.All());
+        report.UnixMilliseconds = clock.GetUtcNow().ToUnixTimeMilliseconds();
         return report;
     }
 
@@ -48,6 +51,20 @@ sealed class ClusterOutcomes(
         ];
     }
 
+    /// <summary>A server's own agent compares its clock only with that server's, so servers compare theirs here.</summary>
+    /// <returns>Null if the time in a response fits between the request and its arrival.</returns>
+    internal static string? Skew(long unixMilliseconds, DateTimeOffset sent, DateTimeOffset received)
+    {
+        var (theirs, tolerance) = (
+            DateTimeOffset.FromUnixTimeMilliseconds(unixMilliseconds),
+            Reconcile.Nodes.ClockSkew.Most
+        );
+        return unixMilliseconds == 0 ? null
+            : theirs - received > tolerance ? $"{Durations.Text(theirs - received)} ahead of"
+            : sent - theirs > tolerance ? $"{Durations.Text(sent - theirs)} behind"
+            : null;
+    }
+
     static int Age(OutcomeMessage outcome) =>
         outcome.ConsecutiveFailures > 0 ? outcome.SecondsSinceFailure : outcome.SecondsSinceSuccess;
 
@@ -56,9 +73,22 @@ sealed class ClusterOutcomes(
         var deadline = clock.GetUtcNow().UtcDateTime + Timeout + (runTests ? ReportedOutcomes.RoundTimeout : default);
         try
         {
-            return await peers
+            var sent = clock.GetUtcNow();
+            var report = await peers
                 .At(new Uri(server.Api))
                 .OutcomesAsync(new() { RunTests = runTests }, deadline: deadline, cancellationToken: token);
+            if (Skew(report.UnixMilliseconds, sent, clock.GetUtcNow()) is { } skew)
+                report.Outcomes.Add(
+                    new OutcomeMessage
+                    {
+                        Reporter = server.Name,
+                        Check = DependencyChecks.ClockSkew,
+                        ConsecutiveFailures = 1,
+                        SecondsSinceFailure = 0,
+                        Message = $"{skew} server {options.ServerName}",
+                    }
+                );
+            return report;
         }
         catch (RpcException) when (!token.IsCancellationRequested)
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
@@ -154,7 +155,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
             return;
         }
 
-        var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow(), new NodeFailurePolicy(options.DefaultToleration));
+        var plan = NodeHealth.Judge(state, node, lease, clock.GetUtcNow(), new NodeFailurePolicy(options.DefaultToleration), clock.Rebase);
         if (plan.IsEmpty) return;
         if (await writer.WriteAsync(plan.Operations, Reconcile.Events.ChangeEvents.NodeMonitorAuthor, token) is Applied) Judged(plan.Because);
     }

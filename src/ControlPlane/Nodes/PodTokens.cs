@@ -46,11 +46,12 @@ sealed class PodTokens(ServiceAccountTokens issuer, TimeProvider clock)
                 || !ReferenceEquals(issued.From, pod.Spec)
                 || issued.Basis != basis
                 || issued.Due <= clock.GetUtcNow()
+                || issued.At > clock.GetUtcNow() // not valid yet, since the clock was set back
             )
             {
                 var ages = pod.Spec.Tokens().Select(token => keyId is null ? Retry : Lifetime(token) * 0.8).ToList();
                 var spec = ages.Count == 0 || keyId is null || account is null ? pod.Spec : WithTokens(pod, account);
-                issued = new(pod.Spec, spec, basis, clock.GetUtcNow() + ages.Append(MaxAge).Min());
+                issued = new(pod.Spec, spec, basis, clock.GetUtcNow(), clock.GetUtcNow() + ages.Append(MaxAge).Min());
             }
 
             next[uid] = issued;
@@ -111,5 +112,11 @@ sealed class PodTokens(ServiceAccountTokens issuer, TimeProvider clock)
             Math.Clamp(token.ExpirationSeconds, TokenProjection.MinSeconds, TokenProjection.MaxSeconds)
         );
 
-    sealed record Issued(PodSpec From, PodSpec Spec, (string? KeyId, string? AccountUid) Basis, DateTimeOffset Due);
+    sealed record Issued(
+        PodSpec From,
+        PodSpec Spec,
+        (string? KeyId, string? AccountUid) Basis,
+        DateTimeOffset At,
+        DateTimeOffset Due
+    );
 }

@@ -58,7 +58,10 @@ sealed class StorageFeed(ServiceAccountTokens issuer, TimeProvider clock)
             {
                 var basis = $"{issuer.SigningKeyId} {account.Metadata.Uid} {string.Join(' ', requests)}";
                 next[key] =
-                    _issued.GetValueOrDefault(key) is { } known && known.Basis == basis && known.Due > clock.GetUtcNow()
+                    _issued.GetValueOrDefault(key) is { } known
+                    && known.Basis == basis
+                    && known.At <= clock.GetUtcNow()
+                    && known.Due > clock.GetUtcNow()
                         ? known
                         : Issue(key, basis, pod, account, requests);
             }
@@ -102,8 +105,8 @@ sealed class StorageFeed(ServiceAccountTokens issuer, TimeProvider clock)
                 [CsiDriver.TokensAttribute] = Convert.ToBase64String(Encoding.UTF8.GetBytes(json.ToJsonString())),
             },
         };
-        return new Issued(secret, basis, now + age);
+        return new Issued(secret, basis, now, now + age);
     }
 
-    sealed record Issued(Secret Secret, string Basis, DateTimeOffset Due);
+    sealed record Issued(Secret Secret, string Basis, DateTimeOffset At, DateTimeOffset Due);
 }

@@ -18,6 +18,7 @@ sealed class RegistryPeers : IDisposable
     {
         var handler = GrpcHandler.Create(connectTimeout: TimeSpan.FromSeconds(2));
         handler.AllowAutoRedirect = false;
+        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(1); // to pick up a renewed certificate
         credentials.Secure(handler);
         (_store, Self) = (store, options.ServerName);
         _client = new(new ConnectionResetHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };

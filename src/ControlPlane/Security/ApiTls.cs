@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -23,7 +24,7 @@ public static class ApiTls
                                 return true;
                             if (gate.Judge(shown, "the API") is not { } identity)
                                 return false;
-                            Track(gate, context.Connection, identity, shown.NotAfter);
+                            Track(gate, context.Connection, identity, shown);
                             return true;
                         })
                     )
@@ -38,10 +39,13 @@ public static class ApiTls
     }
 
     // A user keeps the connection and loses its streams, so that one who revokes their own certificate gets the response.
-    static void Track(Gate gate, ConnectionContext connection, Identity identity, DateTimeOffset expires)
+    static void Track(Gate gate, ConnectionContext connection, Identity identity, X509Certificate2 shown)
     {
         var revoked = new CancellationTokenSource();
-        connection.Items[typeof(ClientCertificate)] = new ClientCertificate(identity, expires, revoked.Token);
+        connection.Items[typeof(ClientCertificate)] = new ClientCertificate(identity, shown.NotAfter, revoked.Token)
+        {
+            Key = MemberRecord.DigestOf(shown.PublicKey),
+        };
         var entered = gate.Entered(identity, identity.Purpose == Purpose.User ? revoked.Cancel : connection.Abort);
         connection.ConnectionClosed.Register(entered.Dispose);
     }
@@ -50,6 +54,9 @@ public static class ApiTls
 /// <summary>The certificate that was verified when a connection was made.</summary>
 sealed record ClientCertificate(Identity Identity, DateTimeOffset Expires, CancellationToken Revoked)
 {
+    /// <summary>The digest of its public key.</summary>
+    public string? Key { get; init; }
+
     public static ClientCertificate? Of(HttpContext request) =>
         request.Features.Get<IConnectionItemsFeature>()?.Items.TryGetValue(typeof(ClientCertificate), out var item)
         == true

@@ -41,7 +41,7 @@ sealed class CertificateSigner(
     Operation[] Decide(ClusterState state, SigningRequest request)
     {
         var isFinished = request.Certificate.Length > 0 || request.Is("Denied") || request.Is("Failed");
-        if (LastChange(request) + (isFinished ? KeepFinished : KeepPending) < Now)
+        if (HasElapsed(LastChange(request), isFinished ? KeepFinished : KeepPending))
             return [new Delete(request.Resource.Key, request.Resource.Metadata.Uid)];
         if (
             isFinished

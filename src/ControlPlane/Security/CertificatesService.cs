@@ -30,6 +30,12 @@ sealed class CertificatesService(ClusterStore store, ClusterAuthority authority,
         try
         {
             var reply = new JoinReply { Certificate = authority.Sign(request.SigningRequest.ToByteArray(), identity, isUser ? expires - clock.GetUtcNow() : null), Roots = authority.Record.RootsPem };
+            if (identity.Purpose is Purpose.Agent or Purpose.Ingress && MemberRecord.Of(state, identity.Name) is { } member && member.Membership == identity.Membership)
+            {
+                var issued = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), identity.ToString()) { Operations = member.Issued(reply.Certificate, CertificateOf(context).Key).Put(state) };
+                if (await store.WriteAsync(issued, context.CancellationToken) is not Applied and var conflict) throw RpcErrors.Of(conflict);
+            }
+
             reply.Servers.AddRange(ServerInfo.All(store.Current).Select(server => server.Api));
             return reply;
         }

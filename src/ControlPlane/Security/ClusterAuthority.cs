@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
@@ -103,7 +104,7 @@ public sealed partial class ClusterAuthority(
         var state = await store.ReadAsync(cancel);
         var token = JoinToken.New(Record.SignerDigest);
         var record = new TokenRecord(token.Id, role, JoinToken.HashOf(token.Secret), token.RootDigest, now, now + life, once, author);
-        var operations = TokenRecord.All(state).Where(each => each.Expires <= now).Select(each => new Delete(each.Key)).Append<Operation>(new Create(record.ToRecord()));
+        var operations = TokenRecord.All(state).Where(each => clock.HasElapsed(each.Created, each.Expires - each.Created)).Select(each => new Delete(each.Key)).Append<Operation>(new Create(record.ToRecord()));
         var result = await store.WriteAsync(new Command(Guid.NewGuid().ToString("N"), now, author) { Operations = [.. operations] }, cancel);
         return result is Applied ? (token, record) : throw RpcErrors.Of(result);
     }

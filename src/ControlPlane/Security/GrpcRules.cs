@@ -65,6 +65,7 @@ static class GrpcRules
             ("Peer", _) or ("Maintenance", "ExchangeKeys") => new([Purpose.Server]),
             ("Certificates", "Renew" or "Follow") => new(Enum.GetValues<Purpose>()),
             ("Joining", "GetAuthority" or "Join") => new([]), // the request has a join token
+            ("Joining", "Recover") => new([]), // the request is signed with a member's key
             _ => null,
         };
 }

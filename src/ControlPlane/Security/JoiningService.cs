@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
@@ -40,7 +41,7 @@ sealed partial class JoiningService(
             if (!request.BehindNat || token.Role != Purpose.Agent) await CheckReachedAsync(request, token.Role, context.CancellationToken);
             var certificate = Signed(request, member);
             // Whoever is let in is known to the one who decides that a root is needed no more.
-            List<Operation> operations = [new Expect(token.Key, revision), AuthorityRecord.Unchanged(state), .. member.Put(state), .. Succession.Begin(state, member.Name)];
+            List<Operation> operations = [new Expect(token.Key, revision), AuthorityRecord.Unchanged(state), .. member.Issued(certificate, previousKey: null).Put(state), .. Succession.Begin(state, member.Name)];
             if (state.Find(WireGuardRecord.KeyOf(member.Name)) is { } keys) operations.Add(new Delete(keys.Key)); // of the machine that had the name
             if (token.Once) operations.Add(new Delete(token.Key));
             var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"{Identity.WordOf(token.Role)} {request.Name}") { Operations = operations };
@@ -59,6 +60,25 @@ sealed partial class JoiningService(
         }
     });
 
+    public override Task<JoinReply> Recover(RecoverRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
+    {
+        var state = await store.ReadAsync(context.CancellationToken);
+        try
+        {
+            var (member, key) = CertificateRecovery.Verify(state, request, authority.Record.RootsPem, options.CertificateLife, clock.GetUtcNow());
+            Identity identity = new(member.Purpose, member.Name, member.Membership);
+            var certificate = authority.Sign(request.SigningRequest.ToByteArray(), identity);
+            var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), identity.ToString()) { Operations = member.Issued(certificate, key).Put(state) };
+            if (await store.WriteAsync(command, context.CancellationToken) is not Applied and var conflict) throw RpcErrors.Of(conflict);
+            Recovered(identity, context.Peer);
+            return new JoinReply { Certificate = certificate, Roots = authority.Record.RootsPem };
+        }
+        catch (CryptographicException rejected)
+        {
+            throw Denied(rejected.Message);
+        }
+    });
+
     (TokenRecord Token, long Revision) Checked(ClusterState state, JoinRequest request)
     {
         if (Math.Max(request.TokenId.Length, request.Secret.Length) > LongestPart) throw Denied("malformed join token");
@@ -72,6 +92,7 @@ sealed partial class JoiningService(
         }
 
         if (token.Expires <= clock.GetUtcNow()) throw Denied($"the token expired at {token.Expires:yyyy-MM-dd HH:mm:ss} UTC; create one with `orch token create --role {Identity.WordOf(token.Role)}`");
+        if (Model.Meta.StoredTimes.IsFuture(token.Created, clock.GetUtcNow())) throw Denied($"the token is dated in the future, at {token.Created:u}; check the servers' clocks, and create another");
         if (Identity.WordOf(token.Role) != request.Role) throw Denied($"the token is for role {Identity.WordOf(token.Role)}, not for {request.Role}; create one with `orch token create --role {request.Role}`");
         return (token, revision);
     }
@@ -128,6 +149,9 @@ sealed partial class JoiningService(
     [LoggerMessage(EventIds.Joined, LogLevel.Information, "{Role} {Name} has joined with token {Token} from {Peer}")]
     partial void HasJoined(string role, string name, string token, string peer);
 
+    [LoggerMessage(7795, LogLevel.Information, "Replaced the expired or postdated certificate of {Member} at {Peer}")]
+    partial void Recovered(Identity member, string peer);
+
     [LoggerMessage(EventIds.JoinRefused, LogLevel.Warning, "{Name} failed to join: invalid token {Token}")]
     partial void Refused(string name, string token);
 }
@@ -148,7 +172,7 @@ sealed class FailedTries(TimeProvider clock)
         {
             lock (_access)
             {
-                while (_failures.TryPeek(out var oldest) && clock.GetUtcNow() - oldest > Window) _failures.Dequeue();
+                while (_failures.TryPeek(out var oldest) && clock.GetMonotonicNow() - oldest > Window) _failures.Dequeue();
                 return _failures.Count < MostInWindow;
             }
         }
@@ -156,6 +180,6 @@ sealed class FailedTries(TimeProvider clock)
 
     public void Count()
     {
-        lock (_access) _failures.Enqueue(clock.GetUtcNow());
+        lock (_access) _failures.Enqueue(clock.GetMonotonicNow());
     }
 }

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
@@ -17,8 +19,19 @@ sealed partial record MemberRecord(
 {
     const string Prefix = "member-";
 
+    /// <summary>So many removals are kept whatever their age: a clock that is ahead must not undo a revocation.</summary>
+    const int KeptRemovals = 1000;
+
     // Each call of another machine asks for its bearer's.
     static readonly ConditionalWeakTable<Record, MemberRecord> Read = [];
+
+    /// <summary>The digest of the key of its newest certificate; null if an earlier release wrote this record.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LatestKey { get; init; }
+
+    /// <summary>The digest of the key with which it asked for that certificate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PreviousKey { get; init; }
 
     [JsonIgnore]
     public ResourceKey Key => KeyOf(Name);
@@ -44,6 +57,15 @@ sealed partial record MemberRecord(
         _ => false,
     };
 
+    public static string DigestOf(PublicKey key) => Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));
+
+    /// <summary>Records a certificate's key, for <see cref="CertificateRecovery"/>.</summary>
+    public MemberRecord Issued(string certificatePem, string? previousKey)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(certificatePem);
+        return this with { LatestKey = DigestOf(certificate.PublicKey), PreviousKey = previousKey };
+    }
+
     /// <summary>What it takes to put this into a state, and nothing if the state has moved meanwhile.</summary>
     public IReadOnlyList<Operation> Put(ClusterState state) => state.Find(Key) is { } stored
         ? [new Update(ToRecord() with { Metadata = stored.Metadata })]
@@ -52,7 +74,7 @@ sealed partial record MemberRecord(
     /// <summary>What it takes to have a member out, and to forget the removals that no certificate can outlive.</summary>
     public static IEnumerable<Operation> Removal(ClusterState state, string name, DateTimeOffset now, TimeSpan certificateLife)
     {
-        foreach (var old in All(state).Where(member => member.Removed + certificateLife + RootAuthority.Backdating < now && member.Name != name)) yield return new Delete(old.Key);
+        foreach (var old in All(state).OrderByDescending(member => member.Removed).Skip(KeptRemovals).Where(member => member.Removed + certificateLife + RootAuthority.Backdating < now && member.Name != name)) yield return new Delete(old.Key);
 
         // A restored state lacks the memberships that were granted after its backup. The bare incarnation excludes them all.
         if (Incarnation(state) is var floor && string.CompareOrdinal(Of(state, name)?.Membership ?? "", floor) < 0)

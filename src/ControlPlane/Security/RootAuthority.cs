@@ -13,6 +13,9 @@ public sealed class RootAuthority(X509Certificate2 certificate, ECDsa key)
     /// <summary>Certificates begin so much in the past, so that a clock that is late can use them.</summary>
     public static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
 
+    /// <summary>A root that was made under a wrong clock must be valid under the right one, or it locks everybody out.</summary>
+    static readonly DateTimeOffset EarliestPlausible = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     const string ServerUse = "1.3.6.1.5.5.7.3.1"; // RFC 5280, 4.2.1.12: id-kp-serverAuth
     const string ClientUse = "1.3.6.1.5.5.7.3.2"; // the same: id-kp-clientAuth
     const int SerialBytes = 16;
@@ -30,7 +33,7 @@ public sealed class RootAuthority(X509Certificate2 certificate, ECDsa key)
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: true, pathLengthConstraint: 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using var made = request.CreateSelfSigned(now - Backdating, now.AddYears(RootYears));
+        using var made = request.CreateSelfSigned((now < EarliestPlausible ? now : EarliestPlausible) - Backdating, (now > EarliestPlausible ? now : EarliestPlausible).AddYears(RootYears));
         return new RootAuthority(X509CertificateLoader.LoadCertificate(made.RawData), key);
     }
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
@@ -34,7 +35,7 @@ sealed partial class InventoryTask(
         while (true)
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
-            var sync = InventorySync.Decide(state, now);
+            var sync = InventorySync.Decide(state, now, clock.Rebase);
             foreach (var (node, ended) in running.Where(each => each.Value.IsCompleted).ToList())
             {
                 running.Remove(node);

@@ -234,7 +234,9 @@ static class VolumeRequests
     static IEnumerable<string> Notes(ClusterState state, KnownVolume volume, DateTimeOffset now)
     {
         if (volume.Expiry(state) is { } expiry)
-            yield return expiry > now ? $"purged in {Durations.Text(expiry - now)}" : "expired";
+            yield return expiry > now ? $"purged in {Durations.Text(expiry - now)}"
+            : volume.Held?.Expired == false ? "purged once its node has run for the whole trash time"
+            : "expired";
         var recovery = volume.Volume?.Annotation(VolumeAnnotations.Recovery);
         if (recovery == VolumeAnnotations.AwaitsClaim)
             yield return "the next claim of this name gets it";

@@ -10,6 +10,7 @@ static class TaskFindings
 {
     const string SeeLog = "see the machine's log, as with `journalctl -u 'orchd*'`",
         FixDisk = "free space on that filesystem, and make sure that it is writable",
+        FixClock = "check the time with `timedatectl`, and turn on NTP on every machine",
         ReportBug = $"{SeeLog}, and report it with `orch cluster check --bundle FILE`";
 
     /// <summary>Longer than an election or a restart.</summary>
@@ -56,6 +57,8 @@ static class TaskFindings
             "its certificate can't be renewed",
             "check its clock, its disk and its way to the servers"
         ),
+        new(ClockJump, "its clock has jumped", FixClock, MinFailures: 1),
+        new(ClockSkew, "its clock is skewed", FixClock, MinFailures: 1),
         new(EdgeProcess, "its edge process keeps failing", SeeLog),
         new(
             Checks.HostConflict,

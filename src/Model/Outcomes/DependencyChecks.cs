@@ -34,6 +34,8 @@ public static class DependencyChecks
 
     /// <summary>Tasks of any machine.</summary>
     public const string CertificateRenewal = "certificate-renewal",
+        ClockJump = "clock-jump",
+        ClockSkew = "clock-skew",
         StateFiles = "state-files",
         AccessLog = "access-log",
         EdgeProcess = "edge-process",

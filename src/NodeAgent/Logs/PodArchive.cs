@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -98,7 +99,8 @@ sealed partial class PodArchive(
             return Entries.GetValueOrDefault(uid) is { } entry && !IsExpired(entry) ? entry : null;
     }
 
-    bool IsExpired(Entry entry) => time.GetUtcNow() - entry.RemovedAt > limits.Age;
+    bool IsExpired(Entry entry) =>
+        entry.RemovedAt is { } removed && time.GetUtcNow() - time.Rebase(removed) > limits.Age;
 
     void ReadLogs(string uid, PodFacts facts, Dictionary<string, byte[]> files)
     {

@@ -13,13 +13,13 @@ static class LeftoverProcesses
 
     public static async Task KillAsync(string cgroupRoot, CancellationToken cancel)
     {
-        var deadline = TimeProvider.System.GetUtcNow() + Timeout;
+        var started = TimeProvider.System.GetTimestamp();
         while (true)
         {
             List<int> left = [.. PodCgroups.Processes(cgroupRoot)];
             if (left.Count == 0)
                 return;
-            if (TimeProvider.System.GetUtcNow() > deadline)
+            if (TimeProvider.System.GetElapsedTime(started) > Timeout)
                 throw new IOException($"processes in cgroup {cgroupRoot} do not exit: {string.Join(", ", left)}");
             foreach (var pid in left)
                 _ = Libc.Kill(pid, SigKill); // Gone already is as good.

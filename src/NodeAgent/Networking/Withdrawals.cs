@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Time;
 
 namespace Orchestrator.NodeAgent.Networking;
 
@@ -32,8 +33,8 @@ sealed partial class Withdrawals(NodeNetwork network, TimeProvider time, ILogger
     {
         var now = time.GetUtcNow();
         var patience = (killedAt - now) / 2;
-        var until = now + (patience < StopPatience ? patience : StopPatience);
-        while (until - time.GetUtcNow() is { Ticks: > 0 } left)
+        var until = time.GetMonotonicNow() + (patience < StopPatience ? patience : StopPatience);
+        while (until - time.GetMonotonicNow() is { Ticks: > 0 } left)
         {
             if (await AskAsync(podUid, gone: false, left, cancel)) return;
             await Task.Delay(left < Pause ? left : Pause, time, cancel);
@@ -45,8 +46,8 @@ sealed partial class Withdrawals(NodeNetwork network, TimeProvider time, ILogger
     /// <summary>Waits until an address that others give to the next pod at once may be given back: nobody sends to it any more, or nobody says so in time.</summary>
     public async Task BeforeReuseAsync(string podUid, CancellationToken cancel)
     {
-        var until = time.GetUtcNow() + ReusePatience;
-        while (Volatile.Read(ref _client) is not null && until - time.GetUtcNow() is { Ticks: > 0 } left && !await AskAsync(podUid, gone: true, left, cancel)) await Task.Delay(Pause, time, cancel);
+        var until = time.GetMonotonicNow() + ReusePatience;
+        while (Volatile.Read(ref _client) is not null && until - time.GetMonotonicNow() is { Ticks: > 0 } left && !await AskAsync(podUid, gone: true, left, cancel)) await Task.Delay(Pause, time, cancel);
     }
 
     /// <summary>Releases addresses that rest, each as soon as that is known to be harmless.</summary>

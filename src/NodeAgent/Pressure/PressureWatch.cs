@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
@@ -73,7 +74,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
 
     async Task LookAsync(CancellationToken cancel)
     {
-        var now = time.GetUtcNow();
+        var now = time.GetMonotonicNow();
         var supplies = Supplies.Read(options.DataDirectory);
         var shortages = _thresholds.Where(threshold => threshold.IsMet(supplies[threshold.Signal])).ToList();
         foreach (var shortage in shortages)
@@ -114,7 +115,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
         await garbage.LookAsync(cancel);
         foreach (var full in SeparateDisk.FindFull(options.DataDirectory, _thresholds))
         {
-            var (signal, now) = (full.Threshold.Signal, time.GetUtcNow());
+            var (signal, now) = (full.Threshold.Signal, time.GetMonotonicNow());
             if (!_told.Contains(Model.Nodes.NodeConditions.DiskPressure)) LogSeparateDiskFull(log, full.Directory);
             _lastShort[signal] = now;
             if (IsLeaving(now)) continue;
@@ -159,14 +160,14 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             foreach (var (volume, path, limit) in volumes.Bounded(runner.Pod, runner.Uid))
             {
                 if ((await UseOfAsync(runner, [path], cancel)).Bytes > limit)
-                    Evict(runner, $"Usage of EmptyDir volume \"{volume}\" exceeds the limit \"{runner.Pod.Spec.Volumes.First(each => each.Name == volume).EmptyDir!.SizeLimit}\".", time.GetUtcNow()); // it has one
+                    Evict(runner, $"Usage of EmptyDir volume \"{volume}\" exceeds the limit \"{runner.Pod.Spec.Volumes.First(each => each.Name == volume).EmptyDir!.SizeLimit}\".", time.GetMonotonicNow()); // it has one
             }
 
             if (runner.Pod.Spec.Containers.All(container => container.Resources.Limits.ContainsKey(ResourceNames.EphemeralStorage)))
             {
                 var most = runner.Pod.Spec.Containers.Sum(container => container.Resources.Limits[ResourceNames.EphemeralStorage].Units);
                 if ((await UseOfAsync(runner, PlacesOf(runner), cancel, withLayers: true)).Bytes is var used && used > most)
-                    Evict(runner, $"Pod ephemeral local storage usage exceeds the total limit of containers {most}: it takes {used} bytes.", time.GetUtcNow());
+                    Evict(runner, $"Pod ephemeral local storage usage exceeds the total limit of containers {most}: it takes {used} bytes.", time.GetMonotonicNow());
             }
 
             foreach (var container in runner.Pod.Spec.Containers)
@@ -174,7 +175,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
                 // A single one was looked at with its pod.
                 if (runner.Pod.Spec.Containers.Count > 1 && container.Resources.Limits.TryGetValue(ResourceNames.EphemeralStorage, out var limit)
                     && (await UseOfAsync(runner, OwnPlacesOf(runner, container.Name), cancel, withLayers: true, container.Name)).Bytes > limit.Units)
-                    Evict(runner, $"Container {container.Name} exceeded its local ephemeral storage limit \"{limit}\".", time.GetUtcNow());
+                    Evict(runner, $"Container {container.Name} exceeded its local ephemeral storage limit \"{limit}\".", time.GetMonotonicNow());
             }
         }
     }

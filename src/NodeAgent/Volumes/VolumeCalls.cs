@@ -42,7 +42,10 @@ sealed class VolumeCalls(
                     report.VolumeBytes.Add(await DiskWork.RunAsync(() => TreeDigest.Of(PathOf(volume), cancel).Bytes));
                 return report;
             case Request.CheckSpace:
-                directories.RequireSpace(call.Volumes.Sum(each => each.LimitBytes > 0 ? each.LimitBytes : each.Bytes));
+                directories.RequireSpace(
+                    call.Volumes.Sum(each => each.LimitBytes > 0 ? each.LimitBytes : each.Bytes),
+                    isDryRun: true
+                );
                 return report;
             case Request.Confirm:
                 foreach (var volume in call.Volumes)

@@ -37,6 +37,12 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
         Supplies.Read(_claims) is var supplies
         && _thresholds.Any(each => each.Signal is Signal.Disk or Signal.Inodes && each.IsMet(supplies[each.Signal]));
 
+    /// <summary>Whether less than a fifth of their disk is free, which is before unused images are removed.</summary>
+    public bool IsFilling() => Supplies.Read(_claims)[Signal.Disk] is var disk && disk.Available < disk.Capacity / 5;
+
+    /// <summary>Frees what is kept only while there is room, for as long as its argument is true.</summary>
+    public Action<Func<bool>>? MakeRoom { get; set; }
+
     public static string VolumeIn(string directory) =>
         directory.EndsWith(SizedSuffix, StringComparison.Ordinal) ? directory[..^SizedSuffix.Length] : directory;
 
@@ -90,10 +96,18 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
     }
 
     /// <exception cref="IOException">Writing so much more would put the node under disk pressure.</exception>
-    public void RequireSpace(long bytes, string purpose = "")
+    public void RequireSpace(long bytes, string purpose = "", bool isDryRun = false)
     {
         var disk = Supplies.Read(_claims)[Signal.Disk];
         var reserved = _thresholds.Where(each => each.Signal == Signal.Disk).Sum(each => each.Of(disk));
+        bool IsLacking() => (disk = Supplies.Read(_claims)[Signal.Disk]).Available - reserved < bytes;
+        if (!isDryRun && disk.Available - reserved < bytes && bytes < disk.Capacity - reserved)
+        {
+            MakeRoom?.Invoke(IsLacking);
+            if (!IsLacking())
+                return;
+        }
+
         if (disk.Available - reserved < bytes)
             throw new IOException(
                 $"not enough disk space{purpose}: "

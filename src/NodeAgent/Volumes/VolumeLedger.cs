@@ -41,8 +41,11 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
             try
             {
                 Rescan();
+                RepairDates();
                 if (directories.Trash.HasCondemned)
                     await DiskWork.RunAsync(directories.Trash.Sweep);
+                if (directories.Trash.All().Any(IsExpendable) && directories.IsFilling())
+                    await DiskWork.RunAsync(() => MakeRoom(directories.IsFilling));
                 await RelieveAsync();
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -66,7 +69,7 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
                 .All()
                 .Order(StringComparer.Ordinal)
                 .Select(name => new HeldVolume(name))
-                .Concat(directories.Trash.All().Reverse())
+                .Concat(directories.Trash.All().Reverse().Select(WithExpiry))
                 .DistinctBy(each => each.Name)
                 .Select(each => each with { Identity = IdentityOf(each.Name) });
             NodeInventory inventory = new(
@@ -77,7 +80,7 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
             var json = inventory.ToJson();
             for (; json.Length > NodeInventory.MaxLength; json = inventory.ToJson())
             {
-                inventory = inventory with { Volumes = [.. inventory.Volumes.Take(inventory.Volumes.Count * 9 / 10)] };
+                inventory = inventory with { Volumes = Truncate(inventory.Volumes) };
                 LogTruncated(log, inventory.Volumes.Count);
             }
 
@@ -163,6 +166,8 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
             // An outdated copy's identity stays, to tell a restored state where the data went.
             if (!directories.Trash.Has(volume) && identity?.Successor is null && File.Exists(FileOf(volume)))
                 File.Delete(FileOf(volume));
+            if (identity?.Successor is not null)
+                PruneTombstones();
             Rescan();
         }
 
@@ -170,13 +175,13 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
     }
 
     /// <summary>Purges the trash, oldest first, for as long as the disk is short.</summary>
-    public void Evict(Func<bool> isShort)
+    public void Evict(Func<bool> isShort, Func<HeldVolume, bool>? mayPurge = null)
     {
         using var alone = _evicting.EnterScope(); // each purge must see the space that the last one freed
         directories.Trash.Sweep();
         foreach (var oldest in directories.Trash.All().TakeWhile(_ => isShort()))
         {
-            if (directories.Exists(oldest.Name))
+            if (directories.Exists(oldest.Name) || mayPurge?.Invoke(oldest) == false)
                 continue;
             _evicted = [.. _evicted.TakeLast(MaxEvicted - 1), oldest with { Identity = IdentityOf(oldest.Name) }];
             LogEvicted(log, oldest.Name);

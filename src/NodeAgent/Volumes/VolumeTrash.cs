@@ -39,6 +39,12 @@ sealed class VolumeTrash(string claims)
             DurableFile.Rename(PathOf(entry), target);
     }
 
+    public void Redate(Func<DateTimeOffset, bool> isWrong, DateTimeOffset now)
+    {
+        foreach (var entry in Entries(Kept).Where(each => isWrong(each.Time)))
+            DurableFile.Rename(PathOf(entry), PathOf(entry with { Time = now }));
+    }
+
     public void Condemn(string volume)
     {
         foreach (var entry in Entries(Kept).Where(each => each.Volume == volume))

@@ -62,7 +62,7 @@ sealed partial class SharedOptions
 
     readonly Option<int> _imageGc = new("--image-gc-high-threshold") { Description = "the disk usage in percent above which unused images are garbage collected, down to 5 points less; 100 disables it", DefaultValueFactory = _ => 85 };
 
-    readonly Option<double> _volumeTrash = new("--volume-trash-hours") { Description = "how long this node keeps deleted volumes; 0 deletes them at once", DefaultValueFactory = _ => NodeAgent.NodeAgentOptions.UsualVolumeTrash.TotalHours };
+    readonly Option<double?> _volumeTrash = new("--volume-trash-hours") { Description = "how long this node keeps deleted volumes; 0 deletes them at once (default: 168, or 24 on a disk over 80 % full)" };
     readonly Option<string> _evictionHard = new("--eviction-hard") { Description = "hard eviction thresholds; empty disables eviction", DefaultValueFactory = _ => EvictionThresholds.Usual };
 
     readonly Option<string?> _cniConfigurations = new("--cni-conf-dir") { Description = "use CNI plugins instead of the built-in pod network, with the first *.conflist or *.conf in this directory, such as /etc/cni/net.d" };
@@ -163,7 +163,7 @@ sealed partial class SharedOptions
             ImageGcHighPercent = parsed.GetValue(_imageGc) is var percent and >= 1 and <= 100 ? percent : throw new StartException($"--image-gc-high-threshold {parsed.GetValue(_imageGc)} must be from 1 to 100"),
             BuildCacheBytes = _builds.CacheBytes(parsed),
             BuildMemoryBytes = _builds.MemoryBytes(parsed),
-            VolumeTrash = parsed.GetValue(_volumeTrash) is >= 0 and <= 24 * 365 and var hours ? TimeSpan.FromHours(hours) : throw new StartException("--volume-trash-hours: must be from 0 to 8760"),
+            VolumeTrash = parsed.GetValue(_volumeTrash) is not { } hours ? null : hours is >= 0 and <= 24 * 365 ? TimeSpan.FromHours(hours) : throw new StartException("--volume-trash-hours: must be from 0 to 8760"),
             EvictionHard = parsed.GetValue(_evictionHard) is var thresholds && EvictionThresholds.ProblemOf(thresholds ?? "") is { } problem ? throw new StartException($"--eviction-hard: {problem}") : thresholds ?? "",
             KubeletDirectory = parsed.GetValue(_kubelet) is { } kubelet ? Path.GetFullPath(kubelet) : null,
             KubeletPort = parsed.GetValue(_kubeletPort) is { } kubeletPort ? InRange(_kubeletPort.Name, kubeletPort, MaxPort) : null,

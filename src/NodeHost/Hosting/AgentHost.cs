@@ -3,9 +3,9 @@ using Orchestrator.NodeAgent;
 namespace Orchestrator.NodeHost.Hosting;
 
 /// <summary>Runs the node agent beside whatever else this process does. It may be started ahead of the rest; its end leaves the containers running.</summary>
-sealed class AgentHost(NodeAgentOptions options, ILoggerFactory logs) : BackgroundService
+sealed class AgentHost(NodeAgentOptions options, ILoggerFactory logs, TimeProvider clock) : BackgroundService
 {
-    readonly NodeAgentService _agent = new(options, logs.CreateLogger<NodeAgentService>(), AlignedTime.Instance);
+    readonly NodeAgentService _agent = new(options, logs.CreateLogger<NodeAgentService>(), clock);
 
     /// <inheritdoc cref="NodeAgentService.FailedLoops"/>
     public IReadOnlyList<string> FailedLoops => _agent.FailedLoops;

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Contracts.Time;
 using Orchestrator.NodeAgent.Supervision;
 
 namespace Orchestrator.NodeHost.Hosting;
@@ -35,6 +36,8 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
     readonly double _share = Renewal.Earliest + (Random.Shared.NextDouble() * (Renewal.Latest - Renewal.Earliest));
     readonly SemaphoreSlim _replacing = new(1);
 
+    bool IsCurrent => Renewal.IsCurrent(membership.Files.Current.Certificate, clock.GetUtcNow());
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
         loops.RunAsync("certificate renewal", RenewInTimeAsync, stoppingToken),
         loops.RunAsync("CA watch", FollowAuthorityAsync, stoppingToken),
@@ -50,11 +53,12 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
     {
         while (!stopping.IsCancellationRequested)
         {
+            using var woken = CancellationTokenSource.CreateLinkedTokenSource(stopping, clock.NextJump());
             await ReplaceUntimelyAsync(stopping);
-            var left = Renewal.Due(membership.Files.Current.Certificate, _share) - clock.GetUtcNow();
+            var left = IsCurrent ? Renewal.Due(membership.Files.Current.Certificate, _share) - clock.GetUtcNow() : TimeSpan.Zero;
             if (left <= TimeSpan.Zero) await RenewAsync(stopping);
             var wait = left < Pause ? Pause : left < LongestWait ? left : LongestWait;
-            await Task.Delay(wait, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(wait, clock, woken.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -104,7 +108,7 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
             try
             {
                 using var channel = Channel(server);
-                await RenewAsync(channel, token);
+                await (IsCurrent || serverCertificate is not null ? RenewAsync(channel, token) : RecoverAsync(server, token));
                 return;
             }
             catch (RpcException refused)
@@ -131,6 +135,7 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
         try
         {
             var reply = await new Certificates.CertificatesClient(channel).RenewAsync(request, deadline: DateTime.UtcNow + AskTimeout, cancellationToken: token);
+            ExpiredCertificate.RequireCurrent(reply, clock);
             membership.Files.Replace(serverCertificate?.WithNames(reply.Certificate) ?? reply.Certificate, key, reply.Roots);
             membership.Servers.Heard(reply.Servers);
         }
@@ -140,6 +145,21 @@ sealed class CertificateRenewal(Membership membership, IServerCredentials? serve
         }
 
         log.Information("Renewed this machine's certificate; it is valid until {Until:yyyy-MM-dd HH:mm} UTC", membership.Files.Current.Certificate.NotAfter.ToUniversalTime());
+    }
+
+    async Task RecoverAsync(Uri server, CancellationToken token)
+    {
+        await _replacing.WaitAsync(token);
+        try
+        {
+            await ExpiredCertificate.RecoverAsync(membership.Files, server, clock, token);
+        }
+        finally
+        {
+            _replacing.Release();
+        }
+
+        log.Information("Renewed this machine's certificate, which was not valid at the current time");
     }
 
     async Task FollowAuthorityAsync(CancellationToken stopping)

@@ -121,7 +121,7 @@ static class Joining
         return reply;
     }
 
-    static GrpcChannel Channel(Uri address, Func<X509Certificate2?, bool> judge)
+    public static GrpcChannel Channel(Uri address, Func<X509Certificate2?, bool> judge)
     {
         var handler = GrpcHandler.Create(AskTimeout); // TLS for the first time in this process takes seconds on a slow machine
         handler.SslOptions = new SslClientAuthenticationOptions
@@ -144,7 +144,7 @@ static class Joining
     static bool IsAnswer(StatusCode code) =>
         code is StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.AlreadyExists or StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.ResourceExhausted;
 
-    static string Reason(RpcException failure)
+    public static string Reason(RpcException failure)
     {
         for (var cause = failure.Status.DebugException; cause is not null; cause = cause.InnerException)
         {

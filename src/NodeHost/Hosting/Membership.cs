@@ -32,6 +32,13 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
             CheckSame(settings, known.Identity);
             var isGood = known.Judge(known.Certificate, out var why) is not null;
             if (!isGood && authority is not null) isGood = authority.TryRenew(files, clock.GetUtcNow());
+            if (!isGood && !settings.Server && !IsNew(settings, files, isGood: true))
+            {
+                var failure = await ExpiredCertificate.TryRecoverAsync(files, [.. servers.Union(settings.Join.Select(Joining.AddressOf))], clock, token);
+                log.Information("This machine's certificate is not valid ({Why}); renewal: {Result}", why, failure ?? "succeeded");
+                isGood = failure is null;
+            }
+
             if (!settings.Server && IsNew(settings, files, isGood) && await TryJoinAnewAsync(settings, files, servers, isGood, clock, log, token)) return new Membership(files, servers, Founded: false);
             if (!isGood)
             {

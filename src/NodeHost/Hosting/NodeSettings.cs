@@ -1,5 +1,6 @@
 using System.Net;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Contracts.Time;
 using Orchestrator.NodeAgent.Machine;
 
 namespace Orchestrator.NodeHost.Hosting;
@@ -19,6 +20,11 @@ record NodeSettings
 
     /// <summary>Where this process records what it tries and measures.</summary>
     public Contracts.Outcomes.OutcomeLog Outcomes { get; init; } = new(TimeProvider.System);
+
+    /// <summary>In memory until the daemon has locked its data directory. Copies of these settings share it.</summary>
+    public ClockJournal ClockJournal { get; init; } = new(TimeProvider.System);
+
+    public JournaledTime Clock => new(AlignedTime.Instance, ClockJournal);
 
     public bool BehindNat { get; init; }
 
@@ -96,7 +102,8 @@ record NodeSettings
     /// <summary>When pods are evicted, as the kubelet's option of the same name.</summary>
     public string EvictionHard { get; init; } = EvictionThresholds.Usual;
 
-    public TimeSpan VolumeTrash { get; init; } = NodeAgent.NodeAgentOptions.UsualVolumeTrash;
+    /// <summary>Null for the default, which depends on free space.</summary>
+    public TimeSpan? VolumeTrash { get; init; }
 
     /// <summary>Where the network configuration for CNI plugins is; null for the node's own pod network.</summary>
     public string? CniConfigurations { get; init; }

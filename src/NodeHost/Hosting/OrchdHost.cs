@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Time;
 using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Members;
 using Orchestrator.NodeAgent.Supervision;
@@ -35,13 +36,16 @@ static class OrchdHost
         if (settings.Agent) NodeAgent.Cri.RuntimeChoice.Claim(AgentOptions(settings)); // here, so that a refusal is one line and exit status 1
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, server, TimeProvider.System, log, token);
+        // Every release's reset removes it there. A file beside the credentials would make the edge reload them.
+        settings.ClockJournal.Open(Path.Combine(settings.CredentialDirectory, "clock", "journal"));
+        await using ClockMonitor clockMonitor = new(settings.Clock, settings.Outcomes);
         await using var edge = new EdgeSupervisor(settings, log);
         LoopSupervisor loops = new(TimeProvider.System, logs.CreateLogger<LoopSupervisor>());
         await using var member = NetworkCheck.IsNetworkOnly(settings)
             ? new NetworkMemberService(AgentOptions(settings with { RegistryAuth = null }, membership), loops, TimeProvider.System, logs.CreateLogger<NetworkMemberService>())
             : null;
         if (member is null) await NetworkMemberService.LeaveAsync(AgentOptions(settings), keepsNetwork: settings is { Agent: true, Ingress: not null }, token);
-        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs) : null;
+        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs, settings.Clock) : null;
         if (server is not null) await server.OpenAsync(membership, agent, token);
         Announce(log, settings);
         await using var app = Build(settings, membership, server, agent, loops, log);
@@ -92,7 +96,8 @@ static class OrchdHost
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRoutingCore();
         builder.Services.AddSerilog(log);
-        builder.Services.AddSingleton(AlignedTime.Instance);
+        builder.Services.AddSingleton<TimeProvider>(settings.Clock);
+        builder.Services.AddSingleton(settings.ClockJournal);
         builder.Services.AddSingleton<IHostLifetime, SignalsAreHeardElsewhere>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
         builder.Services.AddPrometheusMetrics();
@@ -102,7 +107,7 @@ static class OrchdHost
             kestrel.Listen(settings.Health, listen => listen.Protocols = HttpProtocols.Http1);
         });
         server?.AddTo(builder);
-        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, server, loops, TimeProvider.System, log));
+        builder.Services.AddHostedService(_ => new CertificateRenewal(membership, server, loops, settings.Clock, log));
         builder.Services.AddHostedService(services => new ServiceNotice(settings, services.GetRequiredService<IHostApplicationLifetime>(), TimeProvider.System, server));
         builder.Services.AddHostedService(_ => new LimitMonitor(settings, membership, loops, AlignedTime.Instance));
         if (agent is not null) builder.Services.AddSingleton<IHostedService>(agent);
@@ -136,7 +141,8 @@ static class OrchdHost
         ImageGcHighPercent = settings.ImageGcHighPercent,
         BuildCacheBytes = settings.BuildCacheBytes,
         BuildMemoryBytes = settings.BuildMemoryBytes,
-        VolumeTrash = settings.VolumeTrash,
+        VolumeTrash = settings.VolumeTrash ?? NodeAgentOptions.UsualVolumeTrash,
+        MinVolumeTrash = settings.VolumeTrash is null ? TimeSpan.FromDays(1) : null,
         EvictionHard = settings.EvictionHard,
         KubeletDirectory = settings.KubeletDirectory,
         KubeletPort = settings.KubeletPort,

@@ -1,4 +1,5 @@
 using Orchestrator.Model.Autoscaling;
+using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Reconcile.Autoscaling;
 
@@ -53,8 +54,8 @@ static class ScalingPace
         var period = Rules(spec.Behavior?.ScaleUp, Up).Policies.Concat(Rules(spec.Behavior?.ScaleDown, Down).Policies).Select(policy => policy.PeriodSeconds).Append(0).Max();
         return memory with
         {
-            Recommended = memory.Recommended.RemoveAll(each => each.At < now.AddSeconds(-window)),
-            Changed = memory.Changed.RemoveAll(each => each.At < now.AddSeconds(-period)),
+            Recommended = memory.Recommended.RemoveAll(each => each.At < now.AddSeconds(-window) || StoredTimes.IsFuture(each.At, now)),
+            Changed = memory.Changed.RemoveAll(each => each.At < now.AddSeconds(-period) || StoredTimes.IsFuture(each.At, now)),
         };
     }
 

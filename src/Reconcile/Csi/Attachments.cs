@@ -19,7 +19,14 @@ public static class Attachments
     /// <summary>By this taint the operator says that a lost node is powered off (KEP-2268).</summary>
     public const string OutOfService = "node.kubernetes.io/out-of-service";
 
-    public static Plan Reconcile(ClusterState state, string name, DateTimeOffset now, TimeSpan nodeLease, Ids ids)
+    public static Plan Reconcile(
+        ClusterState state,
+        string name,
+        DateTimeOffset now,
+        TimeSpan nodeLease,
+        Ids ids,
+        TimeRebase? rebase = null
+    )
     {
         if (!ExternalClaims.IsEnabled(state))
             return Plan.Nothing;
@@ -31,7 +38,7 @@ public static class Attachments
             .Select(each =>
                 users.Exists(pod => pod.Spec.NodeName == each.Node)
                     ? InState(each, VolumeAttachment.Wanted)
-                    : Release(state, each, now, nodeLease)
+                    : Release(state, each, now, nodeLease, rebase)
             );
         return PlanBatch.Combine(
             volume is null ? plans : plans.Concat(Attach(state, volume, users, present, ids)),
@@ -77,7 +84,13 @@ public static class Attachments
         return volume.IsShared() ? plans : plans.Take(present.Count == 0 ? 1 : 0);
     }
 
-    static Plan Release(ClusterState state, VolumeAttachment attachment, DateTimeOffset now, TimeSpan nodeLease)
+    static Plan Release(
+        ClusterState state,
+        VolumeAttachment attachment,
+        DateTimeOffset now,
+        TimeSpan nodeLease,
+        TimeRebase? rebase
+    )
     {
         var (stored, node) = (attachment.Stored, state.Find<Node>(Node.KindName, "", attachment.Node));
         Plan Detach(string because) =>
@@ -96,7 +109,7 @@ public static class Attachments
         // Nothing cuts a node off an iSCSI target, and its kernel may still write the filesystem's journal.
         if (LostSince(node) is not { } lost || attachment.Attacher == VolumeAttachment.IscsiAttacher)
             return asking;
-        var fenced = lost + nodeLease + RemovedNodePods.Fence;
+        var fenced = rebase.Apply(lost) + nodeLease + RemovedNodePods.Fence;
         return fenced <= now ? Detach("is lost and fenced") : asking with { NextCheck = fenced };
     }
 

@@ -1,4 +1,5 @@
 using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -31,7 +32,7 @@ public static class DaemonSetReconciler
 
         foreach (var pod in pods.Where(pod => !pod.IsBeingDeleted()))
         {
-            if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now) checks.Add(due);
+            if (pod.IsTerminal() && TemplateRevisions.NameOn(pod) == revisions.Update.Name && pod.Metadata.CreationTimestamp + LeastLife is { } due && due > now && !StoredTimes.IsFuture(due, now)) checks.Add(due);
             else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it should not run on");
             else if (pod.Spec.NodeName is null && skipped.Names.Contains(on)) Remove(pod, "is for a node that can't run its image");

@@ -52,6 +52,14 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
             ? last.AddSeconds(deployment.Spec.ProgressDeadlineSeconds ?? DefaultDeadlineSeconds)
             : null;
 
+    /// <summary>With a progress deadline that a jump of the clock has not used up.</summary>
+    public static Deployment Rebased(Deployment deployment, TimeRebase? rebase) =>
+        DeadlineOf(deployment) is not null
+        && deployment.Status.Conditions.Find(DeploymentConditions.Progressing) is { Status: ConditionStatus.True, LastUpdateTime: { } last } progressing
+        && rebase.Apply(last) is var start && start != last
+            ? deployment with { Status = deployment.Status with { Conditions = deployment.Status.Conditions.With(progressing with { LastUpdateTime = start }) } }
+            : deployment;
+
     static Condition Progressing(Deployment deployment, Revisions revisions, Trial? trial, DeploymentStatus counted, bool complete, DateTimeOffset now)
     {
         var before = deployment.Status.Conditions.Find(DeploymentConditions.Progressing);

@@ -34,7 +34,7 @@ public static class EventWrites
         ];
 
     /// <summary>Deletes Events, also those of clients, an hour after they last happened, and those beyond the limit.</summary>
-    public static IEnumerable<Operation> Expire(ClusterState state, DateTimeOffset now)
+    public static IEnumerable<Operation> Expire(ClusterState state, DateTimeOffset now, TimeRebase? rebase = null)
     {
         var events = state
             .All<Unstructured>(TransientKinds.Event)
@@ -42,7 +42,10 @@ public static class EventWrites
             .OrderBy(each => each.Metadata.Revision())
             .ToList();
         return events
-            .Where((each, index) => index < events.Count - MaxStored || LastActive(each, now) <= now - Lifetime)
+            .Where(
+                (each, index) =>
+                    index < events.Count - MaxStored || rebase.Apply(LastActive(each, now)) <= now - Lifetime
+            )
             .Select(each => new Delete(each.Key, each.Metadata.Uid));
     }
 

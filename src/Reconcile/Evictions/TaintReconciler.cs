@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -15,15 +16,15 @@ public static class TaintReconciler
     /// <summary>Pods asked in one step, so that one command stays small.</summary>
     const int BatchSize = 250;
 
-    public static Plan Reconcile(ClusterState state, DateTimeOffset now)
+    public static Plan Reconcile(ClusterState state, DateTimeOffset now, TimeRebase? rebase = null)
     {
         var expelling = state.All<Node>(Node.KindName).Where(Expels).ToDictionary(node => node.Name, StringComparer.Ordinal);
-        List<Operation> operations = [.. expelling.Values.Where(node => node.Spec.Taints.Any(IsUndated)).Select(node => new Update(Dated(node, now)))];
+        List<Operation> operations = [.. expelling.Values.Where(node => node.Spec.Taints.Any(taint => IsUndated(taint, now))).Select(node => new Update(Dated(node, now)))];
         List<string> because = [];
         DateTimeOffset? next = null;
         foreach (var pod in expelling.Keys.SelectMany(state.PodsOn).Where(MayBeAsked).OrderBy(pod => pod.Key))
         {
-            var end = expelling[pod.Spec.NodeName!].Spec.Taints.Where(Expels).Select(taint => Tolerance.EndOf(pod, taint, taint.TimeAdded ?? now)).Min(); // it is on one of them
+            var end = expelling[pod.Spec.NodeName!].Spec.Taints.Where(Expels).Select(taint => Tolerance.EndOf(pod, taint, rebase.Apply(taint.TimeAdded ?? now))).Min(); // it is on one of them
             if (end > now && !(next < end)) next = end;
             if (!(end <= now)) continue;
             operations.Add(new Update(Eviction.Ask(pod, now)));
@@ -43,10 +44,10 @@ public static class TaintReconciler
 
     static bool MayBeAsked(Pod pod) => !pod.IsTerminal() && !pod.IsBeingDeleted() && !Eviction.IsAsked(pod) && pod.Metadata.Controller()?.Kind != DaemonSet.KindName;
 
-    static bool IsUndated(Taint taint) => Expels(taint) && taint.TimeAdded is null;
+    static bool IsUndated(Taint taint, DateTimeOffset now) => Expels(taint) && (taint.TimeAdded is null || StoredTimes.IsFuture(taint.TimeAdded, now));
 
     static Node Dated(Node node, DateTimeOffset now) => node with
     {
-        Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => IsUndated(taint) ? taint with { TimeAdded = now } : taint)] },
+        Spec = node.Spec with { Taints = [.. node.Spec.Taints.Select(taint => IsUndated(taint, now) ? taint with { TimeAdded = now } : taint)] },
     };
 }

@@ -18,6 +18,8 @@ public sealed record RemovedNodePods(string NodeName) : GarbageTask
     /// <summary>How long a pod that was created with a nodeName waits for that node to join, as upstream.</summary>
     static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(40);
 
+    public TimeRebase? Rebase { get; init; }
+
     public override string Subject => $"pods of node {NodeName}";
 
     public override Plan Reconcile(ClusterState state, DateTimeOffset now, TimeSpan nodeLease) =>
@@ -40,7 +42,8 @@ public sealed record RemovedNodePods(string NodeName) : GarbageTask
             return new([], NextCheck: end);
 
         var because = $"{pod.Key}: node {NodeName} is gone";
-        var stopped = (pod.Metadata.DeletionTimestamp ?? now) + nodeLease + Fence;
+        var grace = TimeSpan.FromSeconds(pod.Metadata.DeletionGracePeriodSeconds ?? 0);
+        var stopped = Rebase.Apply((pod.Metadata.DeletionTimestamp ?? now) - grace) + grace + nodeLease + Fence;
         if (!Fencing.RunsAtMostOnce(pod) || stopped <= now)
             return new([new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0)], because);
         return pod.IsBeingDeleted()

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 
@@ -16,6 +17,13 @@ public static class CronJobReconciler
 
     public static Plan Reconcile(ClusterState state, CronJob cron, DateTimeOffset now, Ids ids)
     {
+        var since = cron.Status.LastScheduleTime ?? cron.Metadata.CreationTimestamp;
+        if (StoredTimes.IsFuture(since, now))
+        {
+            var repaired = cron.Status with { LastScheduleTime = StoredTimes.Repair(since, now), LastSuccessfulTime = StoredTimes.Repair(cron.Status.LastSuccessfulTime, now) };
+            return new Plan([new UpdateStatus(cron with { Status = repaired })], $"its last run was dated in the future, at {since:u}", now);
+        }
+
         var jobs = state.ControlledBy<Job>(Job.KindName, cron).ToList();
         var running = jobs.Where(job => !job.IsFinished()).ToList();
         var operations = new List<Operation>();
@@ -41,7 +49,8 @@ public static class CronJobReconciler
         status = status with
         {
             Active = [.. running.Select(job => new ObjectReference { ApiVersion = job.ApiVersion, Kind = job.Kind, Namespace = job.Namespace, Name = job.Name, Uid = job.Metadata.Uid })],
-            LastSuccessfulTime = jobs.Select(job => job.IsComplete() ? job.Status.CompletionTime : null).Append(status.LastSuccessfulTime).Max(),
+            LastSuccessfulTime = jobs.Select(job => job.IsComplete() ? job.Status.CompletionTime : null).Where(time => !StoredTimes.IsFuture(time, now))
+                .Append(StoredTimes.Repair(status.LastSuccessfulTime, now)).Max(),
         };
         if (!ModelJson.Same(status, cron.Status)) operations.Add(new UpdateStatus(cron with { Status = status }));
         var next = isStopped ? null : times.NextAfter(now);
@@ -70,6 +79,7 @@ public static class CronJobReconciler
     static DateTimeOffset? FailedRun(CronJob cron, List<Job> jobs, DateTimeOffset now)
     {
         if (cron.Status.LastScheduleTime is not { } last || cron.Status.LastSuccessfulTime >= last) return null;
+        if (jobs.Count == 0 && cron.Metadata.CreationTimestamp > last) return null; // a repaired time, not a run
         if (jobs.Find(job => job.Name == NameOf(cron, last)) is not { } previous || previous.IsFailed()) return last;
 
         // After a suspension or a change of the schedule, a run is replaced before it has had its period.

@@ -21,22 +21,46 @@ public static class JobReconciler
     /// </summary>
     const int KeptPods = 1000;
 
-    public static Plan Reconcile(ClusterState state, Job job, DateTimeOffset now, Ids ids)
+    public static Plan Reconcile(ClusterState state, Job job, DateTimeOffset now, Ids ids, TimeRebase? rebase = null)
     {
+        if (!job.IsManagedExternally() && RepairTimes(job.Status, now) is { } repaired)
+            return new([new UpdateStatus(job with { Status = repaired })], "its status was dated in the future", now);
         var pods = job.IsManagedExternally() ? [] : state.ControlledBy<Pod>(Pod.KindName, job).ToList();
         if (job.IsFinished())
-            return Finished(state, job, pods, now);
-        return job.IsManagedExternally() ? Plan.Nothing : new Step(state, job, pods, now, ids).Decide();
+            return Finished(state, job, pods, now, rebase);
+        return job.IsManagedExternally() ? Plan.Nothing : new Step(state, job, pods, now, ids, rebase).Decide();
     }
 
+    /// <summary>Null if no time is in the future, where it would suspend the deadline, the TTL and history limits.</summary>
+    static JobStatus? RepairTimes(JobStatus status, DateTimeOffset now) =>
+        status
+            .Conditions.Select(each => each.LastTransitionTime)
+            .Concat([status.StartTime, status.CompletionTime])
+            .Any(time => StoredTimes.IsFuture(time, now))
+            ? status with
+            {
+                StartTime = StoredTimes.Repair(status.StartTime, now),
+                CompletionTime = StoredTimes.Repair(status.CompletionTime, now),
+                Conditions =
+                [
+                    .. status.Conditions.Select(each =>
+                        each with
+                        {
+                            LastTransitionTime = StoredTimes.Repair(each.LastTransitionTime, now),
+                        }
+                    ),
+                ],
+            }
+            : null;
+
     /// <summary>A finished job keeps its ended pods, to be looked at, until it is itself removed.</summary>
-    static Plan Finished(ClusterState state, Job job, List<Pod> pods, DateTimeOffset now)
+    static Plan Finished(ClusterState state, Job job, List<Pod> pods, DateTimeOffset now, TimeRebase? rebase)
     {
         List<Operation> operations = [.. Untrack(pods).Operations];
         operations.AddRange(pods.Where(JobPods.IsActive).Select(pod => new Delete(pod.Key, pod.Metadata.Uid)));
         if (job.Spec.TtlSecondsAfterFinished is not { } ttl || job.FinishTime() is not { } ended)
             return operations.Count == 0 ? Plan.Nothing : new Plan(operations, "its pods are no longer needed");
-        var expiry = ended.AddSeconds(ttl);
+        var expiry = rebase.Apply(ended).AddSeconds(ttl);
         return expiry > now
             ? new Plan(operations, "", expiry)
             : new Plan(
@@ -69,7 +93,7 @@ public static class JobReconciler
             DateTimeOffset.MinValue
         );
 
-    sealed class Step(ClusterState state, Job job, List<Pod> pods, DateTimeOffset now, Ids ids)
+    sealed class Step(ClusterState state, Job job, List<Pod> pods, DateTimeOffset now, Ids ids, TimeRebase? rebase)
     {
         readonly JobCount _count = new(job, pods);
         readonly List<Pod> _active = pods.FindAll(JobPods.IsActive);
@@ -90,9 +114,10 @@ public static class JobReconciler
         public Plan Decide()
         {
             DateTimeOffset? start = job.Spec.Suspend ? null : job.Status.StartTime ?? now;
-            var deadline = job.Spec.ActiveDeadlineSeconds is { } seconds
-                ? start?.AddSeconds(Math.Min(seconds, int.MaxValue))
-                : null;
+            DateTimeOffset? deadline =
+                job.Spec.ActiveDeadlineSeconds is { } seconds && start is { } started
+                    ? rebase.Apply(started).AddSeconds(Math.Min(seconds, int.MaxValue))
+                    : null;
             var ending = JobEnding.Of(job, _active, _count, deadline <= now);
             if (ending is not null || job.Spec.Suspend)
                 Stop(_active);
@@ -163,7 +188,7 @@ public static class JobReconciler
             var occupying = _active.Concat(_terminating.Where(HoldsItsPlace)).ToList();
             var backoffEnd = _count.BackoffEnd();
             _checks.Add(backoffEnd);
-            if (wanted > occupying.Count && !(backoffEnd > now))
+            if (wanted > occupying.Count && !IsBackingOff(backoffEnd))
                 Create(occupying, Math.Min(BatchSize, wanted - occupying.Count));
         }
 
@@ -216,12 +241,15 @@ public static class JobReconciler
             {
                 if (taken.Contains(index) || _count.IsFinished(index))
                     continue;
-                if (_count.Attempts.GetValueOrDefault(index)?.BackoffEnd is { } end && end > now)
+                if (_count.Attempts.GetValueOrDefault(index)?.BackoffEnd is { } end && IsBackingOff(end))
                     _checks.Add(end);
                 else
                     yield return index;
             }
         }
+
+        // No back-off is longer than the tolerance, so a later end comes from a node's wrong clock.
+        bool IsBackingOff(DateTimeOffset? end) => end > now && !StoredTimes.IsFuture(end, now + StoredTimes.Tolerance);
 
         void End(JobEnding ending)
         {

@@ -62,7 +62,8 @@ public static class NodeHealth
         Node node,
         LeaseObservation? lease,
         DateTimeOffset now,
-        NodeFailurePolicy? policy = null
+        NodeFailurePolicy? policy = null,
+        TimeRebase? rebase = null
     )
     {
         var staysReady = node.IsReady() && !HostReports.IsShuttingDown(node);
@@ -111,9 +112,10 @@ public static class NodeHealth
             if (pod.IsTerminal() || (judged.Serves() && !hasStopped))
                 return [];
             var verdict = (policy ?? NodeFailurePolicy.Default).EvictionOf(state, judged, pod);
-            var toleration = verdict.At - NodeFailurePolicy.TolerationStart(judged);
+            var start = NodeFailurePolicy.TolerationStart(judged);
+            var toleration = verdict.At - start;
             var evicts =
-                verdict.At <= now
+                now - rebase.Apply(start) >= toleration
                 && (hasStopped || !hasFence)
                 && (lease.Witnessed >= MinWitnessed || lease.Witnessed >= toleration)
                 && !(judged.Serves() && EvictionBrake.Reason(state, node, [], now) is not null); // its condition does not show the brake

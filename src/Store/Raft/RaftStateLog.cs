@@ -243,7 +243,7 @@ public sealed partial class RaftStateLog : IStateLog
             await _cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, token);
             Failpoints.Reach(Failpoint.ReadConfirmed);
         }
-        catch (Exception cause) when (cause is LibraryNotLeader or QuorumUnreachableException or ObjectDisposedException)
+        catch (Exception cause) when (cause is LibraryNotLeader or QuorumUnreachableException or DotNext.Net.Cluster.MemberUnavailableException or ObjectDisposedException)
         {
             throw new NotLeaderException(Leader, cause);
         }

@@ -200,7 +200,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         builder.UseOrleans(silo => silo
             .Configure<ClusterOptions>(cluster =>
             {
-                cluster.ClusterId = "orchestrator";
+                cluster.ClusterId = SiloIdentity.Cluster;
                 cluster.ServiceId = "orchestrator";
             })
             .Configure<SiloConnectionOptions>(connections => connections.Secure(new ServerTls(gate, "node sessions"), options.Timing.PeerHandshake))
@@ -227,6 +227,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
                 endpoints.GatewayPort = 0; // grains are called from inside the silo only
                 endpoints.SiloListeningEndpoint = new(endpoint.BindAddress ?? endpoint.Address.Address, endpoint.Address.Port);
             }));
+        builder.Services.AddSingleton<ILocalSiloDetails>(new SiloIdentity(options.ServerName, endpoint.Address, store.Current));
         return builder.Build();
     }
 

@@ -21,6 +21,9 @@ sealed class StoreMembershipTable(ClusterStore store, TimeProvider clock, IOptio
 
     string VersionName => $"{Prefix}-version";
 
+    public static IEnumerable<SiloAddress> Addresses(ClusterState state) =>
+        state.Records($"silo-{SiloIdentity.Cluster}-row-").Select(row => Decode(row.Data).SiloAddress);
+
     public async Task InitializeMembershipTable(bool tryInitTableVersion)
     {
         if (tryInitTableVersion) await WriteAsync([new Create(ARecord(VersionName, "0"))]); // an earlier one stays

@@ -22,7 +22,7 @@ sealed class NameCache(int most = 10_000)
     public UpstreamResponse? Find(UpstreamQuery query, DateTimeOffset now)
     {
         lock (_lock)
-            return _kept.TryGetValue(query, out var found) && now < found.Until
+            return _kept.TryGetValue(query, out var found) && found.Since <= now && now < found.Until
                 ? found.Response.AgedBy((int)(now - found.Since).TotalSeconds)
                 : null;
     }

@@ -26,6 +26,7 @@ sealed partial class WireGuardMesh(NetworkNamespace home, MeshOptions options, T
     /// <summary>WireGuard renews a session after two minutes, and drops it after three.</summary>
     static readonly TimeSpan SessionLifetime = TimeSpan.FromMinutes(3);
 
+    readonly HandshakeAges _handshakes = new(time);
     readonly SemaphoreSlim _turn = new(1);
     readonly ChangeSignal _changes = new();
     readonly WireGuardDevice _device = new(home);
@@ -206,8 +207,11 @@ sealed partial class WireGuardMesh(NetworkNamespace home, MeshOptions options, T
     async Task<MeshObservation> ApplyAsync(Wg wg, MeshView view, KeyPair key, CancellationToken cancel)
     {
         var state = await wg.ShowAsync(cancel);
-        var connected = state.Peers.Where(peer => time.GetUtcNow() - peer.Value.Handshake < SessionLifetime);
-        MeshObservation seen = new(connected.Select(peer => peer.Key).ToHashSet(), _unreachable);
+        var connected = _handshakes.Within(
+            SessionLifetime,
+            state.Peers.Select(peer => (peer.Key, peer.Value.Handshake))
+        );
+        MeshObservation seen = new(connected, _unreachable);
         var plan = MeshPlanner.Plan(view.Self, view.Nodes, seen);
         await wg.SetAsync(state, key, plan.Peers, _endpoints, cancel);
         _endpoints = state.Peers.ToDictionary(peer => peer.Key, peer => peer.Value.Endpoint);

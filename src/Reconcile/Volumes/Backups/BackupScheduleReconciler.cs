@@ -20,12 +20,16 @@ public static class BackupScheduleReconciler
     {
         if (schedule.Metadata.DeletionTimestamp is not null)
             return Plan.Nothing;
+        var since = schedule.Status.LastScheduleTime ?? schedule.Metadata.CreationTimestamp;
+        var lastRun = StoredTimes.IsFuture(since, now)
+            ? StoredTimes.Repair(since, now)
+            : schedule.Status.LastScheduleTime;
         var backups = state
             .ControlledBy<VolumeBackup>(VolumeBackup.KindName, schedule)
-            .OrderByDescending(each => each.Metadata.CreationTimestamp)
+            .OrderByDescending(each => UnlessFuture(each.Metadata.CreationTimestamp, now))
             .ToLookup(each => each.Spec.ClaimName);
         var claims = ClaimsOf(state, schedule);
-        var times = TimesOf(schedule, schedule.Status.LastScheduleTime);
+        var times = TimesOf(schedule, lastRun);
         var due = schedule.Spec.Suspend ? null : times.LastDue(now);
         List<Operation> operations =
         [
@@ -40,7 +44,9 @@ public static class BackupScheduleReconciler
             select new Delete(old.Key, old.Metadata.Uid),
         ];
 
-        var successes = claims.Select(claim => LatestSuccess(backups[claim.Name])?.Metadata.CreationTimestamp).ToList();
+        var successes = claims
+            .Select(claim => UnlessFuture(LatestSuccess(backups[claim.Name])?.Metadata.CreationTimestamp, now))
+            .ToList();
         // A selector that matches nothing backs up nothing, which must not look healthy.
         List<(string Name, DateTimeOffset? At)> deadlines =
             claims.Count == 0
@@ -48,13 +54,13 @@ public static class BackupScheduleReconciler
                 [
                     (
                         "any claim: the selector matches none",
-                        DeadlineAfter(schedule, schedule.Status.LastSuccessfulTime)
+                        DeadlineAfter(schedule, schedule.Status.LastSuccessfulTime, now)
                     ),
                 ]
                 :
                 [
                     .. claims.Zip(successes, (claim, last) =>
-                        (claim.Name, DeadlineAfter(schedule, last ?? claim.Since))
+                        (claim.Name, DeadlineAfter(schedule, last ?? claim.Since, now))
                     ),
                 ];
         var overdue = deadlines.Where(each => each.At <= now).Select(each => each.Name).ToList();
@@ -62,7 +68,7 @@ public static class BackupScheduleReconciler
         {
             Status = schedule.Status with
             {
-                LastScheduleTime = due ?? schedule.Status.LastScheduleTime,
+                LastScheduleTime = due ?? lastRun,
                 LastSuccessfulTime =
                     claims.Count == 0 ? schedule.Status.LastSuccessfulTime
                     : successes.Contains(null) ? null
@@ -124,9 +130,15 @@ public static class BackupScheduleReconciler
     static VolumeBackup? LatestSuccess(IEnumerable<VolumeBackup> newestFirst) =>
         newestFirst.FirstOrDefault(each => each.Status.Phase == VolumeOperationPhase.Succeeded);
 
-    static DateTimeOffset? DeadlineAfter(VolumeBackupSchedule schedule, DateTimeOffset? time)
+    static DateTimeOffset? UnlessFuture(DateTimeOffset? time, DateTimeOffset now) =>
+        StoredTimes.IsFuture(time, now) ? null : time;
+
+    static DateTimeOffset? DeadlineAfter(VolumeBackupSchedule schedule, DateTimeOffset? time, DateTimeOffset now)
     {
-        if (schedule.Spec.Suspend || new[] { time, schedule.Metadata.CreationTimestamp }.Max() is not { } since)
+        if (
+            schedule.Spec.Suspend
+            || new[] { time, schedule.Metadata.CreationTimestamp }.Max(each => UnlessFuture(each, now)) is not { } since
+        )
             return null;
         return TimesOf(schedule, since)
             .NextAfter(since)

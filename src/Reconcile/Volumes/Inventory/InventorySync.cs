@@ -19,7 +19,7 @@ public sealed record InventorySync(
     DateTimeOffset? NextExpiry
 )
 {
-    public static InventorySync Decide(ClusterState state, DateTimeOffset now)
+    public static InventorySync Decide(ClusterState state, DateTimeOffset now, TimeRebase? rebase = null)
     {
         if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeInventory))
             return new([], [], [], null);
@@ -41,7 +41,7 @@ public sealed record InventorySync(
             );
         return new(
             [.. volumes.Select(each => UpdateOf(state, each, newest)).OfType<IdentityUpdate>()],
-            volumes.FindAll(each => each.Expiry(state) <= now),
+            volumes.FindAll(each => PurgeTime(state, each, rebase) <= now),
             [
                 .. phantoms
                     .Concat<Resource>(records)
@@ -49,9 +49,18 @@ public sealed record InventorySync(
                         (Operation[])[new Expect(each.Key, each.Metadata.Revision()), new Delete(each.Key)]
                     ),
             ],
-            volumes.Select(each => each.Expiry(state)).Where(expiry => expiry > now).Min()
+            volumes.Select(each => PurgeTime(state, each, rebase)).Where(expiry => expiry > now).Min()
         );
     }
+
+    // A monotonic clock must agree: the node's, or the leader's for a node of an earlier release.
+    static DateTimeOffset? PurgeTime(ClusterState state, KnownVolume volume, TimeRebase? rebase) =>
+        volume.Held switch
+        {
+            { Expired: true } => volume.Expiry(state),
+            { Expired: null, TrashedAt: { } time } => volume.Expiry(state) + (rebase.Apply(time) - time),
+            _ => null,
+        };
 
     static Node? NodeOf(ClusterState state, string name) => state.Find<Node>(Node.KindName, "", name);
 

@@ -96,7 +96,7 @@ public sealed record KnownVolume(
     public string? WhyUnavailable(ClusterState state, DateTimeOffset now) =>
         Volume switch
         {
-            null => Expiry(state) <= now ? "has expired from the trash" : null,
+            null => Expiry(state) <= now && Held?.Expired != false ? "has expired from the trash" : null,
             _ when VolumeSwitch.IsIncoming(Volume) => "is an unfinished copy",
             { Spec.ClaimRef: { } owner } when VolumeChoice.PhaseOf(state, Volume) == VolumePhase.Bound =>
                 $"is bound to claim {owner.Namespace}/{owner.Name}",

@@ -9,7 +9,13 @@ namespace Orchestrator.Reconcile.Volumes.Inventory;
 
 /// <summary>A built-in volume on a node's disk.</summary>
 /// <param name="Identity">Null for an unfinished copy, or a directory that an earlier release left behind.</param>
-public sealed record HeldVolume(string Name, VolumeIdentity? Identity = null, DateTimeOffset? TrashedAt = null);
+/// <param name="Expired">Whether its node has run for the whole trash time since; null from earlier releases.</param>
+public sealed record HeldVolume(
+    string Name,
+    VolumeIdentity? Identity = null,
+    DateTimeOffset? TrashedAt = null,
+    bool? Expired = null
+);
 
 /// <summary>What a node last reported of its built-in volumes. The record outlives the node, which may rejoin.</summary>
 /// <param name="TrashSeconds">How long it keeps deleted volumes.</param>
