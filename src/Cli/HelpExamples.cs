@@ -101,6 +101,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch image inspect web:1",
         "orch image ls",
         "orch image prune --all --dry-run",
+        "orch image verify web:1 --node n1",
         "orch image push web:1 registry.example.com/shop/web:1",
         "orch image rm web:1",
         "orch image token --ca-file certs/ca.crt | podman login --cert-dir certs -u orch --password-stdin 10.0.0.1:6440",

@@ -12,7 +12,7 @@ public sealed class KnownServers(string file, Uri? own = null) : IReadOnlyList<U
 {
     readonly Lock _access = new();
     bool _isWritten = true;
-    volatile Uri[] _servers = Ordered(File.Exists(file) ? File.ReadAllLines(file) : [], own);
+    volatile Uri[] _servers = Ordered(File.Exists(file) ? File.ReadAllLines(file).Where(IsAddress) : [], own);
 
     public int Count => _servers.Length;
 
@@ -31,6 +31,9 @@ public sealed class KnownServers(string file, Uri? own = null) : IReadOnlyList<U
             _isWritten = true;
         }
     }
+
+    // Any other server tells the whole list again, so a damaged line must not stop the start.
+    static bool IsAddress(string line) => Uri.TryCreate(line, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http";
 
     static Uri[] Ordered(IEnumerable<string> servers, Uri? own)
     {

@@ -60,4 +60,6 @@ static class EventIds
     public const int BlobDamaged = 1102;
     public const int RegistryRequestFailed = 1103;
     public const int ImagePlatformUnknown = 1104;
+    public const int TagExpired = 1105;
+    public const int ImagesEvicted = 1106;
 }

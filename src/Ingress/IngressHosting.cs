@@ -21,4 +21,7 @@ public static class IngressHosting
         .AddHostedService<RouteFeed>()
         .AddHostedService<IngressSelfTests>()
         .AddHostedService<ProxyHost>();
+
+    /// <summary>The metrics of the routes, in Prometheus' text format or OpenMetrics.</summary>
+    public static string ScrapeRoutes(this IServiceProvider services, bool openMetrics) => services.GetRequiredService<RouteConfigProvider>().Metrics.Scrape(openMetrics);
 }

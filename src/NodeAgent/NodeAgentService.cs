@@ -66,6 +66,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var registries = options.Registries with { DescribeProtected = (address, isWebPort) => ProtectedAddresses.Describe(network.Current, address, isWebPort) };
         using var images = OpenImages(options with { Registries = registries });
         images.Sweep();
+        RepairQueue repairs = new(images, options.Outcomes, time, log);
+        images.OnDamaged = repairs.ReportDamage;
         PodPlaces places = new(data, options.RunDirectory);
         RuntimeChoice.Claim(options);
         using var cri = options.CriSocket is { } socket ? new CriRuntime(socket, options, places, images.Blobs, time, log) : null;
@@ -96,7 +98,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
         PodNetwork podNetwork = new(options, places, network, CniOf(options, home, places), policies, ports, withdrawals, services, upstream);
         PodVolumes podVolumes = new(options, volumes, guard, storage.Volumes, contents);
-        PodImages podImages = new(options, places, images, contents, time);
+        PodImages podImages = new(options, places, images, repairs, contents, time);
         PodResizer resizer = new(options, runtime, SystemReserve.Allocatable(MachineResources.Capacity(options), options));
         TerminationMessages messages = new(places, time);
         ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, new PodDevices(devices, devicePlugins, options.CdiDirectories), messages);
@@ -117,7 +119,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var fencing = _supervisor.RunAsync("fence", fences.RunAsync, cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
-        using BuildService builds = new(options, images, network, upstream, time, log);
+        using BuildService builds = new(options, images, repairs, network, upstream, time, log);
         ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         var claimUsage = () => volumeUsage.Latest.Concat(storage.Upkeep.Usage);
@@ -126,9 +128,10 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
             new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
+        ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => builds.With(pods.ImagesInUse()));
         CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
-            volumeCalls, builds, kubeletApi, log);
+            volumeCalls, builds, verification, kubeletApi, log);
         DriveInfo disk = new(options.ImageDirectory);
         ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
@@ -158,6 +161,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["service resync"] = services.KeepAsync,
             ["conntrack cleanup"] = unanswered.RunAsync,
             ["image garbage collection"] = garbage.RunAsync,
+            ["image repair"] = repairs.RunAsync,
             ["eviction"] = pressure.RunAsync,
             ["disk usage"] = diskWatch.RunAsync,
             ["directory size"] = sizes.RunAsync,

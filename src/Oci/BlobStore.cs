@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Orchestrator.Contracts;
 
@@ -15,6 +16,9 @@ public sealed class BlobStore
     readonly string _blobs;
     readonly string _incoming;
 
+    /// <summary>Their files stay until a good copy replaces them: a read error may pass.</summary>
+    readonly ConcurrentDictionary<Digest, bool> _damaged = new();
+
     public BlobStore(string root)
     {
         _blobs = Directory.CreateDirectory(Path.Combine(root, "blobs", "sha256"), OwnerOnly).FullName;
@@ -23,7 +27,26 @@ public sealed class BlobStore
 
     public string NewIncoming() => Path.Combine(_incoming, Path.GetRandomFileName());
 
-    public bool Contains(Digest digest) => File.Exists(PathOf(digest));
+    public Action<Digest>? OnDamaged { get; init; }
+
+    /// <summary>False also for a blob that is known to be damaged.</summary>
+    public bool Contains(Digest digest) => File.Exists(PathOf(digest)) && !_damaged.ContainsKey(digest);
+
+    /// <summary>Reads a blob. False if it is missing, unreadable or does not match its digest.</summary>
+    public bool Verify(Digest digest)
+    {
+        if (!File.Exists(PathOf(digest)))
+            return false;
+        try
+        {
+            using var file = Open(digest);
+            return Record(digest, isIntact: Digest.FromHash(SHA256.HashData(file)) == digest);
+        }
+        catch (IOException)
+        {
+            return Record(digest, isIntact: false);
+        }
+    }
 
     public string PathOf(Digest digest) => Path.Combine(_blobs, digest.Hex);
 
@@ -34,18 +57,18 @@ public sealed class BlobStore
     {
         using var file = Open(digest);
         if (file.Length > limitBytes)
-            throw new ImageException(ImageFault.Invalid, $"document {digest} is larger than {limitBytes} bytes");
+            throw new ImageException(ImageFault.Invalid, $"document {digest} is larger than {limitBytes} bytes") { IsDamagedCopy = !Verify(digest) };
         var content = new byte[file.Length];
         file.ReadExactly(content);
         var found = Digest.Of(content);
-        return found == digest ? content : throw Mismatch(digest, found);
+        return Record(digest, found == digest) ? content : throw Mismatch(digest, found, isDamagedCopy: true);
     }
 
     /// <summary>Takes in content that must have this digest and, where it is known, this length.</summary>
     /// <exception cref="ImageException">It has another digest, is longer than allowed, or not as long as said.</exception>
     public async Task AddAsync(Digest digest, long? sizeBytes, long limitBytes, Stream content, CancellationToken cancel)
     {
-        if (Contains(digest))
+        if (Verify(digest))
             return;
         var beside = NewIncoming();
         try
@@ -60,6 +83,7 @@ public sealed class BlobStore
             }
 
             DurableFile.Commit(beside, PathOf(digest));
+            Record(digest, isIntact: true);
         }
         finally
         {
@@ -72,6 +96,8 @@ public sealed class BlobStore
     {
         foreach (var blob in Directory.EnumerateFiles(_blobs))
             if (!hexes.Contains(Path.GetFileName(blob))) File.Delete(blob);
+        foreach (var digest in _damaged.Keys.Where(each => !hexes.Contains(each.Hex)))
+            _damaged.TryRemove(digest, out _);
     }
 
     /// <summary>Takes away what an interrupted run left half written.</summary>
@@ -79,6 +105,15 @@ public sealed class BlobStore
     {
         foreach (var left in Directory.EnumerateFiles(_incoming))
             File.Delete(left);
+    }
+
+    bool Record(Digest digest, bool isIntact)
+    {
+        if (isIntact)
+            _damaged.TryRemove(digest, out _);
+        else if (_damaged.TryAdd(digest, true))
+            OnDamaged?.Invoke(digest);
+        return isIntact;
     }
 
     static async Task<Digest> CopyAsync(Stream from, FileStream to, long limitBytes, Digest digest, CancellationToken cancel)
@@ -99,6 +134,6 @@ public sealed class BlobStore
         }
     }
 
-    static ImageException Mismatch(Digest wanted, Digest found) =>
-        new(ImageFault.Invalid, $"content does not match its digest: wanted {wanted}, got {found}");
+    static ImageException Mismatch(Digest wanted, Digest found, bool isDamagedCopy = false) =>
+        new(ImageFault.Invalid, $"content does not match its digest: wanted {wanted}, got {found}") { IsDamagedCopy = isDamagedCopy };
 }

@@ -31,6 +31,9 @@ public sealed class ImageException(ImageFault fault, string message, Exception? 
     /// <summary>The kind of trouble.</summary>
     public ImageFault Fault { get; } = fault;
 
+    /// <summary>The local copy does not match its digest, so fetching it again helps.</summary>
+    public bool IsDamagedCopy { get; init; }
+
     /// <summary>A machine of another architecture may be able to run it.</summary>
     public bool IsForOtherPlatform { get; init; }
 }

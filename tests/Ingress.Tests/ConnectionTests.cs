@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
@@ -42,24 +40,11 @@ public sealed class ConnectionTests
     {
         await using RawPod pod = new(static _ => Hi);
         await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Prefix(Host, "/measured")], Given.Backend("web", pod.Address)));
-        ConcurrentQueue<string> measured = [];
-        using MeterListener listener = new()
-        {
-            InstrumentPublished = static (instrument, listener) =>
-            {
-                if (instrument.Name == "orch.ingress.request.duration") listener.EnableMeasurementEvents(instrument);
-            },
-        };
-        listener.SetMeasurementEventCallback<double>((_, _, tags, _) => measured.Enqueue(string.Join('\n', tags.ToArray().Select(static tag => $"{tag.Key}={tag.Value}").Order(StringComparer.Ordinal))));
-        listener.Start();
         using Talk talk = new(ingress);
         await talk.AskAsync("/measured");
         await ByPipelineAsync(ingress, Host, "/measured");
-        // Those of other tests are measured, too.
-        await Eventually.HoldsAsync(() => Own().Count() == 2, "both are measured");
-        Assert.Equal("host=shop.example\npath=/measured\nroute=\nstatus=200", Assert.Single(Own().Distinct()));
-
-        IEnumerable<string> Own() => measured.Where(static tags => tags.Contains("/measured", StringComparison.Ordinal));
+        const string Count = """orch_ingress_request_duration_seconds_count{otel_scope_name="Orchestrator.Ingress",host="shop.example",path="/measured",route="",status="200"} 2""";
+        await Eventually.HoldsAsync(() => ingress.Routes.Metrics.Scrape().Split('\n').Contains(Count), "both are measured");
     }
 
     [Fact]

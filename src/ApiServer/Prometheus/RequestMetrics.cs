@@ -29,6 +29,7 @@ sealed class RequestMetrics(TimeProvider clock)
     ];
 
     readonly ConcurrentDictionary<RequestKind, Series> _series = [];
+    ResourceRegistry? _served;
 
     public IEnumerable<MetricSample> Totals =>
         Collect(
@@ -62,6 +63,19 @@ sealed class RequestMetrics(TimeProvider clock)
                 .Sum(each => each.Value.Active),
             [("request_kind", reads ? "readOnly" : "mutating")]
         );
+
+    /// <summary>Drops the series of resources that are no longer served, as after the deletion of a CRD.</summary>
+    public void Retain(ResourceRegistry served)
+    {
+        if (ReferenceEquals(_served, served))
+            return;
+        _served = served;
+        foreach (var (kind, _) in _series)
+        {
+            if (served.FindByPlural($"{kind.Group}/{kind.Version}".TrimStart('/'), kind.Resource) is null)
+                _series.TryRemove(kind, out _);
+        }
+    }
 
     public void Track(HttpContext http, RequestKind kind)
     {

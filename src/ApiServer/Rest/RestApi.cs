@@ -83,6 +83,7 @@ sealed partial class RestApi(
 
         var request = RequestPaths.Resolve(http, caller, registry, resource);
         var handler = handlers.FirstOrDefault(each => each.Handles(request)) ?? throw RequestPaths.NoSuchPath();
+        metrics.Retain(registry);
         metrics.Track(http, RequestKind.Of(http.Request, request.Kind, access, handler.IsLongRunning));
         if (!handler.IsLongRunning)
         {

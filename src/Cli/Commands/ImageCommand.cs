@@ -17,6 +17,7 @@ static class ImageCommand
             PushCommand.Create(shared),
             RemoveCommands.Remove(shared),
             RemoveCommands.Prune(shared),
+            VerifyCommand.Create(shared),
             RegistryTokenCommand.Create(shared),
         };
 }

@@ -14,14 +14,21 @@ sealed class BlobFiles
 
     const int ReadBytes = 64 << 10;
 
+    /// <summary>More than is free when a disk raises an alert or evicts pods.</summary>
+    const int HeadroomPercent = 15;
+
     static readonly string[] Algorithms = [ContentDigest.Sha256, ContentDigest.Sha512];
 
     readonly string _root;
     readonly string _incoming;
     readonly long _minFreeBytes;
+    readonly long _headroomBytes;
     readonly Lock _lock = new();
     readonly HashSet<ContentDigest> _claimed = [];
     readonly ConcurrentDictionary<ContentDigest, DateTime> _verified = new();
+
+    /// <summary>They count as missing, but stay until a copy replaces them: a read error may pass.</summary>
+    readonly ConcurrentDictionary<ContentDigest, bool> _unreadable = new();
     int _holds;
 
     public BlobFiles(RegistryStorage storage)
@@ -33,9 +40,16 @@ sealed class BlobFiles
         var capacity = new DriveInfo(_root).TotalSize;
         QuotaBytes = storage.QuotaBytes ?? capacity / 4;
         _minFreeBytes = storage.MinFreeBytes ?? Math.Clamp(capacity / 20, 96L << 20, 1L << 30);
+        _headroomBytes = storage.MinFreeBytes ?? Math.Max(_minFreeBytes, capacity / 100 * HeadroomPercent);
     }
 
     public long QuotaBytes { get; }
+
+    /// <summary>How many more bytes should be free.</summary>
+    public long HeadroomShortfall => _headroomBytes - new DriveInfo(_root).AvailableFreeSpace;
+
+    /// <summary>Frees space while a condition holds.</summary>
+    public Func<Func<bool>, CancellationToken, Task>? MakeRoom { get; init; }
 
     /// <summary>A path for a file or directory that is being received. The next start removes it.</summary>
     public string NewIncomingPath() =>
@@ -54,15 +68,22 @@ sealed class BlobFiles
             );
     }
 
-    public bool Has(ContentDigest digest, long size) =>
-        new FileInfo(PathOf(digest)) is { Exists: true } file && file.Length == size;
+    /// <inheritdoc cref="RequireRoom"/>
+    public async Task EnsureRoomAsync(long bytes, CancellationToken token)
+    {
+        if (MakeRoom is not null)
+            await MakeRoom(() => new DriveInfo(_root).AvailableFreeSpace - bytes < _minFreeBytes, token);
+        RequireRoom(bytes);
+    }
+
+    public bool Has(ContentDigest digest, long size) => Exists(digest, size) && !_unreadable.ContainsKey(digest);
 
     /// <summary>Null if it is not here, or truncated. The stream outlasts the file's removal.</summary>
     public FileStream? Open(ContentDigest digest, long size)
     {
         try
         {
-            return Has(digest, size)
+            return Exists(digest, size)
                 ? new(PathOf(digest), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0)
                 : null;
         }
@@ -98,12 +119,14 @@ sealed class BlobFiles
             _claimed.Add(digest);
             _verified[digest] = File.GetLastWriteTimeUtc(file);
             DurableFile.Rename(file, PathOf(digest));
+            _unreadable.TryRemove(digest, out _);
         }
     }
 
     public void Remove(ContentDigest digest)
     {
         _verified.TryRemove(digest, out _);
+        _unreadable.TryRemove(digest, out _);
         File.Delete(PathOf(digest));
     }
 
@@ -117,7 +140,19 @@ sealed class BlobFiles
     public async Task<bool> VerifyAsync(ContentDigest digest, FileStream file, CancellationToken token)
     {
         var written = File.GetLastWriteTimeUtc(file.SafeFileHandle);
-        var matches = await digest.ComputeAsync(new BufferedStream(file, ReadBytes), token) == digest;
+        bool matches;
+        try
+        {
+            matches = await digest.ComputeAsync(new BufferedStream(file, ReadBytes), token) == digest;
+            _unreadable.TryRemove(digest, out _);
+        }
+        catch (IOException)
+        {
+            _verified.TryRemove(digest, out _);
+            _unreadable[digest] = true;
+            return false;
+        }
+
         file.Position = 0;
         lock (_lock)
         {
@@ -168,6 +203,9 @@ sealed class BlobFiles
             _holds++;
         return new Holder(this);
     }
+
+    bool Exists(ContentDigest digest, long size) =>
+        new FileInfo(PathOf(digest)) is { Exists: true } file && file.Length == size;
 
     string PathOf(ContentDigest digest) => Path.Combine(_root, "blobs", digest.Algorithm, digest.Hex);
 

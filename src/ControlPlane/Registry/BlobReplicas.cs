@@ -158,8 +158,12 @@ sealed partial class BlobReplicas(
         return content;
     }
 
-    public async Task<bool> ExistsAsync(ContentEntry entry, CancellationToken token) =>
-        files.Has(entry.Digest, entry.Size) || await AnyHasAsync(Shuffled(), entry, token);
+    /// <summary>A damaged local copy does not count, or a push would skip the blob that repairs it.</summary>
+    public async Task<bool> ExistsAsync(ContentEntry entry, CancellationToken token)
+    {
+        await using var file = await OpenLocalAsync(entry.Digest, entry.Size, verify: false, token);
+        return file is not null || await AnyHasAsync(Shuffled(), entry, token);
+    }
 
     /// <summary>The blobs that would be lost with a server, because it has the only copy.</summary>
     public async Task<int> CountOnlyOnAsync(ServerInfo leaving, RegistryIndex index, CancellationToken token)
@@ -206,7 +210,7 @@ sealed partial class BlobReplicas(
     async Task CopyAsync(ContentDigest digest, long size, string? source)
     {
         var token = lifetime.ApplicationStopping;
-        files.RequireRoom(size);
+        await files.EnsureRoomAsync(size, token);
         // A server that has just joined may not have applied the source's record yet.
         if (source is not null && peers.Others().All(server => server.Name != source))
             await store.ReadAsync(token);
@@ -331,7 +335,7 @@ sealed partial class BlobReplicas(
     [LoggerMessage(
         EventIds.BlobDamaged,
         LogLevel.Error,
-        "Blob {Digest} was damaged on this server's disk, and was removed to be copied from another server"
+        "Blob {Digest} was damaged on this server's disk, and will be copied from another server"
     )]
     partial void Damaged(ContentDigest digest);
 }

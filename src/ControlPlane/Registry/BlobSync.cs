@@ -28,6 +28,9 @@ sealed partial class BlobSync(
     static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     static readonly TimeSpan ScrubInterval = TimeSpan.FromHours(24);
 
+    /// <summary>So that a server which restarts daily scrubs too.</summary>
+    static readonly TimeSpan FirstScrub = TimeSpan.FromHours(1);
+
     readonly SemaphoreSlim _sweeping = new(1, 1);
     string? _lastProblem;
 
@@ -62,15 +65,15 @@ sealed partial class BlobSync(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var scrubbed = clock.GetTimestamp();
+        var (scrubbed, interval) = (clock.GetTimestamp(), FirstScrub);
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
                 var revision = store.Current.Revision;
-                if (clock.GetElapsedTime(scrubbed) > ScrubInterval)
+                if (clock.GetElapsedTime(scrubbed) > interval)
                 {
-                    scrubbed = clock.GetTimestamp();
+                    (scrubbed, interval) = (clock.GetTimestamp(), ScrubInterval);
                     await ScrubAsync(stoppingToken);
                 }
 

@@ -93,7 +93,7 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
         {
             if (file.Position + data.Length > Limits.LayerBytes)
                 throw new ImageException(ImageFault.Invalid, $"the archive is longer than {Limits.LayerBytes} bytes");
-            files.RequireRoom(data.Length);
+            await files.EnsureRoomAsync(data.Length, token);
             file.Write(data.Span);
         }
     }
@@ -108,7 +108,7 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
     )
     {
         using var source = ImportSource.Open(file, Limits, files.RequireRoom);
-        files.RequireRoom(source.TotalBytes);
+        await files.EnsureRoomAsync(source.TotalBytes, token);
         var wanted = Architectures
             .Of(store.Current.All<Node>(Node.KindName))
             .DefaultIfEmpty(HostPlatform.Architecture)

@@ -1,5 +1,7 @@
 using Orchestrator.ApiServer.Access;
+using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
 using Orchestrator.Store;
@@ -18,7 +20,8 @@ sealed class ClusterRegistry(
     RegistryLog log,
     BlobFiles files,
     BlobReplicas replicas,
-    RegistryCollector collector,
+    RegistryEviction eviction,
+    OutcomeLog outcomes,
     ManifestArchitectures architectures
 )
 {
@@ -173,6 +176,7 @@ sealed class ClusterRegistry(
             },
             token
         );
+        outcomes.For(DependencyChecks.RegistryPushes).Succeeded();
         return outline;
     }
 
@@ -226,13 +230,21 @@ sealed class ClusterRegistry(
         }
         catch (RegistryException full) when (full.Code == 413)
         {
-            await collector.CollectAsync(GarbageCollection.Immediate, token);
+            await eviction.MakeRoomAsync(
+                () =>
+                    IsOutOfEntries(store.Current)
+                    || new RegistryIndex(store.Current).UsedBytes() + wanted.Size > files.QuotaBytes,
+                token
+            );
             try
             {
                 reservation = await log.AddAsync(Reserve, token);
             }
             catch (RegistryException still) when (still.Code == 413)
             {
+                outcomes
+                    .For(DependencyChecks.RegistryPushes)
+                    .Failed($"{RegistryException.Size(wanted.Size)} more do not fit");
                 await log.RemoveAsync(ReleaseBlobs, token);
                 throw;
             }
@@ -280,9 +292,12 @@ sealed class ClusterRegistry(
         string? UidIn(RegistryTransaction transaction) => transaction.Index.State.Find(wanted.Key())?.Metadata.Uid;
     }
 
+    static bool IsOutOfEntries(ClusterState state) =>
+        state.Objects.GetValueOrDefault(Record.KindName)?.Count >= MaxEntries;
+
     static void RequireFreeEntry(ClusterState state)
     {
-        if (state.Objects.GetValueOrDefault(Record.KindName)?.Count >= MaxEntries)
+        if (IsOutOfEntries(state))
             throw new RegistryException(
                 413,
                 "DENIED",

@@ -13,13 +13,22 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
     public const int BatchSize = 2000;
 
     /// <summary>What runs by itself.</summary>
-    public static GarbageCollection Periodic { get; } = new(TimeSpan.FromHours(24), Reservation);
+    public static GarbageCollection Periodic { get; } = new(TimeSpan.FromHours(24), Reservation) { ExpiresTags = true };
 
-    /// <summary>For `orch image prune`, and when the quota is reached.</summary>
+    /// <summary>For `orch image rm`.</summary>
     public static GarbageCollection Immediate { get; } = new(TimeSpan.Zero, Reservation);
+
+    /// <summary>For `orch image prune`, and a push that does not fit.</summary>
+    public static GarbageCollection Urgent { get; } = Immediate with { ExpiresTags = true };
 
     /// <summary>Whether what only `orch rollback` needs is garbage.</summary>
     public bool IgnoresHistory { get; init; }
+
+    /// <summary>What only versions replaced before this need is garbage. Null respects the whole history.</summary>
+    public DateTimeOffset? HistorySince { get; init; }
+
+    /// <summary>Whether the <see cref="TagRetention"/>, if any, is applied first.</summary>
+    public bool ExpiresTags { get; init; }
 
     /// <summary>Manifests that stay in any case.</summary>
     public Func<ManifestEntry, bool> Spares { get; init; } = static _ => false;
@@ -27,8 +36,10 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
     /// <summary>
     /// Indexes come before their entries and manifests before their blobs, so any prefix can be removed.
     /// </summary>
-    public List<ContentEntry> Find(RegistryIndex index, ImageUsage usage, DateTimeOffset now)
+    /// <param name="cutoff">For an age, the time before which a timestamp is certainly that old.</param>
+    public List<ContentEntry> Find(RegistryIndex index, ImageUsage usage, Func<TimeSpan, DateTimeOffset> cutoff)
     {
+        var (untagged, reserved) = (Since(UntaggedFor), Since(ReservedFor));
         var manifests = index.Manifests().ToList();
         var roots = index
             .Tags()
@@ -37,9 +48,7 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
             .Select(image => index.Resolve(image.Repository, image.Reference))
             .OfType<ManifestEntry>()
             .Concat(
-                manifests.Where(each =>
-                    Spares(each) || IsReserved(each) || IsWithin(each.Untagged ?? each.Pushed, UntaggedFor)
-                )
+                manifests.Where(each => Spares(each) || IsReserved(each) || (each.Untagged ?? each.Pushed) > untagged)
             );
 
         // A signature or another referrer lives as long as its subject.
@@ -66,10 +75,10 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
             .. index.Blobs().Where(each => !live.Contains(each.Key()) && !IsReserved(each)),
         ];
 
-        bool IsReserved(ContentEntry entry) => entry.Reserved is { } since && IsWithin(since, ReservedFor);
+        bool IsReserved(ContentEntry entry) => entry.Reserved > reserved;
 
         // Another server's clock may be ahead.
-        bool IsWithin(DateTimeOffset since, TimeSpan span) => span > TimeSpan.Zero && now - since < span;
+        DateTimeOffset Since(TimeSpan age) => age > TimeSpan.Zero ? cutoff(age) : DateTimeOffset.MaxValue;
     }
 
     /// <summary>Drops what tags remember of revisions that are gone.</summary>
@@ -84,6 +93,7 @@ sealed record GarbageCollection(TimeSpan UntaggedFor, TimeSpan ReservedFor)
                 tag with
                 {
                     Revisions = tag.Revisions.Where(each => present.Contains(each.Key)).ToDictionary(),
+                    PushRevision = tag.OrderIn(transaction.Index),
                 }
             );
     }

@@ -17,6 +17,7 @@ sealed class ImageRegistryService(
     BlobFiles files,
     BlobReplicas replicas,
     ImageRemoval removal,
+    NodeImages nodes,
     RegistryTokens tokens,
     IClusterTrust trust,
     TimeProvider clock
@@ -114,6 +115,15 @@ sealed class ImageRegistryService(
             return removal.PruneAsync(request, context.CancellationToken);
         });
 
+    public override Task<VerifyImagesReply> Verify(VerifyImagesRequest request, ServerCallContext context) =>
+        RpcErrors.Translated(() =>
+        {
+            // It shows the images of all namespaces' pods.
+            Authorization.Require(store.Current, context.User(), RegistryAccess.Delete(""));
+            Authorization.Require(store.Current, context.User(), new("list", "", "nodes"));
+            return nodes.VerifyAsync(request, context.CancellationToken);
+        });
+
     public override Task<RegistryToken> CreateToken(CreateRegistryTokenRequest request, ServerCallContext context) =>
         RpcErrors.Translated(() =>
         {
@@ -153,9 +163,11 @@ sealed class ImageRegistryService(
             // By the right with which `orch rollout undo` found the revision.
             Authorization.Require(store.Current, context.User(), new("list", "apps", plural, request.Namespace));
             var index = await log.ReadAsync(context.CancellationToken);
-            return WorkloadRevision.Of(index.State.Find(new(kind, request.Namespace, request.Name))) is { } revision
-                ? new RevisionImagesReply { Pinned = { RolledOutImages.Of(revision, index) } }
-                : throw RpcErrors.NotFound(new(kind, request.Namespace, request.Name));
+            var revision = WorkloadRevision.Of(index.State.Find(new(kind, request.Namespace, request.Name)))
+                ?? throw RpcErrors.NotFound(new(kind, request.Namespace, request.Name));
+            RevisionImagesReply reply = new();
+            reply.Pinned.Add(RolledOutImages.Of(revision, index, reply.Gone.Add));
+            return reply;
         });
 
     ImageReference Authorized(ServerCallContext context, string name, Func<string, RequestAttributes> access)

@@ -5,7 +5,7 @@ using Orchestrator.Oci;
 namespace Orchestrator.ControlPlane.Registry;
 
 /// <summary>`orch image rm` and `orch image prune`.</summary>
-sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, TimeProvider clock)
+sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, RegistryEviction eviction, TimeProvider clock)
 {
     /// <summary>Removes a tag, or a manifest with its tags, and then what only that image needed.</summary>
     /// <param name="describe">Names an object that needs the image, as far as the caller may know it.</param>
@@ -53,7 +53,7 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, TimeProv
 
     public async Task<PruneImagesReply> PruneAsync(PruneImagesRequest request, CancellationToken token)
     {
-        var rule = GarbageCollection.Immediate with { IgnoresHistory = request.IgnoreHistory };
+        var rule = GarbageCollection.Urgent with { IgnoresHistory = request.IgnoreHistory };
         if (request.Unfinished)
             rule = rule with { ReservedFor = TimeSpan.Zero };
         Collected total = new([], [], 0);
@@ -90,7 +90,11 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, TimeProv
     Collected UntagUnused(RegistryTransaction transaction, GarbageCollection rule, int limit)
     {
         var before = transaction.Index;
-        var usage = collector.UsageFor(rule, before);
+        // A tag is never evicted, so older history keeps its images only by digest when room is short.
+        var usage = collector.UsageFor(
+            eviction.IsTight(before) ? rule with { HistorySince = eviction.ProtectedSince } : rule,
+            before
+        );
         var unused = before
             .Tags()
             .Where(tag =>

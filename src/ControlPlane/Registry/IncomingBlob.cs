@@ -46,7 +46,7 @@ sealed class IncomingBlob(BlobFiles files) : IDisposable
                 check(Length + read);
                 if (Length >= nextCheck)
                 {
-                    files.RequireRoom(CheckEveryBytes);
+                    await files.EnsureRoomAsync(CheckEveryBytes, token);
                     nextCheck = Length + CheckEveryBytes;
                 }
 

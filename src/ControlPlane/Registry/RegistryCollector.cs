@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 
@@ -26,6 +27,8 @@ sealed record Collected(IReadOnlyList<TagEntry> Tags, IReadOnlyList<ManifestEntr
 sealed partial class RegistryCollector(
     RegistryLog log,
     BlobSync sync,
+    RegistryStorage storage,
+    ClockJournal journal,
     OutcomeLog outcomes,
     TimeProvider clock,
     ILogger<RegistryCollector> logger
@@ -63,7 +66,11 @@ sealed partial class RegistryCollector(
                 transaction =>
                 {
                     var before = transaction.Index;
-                    var garbage = Find(rule, before, transaction.Now);
+                    var expired = ExpiredTags(rule, before).Take(GarbageCollection.BatchSize).ToList();
+                    expired.ForEach(tag => transaction.MoveTag(tag.Repository, tag.Tag, null));
+                    if (expired.Count > 0)
+                        return (Collected.Between(before, transaction.Index), true);
+                    var garbage = Find(rule, before);
                     foreach (var entry in garbage.Take(GarbageCollection.BatchSize))
                         transaction.Remove(entry);
                     GarbageCollection.ForgetRevisions(transaction);
@@ -74,6 +81,8 @@ sealed partial class RegistryCollector(
             total = total.And(batch);
         }
 
+        foreach (var tag in total.Tags)
+            Expired(tag.Repository, tag.Tag);
         if (total.FreedBytes > 0)
         {
             await sync.SweepAsync(token);
@@ -84,14 +93,28 @@ sealed partial class RegistryCollector(
     }
 
     /// <summary>The registry as a collection would leave it.</summary>
-    public RegistryIndex Preview(GarbageCollection rule, RegistryIndex index) =>
-        new(Find(rule, index, clock.GetUtcNow()).Aggregate(index.State, (state, entry) => state.Without(entry.Key())));
+    public RegistryIndex Preview(GarbageCollection rule, RegistryIndex index)
+    {
+        index = Without(ExpiredTags(rule, index));
+        return Without(Find(rule, index));
+
+        RegistryIndex Without(IEnumerable<RegistryEntry> entries) =>
+            new(entries.Aggregate(index.State, (state, entry) => state.Without(entry.Key())));
+    }
 
     public ImageUsage UsageFor(GarbageCollection rule, RegistryIndex index) =>
-        rule.IgnoresHistory ? ImageUsage.Of(index.State) : log.UsageWithHistory(index.State);
+        rule.IgnoresHistory ? ImageUsage.Of(index.State) : log.UsageWithHistory(index.State, rule.HistorySince);
 
-    List<ContentEntry> Find(GarbageCollection rule, RegistryIndex index, DateTimeOffset now) =>
-        rule.Find(index, UsageFor(rule, index), now);
+    IEnumerable<TagEntry> ExpiredTags(GarbageCollection rule, RegistryIndex index) =>
+        rule.ExpiresTags && storage.Retention is { } retention
+            ? retention.Expired(index, UsageFor(rule, index), journal.Cutoff)
+            : [];
+
+    List<ContentEntry> Find(GarbageCollection rule, RegistryIndex index) =>
+        rule.Find(index, UsageFor(rule, index), journal.Cutoff);
+
+    [LoggerMessage(EventIds.TagExpired, LogLevel.Information, "Retention removed the unused tag {Repository}:{Tag}")]
+    partial void Expired(string repository, string tag);
 
     [LoggerMessage(
         EventIds.ImagesCollected,

@@ -109,5 +109,11 @@ sealed record TagEntry(string Repository, string Tag, ContentDigest? Digest, Dat
     public IReadOnlyDictionary<string, ContentDigest> Revisions { get; init; } =
         new Dictionary<string, ContentDigest>();
 
+    /// <summary>The store's revision at its last push. Null if an earlier release wrote it.</summary>
+    public long? PushRevision { get; init; }
+
+    /// <summary>Orders tags by their pushes, without a clock.</summary>
+    public long OrderIn(RegistryIndex index) => PushRevision ?? index.State.Find(Key())?.Metadata.Revision() ?? 0;
+
     public override ResourceKey Key() => KeyOf(Kind, Repository, Tag);
 }

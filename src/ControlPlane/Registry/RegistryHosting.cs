@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Contracts.Time;
 
 namespace Orchestrator.ControlPlane.Registry;
 
@@ -10,9 +12,18 @@ namespace Orchestrator.ControlPlane.Registry;
 /// </summary>
 static class RegistryHosting
 {
-    public static IServiceCollection AddRegistry(this IServiceCollection services) =>
-        services
-            .AddSingleton<BlobFiles>()
+    public static IServiceCollection AddRegistry(this IServiceCollection services)
+    {
+        services.TryAddSingleton(static provider => new ClockJournal(provider.GetRequiredService<TimeProvider>()));
+        return services
+            .AddSingleton(static provider => new BlobFiles(provider.GetRequiredService<RegistryStorage>())
+            {
+                // Resolved late, because eviction needs the files.
+                MakeRoom = (isFull, token) =>
+                    provider.GetRequiredService<RegistryEviction>().MakeRoomAsync(isFull, token),
+            })
+            .AddSingleton<RegistryEviction>()
+            .AddSingleton<NodeImages>()
             .AddSingleton<RegistryLog>()
             .AddSingleton<RegistryPeers>()
             .AddSingleton<BlobReplicas>()
@@ -35,6 +46,7 @@ static class RegistryHosting
             .AddSingleton<ManifestEndpoints>()
             .AddSingleton<ListEndpoints>()
             .AddSingleton<RegistryApi>();
+    }
 
     /// <summary>Goes before the Kubernetes API, which takes every other request.</summary>
     public static void UseRegistry(this IApplicationBuilder app)

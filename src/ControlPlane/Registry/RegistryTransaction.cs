@@ -122,7 +122,12 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
     {
         var old = Index.Tag(repository, tag);
         if (old?.Digest == digest)
+        {
+            if (old?.Digest is not null)
+                Put(old with { PushRevision = state.Revision });
             return;
+        }
+
         Dictionary<string, ContentDigest> revisions = [];
         if (old is not null)
         {
@@ -134,7 +139,7 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
                 Put(previous with { Untagged = now });
         }
 
-        PutTag(new TagEntry(repository, tag, digest, now) { Revisions = revisions });
+        PutTag(new TagEntry(repository, tag, digest, now) { Revisions = revisions, PushRevision = state.Revision });
     }
 
     /// <summary>A removed tag is forgotten with its last revision.</summary>

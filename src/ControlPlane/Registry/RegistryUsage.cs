@@ -11,6 +11,7 @@ sealed class RegistryUsage(
     ClusterStore store,
     BlobFiles files,
     RegistryCollector collector,
+    RegistryEviction eviction,
     OutcomeLog outcomes,
     TimeProvider clock
 ) : BackgroundService
@@ -21,12 +22,20 @@ sealed class RegistryUsage(
     /// <summary>The changes of a push share one measurement.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
+    int _manifests;
+
     public void Measure()
     {
         RegistryIndex index = new(store.Current);
         var used = index.UsedBytes();
         if (used > files.QuotaBytes / 2) // garbage blocks no push, but is costly to find
-            used = collector.Preview(GarbageCollection.Immediate, index).UsedBytes();
+            used = collector
+                .Preview(GarbageCollection.Urgent with { HistorySince = eviction.ProtectedSince }, index)
+                .UsedBytes();
+        var manifests = index.Manifests().Count();
+        if (manifests < _manifests) // a rejected push may fit now
+            outcomes.Forget(DependencyChecks.RegistryPushes);
+        _manifests = manifests;
         outcomes.For(LimitChecks.RegistryQuota).Measured(used, files.QuotaBytes);
     }
 
@@ -39,6 +48,7 @@ sealed class RegistryUsage(
             {
                 var revision = store.Current.Revision;
                 Measure();
+                await eviction.KeepHeadroomAsync(stoppingToken);
                 await store.ChangeAsync(
                     revision,
                     static change => change.Key == RegistryTransaction.Head,

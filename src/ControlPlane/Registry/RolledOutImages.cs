@@ -14,8 +14,11 @@ namespace Orchestrator.ControlPlane.Registry;
 static class RolledOutImages
 {
     /// <summary>For `orch rollout undo`: from an image's name in the revision to its pinned name.</summary>
-    public static Dictionary<string, string> Of(WorkloadRevision revision, RegistryIndex index) =>
-        Pins(revision.Spec, index, index, (_, tag) => tag.Revisions.GetValueOrDefault(revision.Id), null);
+    public static Dictionary<string, string> Of(
+        WorkloadRevision revision,
+        RegistryIndex index,
+        Action<string>? gone = null
+    ) => Pins(revision.Spec, index, index, (_, tag) => tag.Revisions.GetValueOrDefault(revision.Id), gone);
 
     /// <inheritdoc cref="ApiServer.Grpc.IClusterImages.AsRolledOut"/>
     public static Resource Pin(Resource past, Resource? live, ClusterState then, ClusterState now, Action<string> warn)
@@ -70,10 +73,16 @@ static class RolledOutImages
         Dictionary<string, string> pins = [];
         foreach (var container in spec.AllContainers())
         {
+            if (container.Image is not { } name || ImageReference.Parse(name, now) is not var (repository, reference))
+                continue;
             if (
-                container.Image is not { } name
-                || ImageReference.Parse(name, now) is not var (repository, reference)
-                || then.Tag(repository, reference) is not { } tag
+                ContentDigest.TryParse(reference, out var named)
+                && then.Tags(repository).Any() // else it is of an outside registry
+                && now.Manifest(repository, named) is null
+            )
+                gone?.Invoke(name);
+            if (
+                then.Tag(repository, reference) is not { } tag
                 || digestOf(container, tag) is not { Algorithm: ContentDigest.Sha256 } digest
                 || (
                     now.Resolve(repository, reference) is { } present

@@ -26,7 +26,7 @@ static class GrpcRules
             ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
-            ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune") => new(Users),
+            ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune" or "Verify") => new(Users),
             ("ImageRegistry", "RevisionImages") => new(Users),
 
             ("ImageRegistry", "CreateToken") => new(Users), // it grants nothing that the caller lacks

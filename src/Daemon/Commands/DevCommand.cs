@@ -26,6 +26,7 @@ static class DevCommand
         command.Options.Add(sans);
         var quota = RegistryQuotaOption.Create();
         command.Options.Add(quota);
+        TagRetentionOptions retention = new(command);
         shared.AddTo(command, joins: false);
         command.SetAction((parsed, token) =>
         {
@@ -37,6 +38,7 @@ static class DevCommand
                 History = history.Read(parsed),
                 TlsSans = parsed.GetValue(sans) ?? [],
                 RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)),
+                TagRetention = retention.Read(parsed),
                 Agent = true,
                 Ingress = new IPEndPoint(settings.Advertise, IngressPort),
                 IngressTls = new IPEndPoint(settings.Advertise, IngressTlsPort),

@@ -79,6 +79,7 @@ static class ServerCommand
         command.Subcommands.Add(RecoverCommand.Create(shared));
         var quota = RegistryQuotaOption.Create();
         command.Options.Add(quota);
+        TagRetentionOptions retention = new(command);
         var history = new HistoryOptions();
         history.AddTo(command);
         addresses.AddTo(command);
@@ -139,6 +140,7 @@ static class ServerCommand
                     TlsSans = parsed.GetValue(sans) ?? [],
                 };
                 settings = settings with { RegistryQuotaBytes = RegistryQuotaOption.Read(parsed.GetValue(quota)) };
+                settings = settings with { TagRetention = retention.Read(parsed) };
                 if (parsed.GetValue(ingress))
                     settings = shared.WithIngress(parsed, settings);
                 return ServerRole.RunAsync(settings.WithVxlanMode(parsed.GetValue(vxlan)), token);

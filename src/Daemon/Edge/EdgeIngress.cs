@@ -130,8 +130,9 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
         );
         await _scrape.Value(context);
         await context.Response.CompleteAsync();
+        var openMetrics = context.Response.ContentType?.Contains("openmetrics", StringComparison.Ordinal) == true;
         return context.Response.StatusCode == StatusCodes.Status200OK
-            ? Encoding.UTF8.GetString(body.ToArray())
+            ? Encoding.UTF8.GetString(body.ToArray()) + host.Services.ScrapeRoutes(openMetrics)
             : throw new InvalidOperationException($"the metrics exporter responded with {context.Response.StatusCode}");
     }
 

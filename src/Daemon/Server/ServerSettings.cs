@@ -32,6 +32,9 @@ sealed record ServerSettings : NodeSettings
     /// <summary>How many bytes the cluster's registry may store; null for its default.</summary>
     public long? RegistryQuotaBytes { get; init; }
 
+    /// <summary>Null keeps all tags.</summary>
+    public ControlPlane.Registry.TagRetention? TagRetention { get; init; }
+
     /// <summary>Whether this is a cluster of one machine, for trying.</summary>
     public bool IsDev { get; init; }
 

@@ -43,7 +43,7 @@ static class StoreSettings
         new(Path.Combine(settings.DataDirectory, "snapshots"), Path.Combine(settings.CredentialDirectory, "snapshots.key"));
 
     public static RegistryStorage RegistryOf(ServerSettings settings) =>
-        new(Path.Combine(settings.DataDirectory, "registry")) { QuotaBytes = settings.RegistryQuotaBytes };
+        new(Path.Combine(settings.DataDirectory, "registry")) { QuotaBytes = settings.RegistryQuotaBytes, Retention = settings.TagRetention };
 
     public static IPEndPoint RaftOf(ServerSettings settings, IPAddress server) => new(server, settings.Ports.Raft);
 }

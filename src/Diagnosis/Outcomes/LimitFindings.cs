@@ -15,6 +15,9 @@ public static class LimitFindings
 
     const string Prune = "remove old tags with `orch image rm`, then run `orch image prune`";
 
+    internal const string RegistryAdvice = $"{Prune}; or set --registry-keep-tags, or raise --registry-quota";
+    internal const int RegistryPercent = 80;
+
     /// <summary>An alert is resolved this far below its threshold, so that usage around it is one alert.</summary>
     const int HysteresisPercent = 2;
 
@@ -66,7 +69,7 @@ public static class LimitFindings
         ),
         new(ApiWatches, "API watches", 85, "stop the client that leaks watches, or spread clients over the servers"),
         new(IngressConnections, "ingress connections", 85, "spread clients over more ingresses"),
-        new(RegistryQuota, "quota", 80, $"{Prune}; or raise --registry-quota", Registry),
+        new(RegistryQuota, "quota", RegistryPercent, RegistryAdvice, Registry),
         new(RegistryEntries, "entries", 80, Prune, Registry),
         new(PodSlots, "pod slots", 90, "add a node, or run fewer pods", ServerFindings.Cluster),
         new(

@@ -39,6 +39,19 @@ static class TaskFindings
             "check the disk of the volume's node",
             NeedsPeers: true
         ),
+        new(RegistryPushes, "the registry rejected a push", LimitFindings.RegistryAdvice, MinFailures: 1),
+        new(
+            RollbackImages,
+            "the registry evicted old images to make room",
+            "raise --registry-quota, or free disk space, to keep them longer",
+            MinFailures: 1
+        ),
+        new(
+            ImageRepair,
+            "a damaged image can't be repaired",
+            "check its disk, push or import the image again, and run `orch image verify`",
+            MinFailures: 1
+        ),
         new(Snapshots, "local snapshots fail", FixDisk, MinFailures: 2),
         new(StoreCompaction, "the Raft log can't be compacted", FixDisk, MinFailures: 2),
         new(HistoryArchive, "its history can't be saved", FixDisk),
@@ -121,6 +134,9 @@ static class TaskFindings
         {
             { Advice: FixDisk } or { Check: Measurements or LogLinks } => Fails(Checks.Disk)
                 || Has(NodeConditions.DiskPressure),
+            { Check: RegistryPushes } => diagnoser
+                .Outcomes.Of(LimitChecks.RegistryQuota)
+                .Any(each => each.UsedPercent >= LimitFindings.RegistryPercent),
             { Check: InternalErrors } => Has(HostConditions.AgentLoopFailed),
             { Check: PodSupervision } => Fails(Checks.Runtime),
             { Check: NetworkRules } => Fails(Checks.PodNetwork) || Fails(Checks.Services),
@@ -141,6 +157,11 @@ static class TaskFindings
     sealed record Rule(string Check, string What, string Advice, int MinFailures = 3, bool NeedsPeers = false)
     {
         public string AlertName =>
-            Check == CertificateRenewal ? AlertNames.CertificateExpiring : AlertNames.DependencyFailing;
+            Check switch
+            {
+                CertificateRenewal => AlertNames.CertificateExpiring,
+                RegistryPushes or RollbackImages => AlertNames.LimitNear,
+                _ => AlertNames.DependencyFailing,
+            };
     }
 }

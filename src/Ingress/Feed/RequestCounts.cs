@@ -5,7 +5,12 @@ namespace Orchestrator.Ingress.Feed;
 /// <summary>How many requests came in through each Ingress since they were last taken, and how many are under way.</summary>
 sealed class RequestCounts
 {
+    /// <summary>A count is dropped after so many reports without a request: a minute.</summary>
+    public const int MaxIdleReports = 12;
+
     readonly ConcurrentDictionary<string, Count> _counts = new(StringComparer.Ordinal);
+
+    public int Size => _counts.Count;
 
     public Count Of(string ingress) => _counts.GetOrAdd(ingress, static _ => new Count());
 
@@ -17,6 +22,8 @@ sealed class RequestCounts
         {
             var number = count.Take();
             if (number > 0) taken[ingress] = number;
+            count.IdleReports = number > 0 ? 0 : count.IdleReports + 1;
+            if (count.IdleReports >= MaxIdleReports) _counts.TryRemove(ingress, out _);
         }
 
         return taken;
@@ -26,6 +33,8 @@ sealed class RequestCounts
     {
         long _begun;
         long _underWay;
+
+        public int IdleReports { get; set; }
 
         /// <summary>How many are under way now, with this one.</summary>
         public long Begin()

@@ -15,12 +15,24 @@ namespace Orchestrator.Ingress.Forwarding;
 /// <summary>Requests that the ingress makes besides the one that it forwards: to authentication services and mirrors.</summary>
 sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDisposable
 {
+    /// <summary>Each change of a grant leaves a client behind.</summary>
+    public const int MaxClients = 256;
+
     static readonly FrozenSet<string> NotCopied = PlainRequest
         .OfOneConnection.Concat([HeaderNames.Host, HeaderNames.Expect])
         .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>By granted ranges, so that no namespace reuses a connection that only another may make.</summary>
     readonly ConcurrentDictionary<string, HttpMessageInvoker> _outside = new();
+
+    public int ClientCount => _outside.Count;
+
+    public HttpMessageInvoker ClientFor(string allowed)
+    {
+        if (!_outside.ContainsKey(allowed) && ClientCount >= MaxClients)
+            _outside.Clear(); // not disposed, since requests may use them; idle connections time out
+        return _outside.GetOrAdd(allowed, NewClient);
+    }
 
     HttpMessageInvoker NewClient(string allowed) =>
         new(
@@ -84,7 +96,7 @@ sealed class SideRequests(IProxyStateLookup backends, PodSockets sockets) : IDis
     )
     {
         if (backend.Length == 0)
-            return await _outside.GetOrAdd(string.Join(',', allowed ?? []), NewClient).SendAsync(create(), cancel);
+            return await ClientFor(string.Join(',', allowed ?? [])).SendAsync(create(), cancel);
         if (
             !backends.TryGetCluster(backend, out var cluster)
             || cluster.DestinationsState.AvailableDestinations is not { Count: > 0 } pods

@@ -89,6 +89,7 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
         finally
         {
             _pending.AddOrUpdate(@namespace, 0, static (_, count) => count - 1);
+            _pending.TryRemove(KeyValuePair.Create(@namespace, 0));
             copy.Dispose();
         }
     }

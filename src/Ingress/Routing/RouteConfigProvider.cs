@@ -21,6 +21,8 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
     /// <summary>Those of its destinations, as address:port.</summary>
     public IReadOnlySet<string> Addresses { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new HashSet<string>();
 
+    public RouteMetrics Metrics { get; } = new();
+
     public bool HasHttp2Backends { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>True once requests have gone by any table.</summary>
@@ -83,7 +85,8 @@ sealed class RouteConfigProvider : IProxyConfigProvider, IConfigChangeListener
         // One that YARP rejected stays if it restricts access, or its requests would go to a broader route.
         var entries = table.Routes.Where(route => !route.Superseded)
             .Select(route => new RouteEntry(route, endpoints.Remove(route.Id, out var own) ? own : null, patterns))
-            .Where(entry => entry.Endpoint is not null || entry.IsRestricted);
+            .Where(entry => entry.Endpoint is not null || entry.IsRestricted).ToList();
+        Metrics.Assign(entries);
         Index = new RouteIndex(entries, table.Passthroughs, table.HostOwners);
         HasHttp2Backends = table.Backends.Any(backend => backend.Http2);
         Addresses = table.Backends.SelectMany(backend => backend.Destinations).Select(each => each.Address).ToHashSet();

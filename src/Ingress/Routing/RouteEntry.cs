@@ -31,6 +31,9 @@ sealed class RouteEntry(Route route, Endpoint? endpoint, Patterns patterns)
     /// <summary>Of its requests; kept here to save each a lookup.</summary>
     public OutcomeCounter? Outcomes { get; set; }
 
+    /// <summary>Null until its table is in force.</summary>
+    public RouteHistogram? Durations { get; set; }
+
     /// <summary>The tick count until which the successes of its pods are counted too.</summary>
     public long SuspectUntil { get; set; }
 

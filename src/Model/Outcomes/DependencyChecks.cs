@@ -21,6 +21,8 @@ public static class DependencyChecks
 
     /// <summary>Tasks of each server.</summary>
     public const string RegistryReplication = "registry-replication",
+        RegistryPushes = "registry-pushes",
+        RollbackImages = "rollback-images",
         Snapshots = "snapshots",
         StoreCompaction = "store-compaction",
         HistoryArchive = "history-archive",
@@ -44,6 +46,7 @@ public static class DependencyChecks
         BridgeFilter = "bridge-filter",
         LoadBalancers = "load-balancers",
         PodSupervision = "pod-supervision",
+        ImageRepair = "image-repair",
         Cleanup = "cleanup",
         Measurements = "measurements",
         LogLinks = "log-links",

@@ -13,6 +13,10 @@ sealed class BuildCache
 {
     const int BlockBytes = 4096;
 
+    /// <summary>Reading all layers again would slow down each rebuild.</summary>
+    static readonly TimeSpan VerifiedFor = TimeSpan.FromMinutes(10);
+
+    readonly Dictionary<string, long> _verified = [];
     readonly Lock _lock = new();
     readonly Lock _trimming = new();
     readonly Dictionary<string, int> _holders = [];
@@ -85,6 +89,28 @@ sealed class BuildCache
         }
     }
 
+    /// <summary>Whether a held layer matches its checksum, or did so recently.</summary>
+    public bool IsIntact(CachedLayer layer, CancellationToken cancel)
+    {
+        lock (_lock)
+        {
+            if (_verified.TryGetValue(layer.Directory, out var at) && _time.GetElapsedTime(at) < VerifiedFor)
+                return true;
+        }
+
+        if (!layer.IsIntact(cancel))
+            return false;
+        lock (_lock)
+            _verified[layer.Directory] = _time.GetTimestamp();
+        return true;
+    }
+
+    public void ForgetVerified()
+    {
+        lock (_lock)
+            _verified.Clear();
+    }
+
     /// <summary>Must precede a write, with an entry held.</summary>
     public void MarkUnflushed()
     {
@@ -152,6 +178,7 @@ sealed class BuildCache
             if (_holders.ContainsKey(entry))
                 return false;
             _directoryBytes.Remove(entry);
+            _verified.Remove(entry);
             if (Directory.Exists(entry))
                 Directory.Move(entry, trash);
             else

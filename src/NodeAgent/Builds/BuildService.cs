@@ -16,6 +16,7 @@ namespace Orchestrator.NodeAgent.Builds;
 sealed partial class BuildService(
     NodeAgentOptions options,
     ImageStore images,
+    RepairQueue repairs,
     AgentNetwork network,
     Upstream names,
     TimeProvider time,
@@ -137,11 +138,18 @@ sealed partial class BuildService(
         try
         {
             LogBuild(log, workspace.Id, start.User, start.Tags);
-            BlobStore blobs = new(Path.Combine(options.DataDirectory, "images"));
-            using CacheLease cache = new(_cache.Value, start.User);
+            var blobs = images.Blobs;
+            using CacheLease cache = new(_cache.Value, start.User, repairs.ReportDamage, cancel);
             BuildJob job = new(options, start, channel, workspace, cache, sandbox, _locks, cancel);
-            new ImageBuild(job, Fetch, blobs).Run();
+            new ImageBuild(job, Fetch, OpenBlob).Run();
             return null;
+
+            Stream OpenBlob(LocalImage image, Digest blob)
+            {
+                if (!blobs.Verify(blob))
+                    images.RepairAsync(CopyOf(image), cancel).GetAwaiter().GetResult();
+                return blobs.Open(blob);
+            }
 
             BaseImage Fetch(string name)
             {
@@ -158,6 +166,9 @@ sealed partial class BuildService(
         }
         catch (BuildException failure)
         {
+            // Damage may be the cause.
+            _cache.Value.ForgetVerified();
+            used.ForEach(image => repairs.Add(CopyOf(image)));
             return failure.Message;
         }
         finally
@@ -166,6 +177,8 @@ sealed partial class BuildService(
                 used.ForEach(image => _baseImages.Remove(image));
         }
     }
+
+    static ImageCopy CopyOf(LocalImage image) => new(image.Name, image.Content.Manifest, []);
 
     async Task RemoveAsync(Workspace workspace, BuildSandbox sandbox)
     {

@@ -1,11 +1,19 @@
+using System.Security.Cryptography;
+using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
 
 /// <summary>
 /// One build's use of the cache. Every name includes the user, so that nobody reads or poisons another's entries.
 /// </summary>
-sealed class CacheLease(BuildCache cache, string user) : IDisposable
+sealed class CacheLease(
+    BuildCache cache,
+    string user,
+    Action<string>? onDamaged = null,
+    CancellationToken cancel = default
+) : IDisposable
 {
     /// <summary>Changes when a release makes another layer of the same step.</summary>
     const string Version = "1";
@@ -13,10 +21,35 @@ sealed class CacheLease(BuildCache cache, string user) : IDisposable
     readonly List<string> _held = [];
     bool _hasChanged;
 
-    public CachedLayer? FindLayer(string key) =>
-        new FileInfo(PathOf(cache.Keys, key)).LinkTarget is { } id && Hold(Path.Combine(cache.Layers, id))
-            ? new CachedLayer(Path.Combine(cache.Layers, id))
-            : null;
+    /// <summary>Null also for a damaged layer, so that its step runs again.</summary>
+    public CachedLayer? FindLayer(string key)
+    {
+        if (new FileInfo(PathOf(cache.Keys, key)).LinkTarget is not { } id)
+            return null;
+        CachedLayer layer = new(Path.Combine(cache.Layers, id));
+        if (!File.Exists(layer.ChecksumFile) || !Hold(layer.Directory))
+            return null;
+        if (cache.IsIntact(layer, cancel))
+            return layer;
+        onDamaged?.Invoke($"layer {id} of the build cache");
+        return null;
+    }
+
+    /// <summary>Opens an exported layer, and first exports it again if its blob is damaged.</summary>
+    public Stream OpenBlob(CachedLayer layer, LayerBlob blob, Workspace workspace, ImageLimits limits)
+    {
+        if (!Matches(layer.BlobFile, blob.Digest))
+        {
+            BeginWrite();
+            if (layer.Export(workspace, limits, cancel) != blob)
+            {
+                File.Delete(layer.ChecksumFile);
+                throw new BuildException("a damaged layer was removed from the build cache; build again");
+            }
+        }
+
+        return File.OpenRead(layer.BlobFile);
+    }
 
     /// <summary>Moves a step's changes into the cache, where no key names them yet.</summary>
     public CachedLayer AddLayer(string files, Workspace workspace)
@@ -27,6 +60,7 @@ sealed class CacheLease(BuildCache cache, string user) : IDisposable
         BeginWrite();
         Directory.Move(files, incoming.Files);
         File.WriteAllBytes(incoming.CreatedFile, []);
+        incoming.WriteChecksum(cancel);
         Directory.Move(incoming.Directory, layer.Directory);
         return layer;
     }
@@ -40,7 +74,7 @@ sealed class CacheLease(BuildCache cache, string user) : IDisposable
 
     /// <param name="path">Where the content is, or is to be added.</param>
     public bool TryUseFile(byte[] sha256, out string path) =>
-        Hold(path = PathOf(cache.Files, Convert.ToHexStringLower(sha256)));
+        Hold(path = PathOf(cache.Files, Convert.ToHexStringLower(sha256))) && Matches(path, Digest.FromHash(sha256));
 
     public void AddFile(string incoming, string path)
     {
@@ -76,6 +110,23 @@ sealed class CacheLease(BuildCache cache, string user) : IDisposable
     }
 
     public void Dispose() => cache.Release(_held, _hasChanged);
+
+    bool Matches(string path, Digest digest)
+    {
+        try
+        {
+            using var file = File.OpenRead(path);
+            if (Digest.FromHash(SHA256.HashData(file)) == digest)
+                return true;
+            onDamaged?.Invoke($"file {digest} of the build cache");
+        }
+        catch (IOException unreadable)
+        {
+            onDamaged?.Invoke($"the build cache ({unreadable.Message})");
+        }
+
+        return false;
+    }
 
     bool Hold(string entry)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Orchestrator.NodeAgent.Builds.Files;
+using Orchestrator.NodeAgent.Images;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
@@ -21,13 +22,35 @@ sealed record CachedLayer(string Directory)
 
     public bool IsEmpty => !System.IO.Directory.EnumerateFileSystemEntries(Files).Any();
 
+    /// <summary>Of <see cref="Files"/>. A layer without one is not reused.</summary>
+    public string ChecksumFile => Path.Combine(Directory, "checksum");
+
     string DigestsFile => Path.Combine(Directory, "digests");
 
     /// <summary>Null until it is exported. Layers of stages that only prepare files never are.</summary>
     public LayerBlob? FindBlob() =>
-        File.Exists(DigestsFile) && File.ReadAllLines(DigestsFile) is [var digest, var size, var diffId]
-            ? new LayerBlob(Digest.Parse(digest), long.Parse(size, CultureInfo.InvariantCulture), Digest.Parse(diffId))
+        File.Exists(DigestsFile)
+        && File.ReadAllLines(DigestsFile) is [var first, var size, var last]
+        && Digest.TryParse(first, out var digest)
+        && Digest.TryParse(last, out var diffId)
+        && new FileInfo(BlobFile) is { Exists: true } blob
+        && size == blob.Length.ToString(CultureInfo.InvariantCulture)
+            ? new LayerBlob(digest, blob.Length, diffId)
             : null;
+
+    public void WriteChecksum(CancellationToken cancel) => File.WriteAllText(ChecksumFile, Checksum(cancel));
+
+    public bool IsIntact(CancellationToken cancel)
+    {
+        try
+        {
+            return File.ReadAllText(ChecksumFile) == Checksum(cancel);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>
     /// Archives, compresses and hashes it in one pass. Two builds that do so at once write the same bytes.
@@ -47,4 +70,6 @@ sealed record CachedLayer(string Directory)
         File.Move(digestsFile, DigestsFile, overwrite: true);
         return blob;
     }
+
+    string Checksum(CancellationToken cancel) => $"{LayerChecksum.OfTree(Files, cancel):x32}";
 }

@@ -4,6 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.NodeAgent.Builds.Files;
+using Orchestrator.NodeAgent.Images;
 using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Builds;
@@ -12,8 +13,8 @@ namespace Orchestrator.NodeAgent.Builds;
 /// One build from its Dockerfile to the upload: plans, runs the stages in order, and serves the result's blobs.
 /// </summary>
 /// <param name="fetch">Has an image on the node until the build ends.</param>
-/// <param name="baseBlobs">Where the layers of those images are.</param>
-sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore baseBlobs)
+/// <param name="openBlob">Opens a layer of such an image.</param>
+sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, Func<LocalImage, Digest, Stream> openBlob)
 {
     /// <summary>Below the size at which the runtime puts an array on the large object heap.</summary>
     const int ChunkBytes = 64 << 10;
@@ -156,9 +157,9 @@ sealed class ImageBuild(BuildJob job, Func<string, BaseImage> fetch, BlobStore b
             [$"{Digest.Of(image.Config)}"] = () => new MemoryStream(image.Config),
         };
         foreach (var layer in parent?.Local.Content.Layers ?? [])
-            contents[$"{layer.Blob}"] = () => baseBlobs.Open(layer.Blob);
+            contents[$"{layer.Blob}"] = () => openBlob(parent!.Local, layer.Blob); // it has layers
         foreach (var (layer, blob) in blobs)
-            contents[$"{blob.Digest}"] = () => File.OpenRead(layer.BlobFile);
+            contents[$"{blob.Digest}"] = () => job.Cache.OpenBlob(layer, blob, job.Workspace, Limits);
         job.Channel.Send(new BuildReply { Manifest = ByteString.CopyFrom(image.Manifest) });
         var buffer = new byte[ChunkBytes];
         while (job.Channel.TryReceive() is { } request)

@@ -10,7 +10,7 @@ namespace Orchestrator.NodeAgent.Images;
 /// Which manifest each image name stands for on this node: one small file a name, written whole.
 /// A name is set only once everything below its manifest is in the blob store.
 /// </summary>
-sealed class ImageNames(string root)
+sealed class ImageNames(string root, Action<string>? onDamaged = null)
 {
     const int FileBytes = 64 * 1024;
 
@@ -25,7 +25,10 @@ sealed class ImageNames(string root)
         var content = JsonSerializer.SerializeToUtf8Bytes(image, ImageJson.Default.NamedImage);
         lock (_writing)
         {
-            if (!File.Exists(PathOf(name)) || !File.ReadAllBytes(PathOf(name)).SequenceEqual(content))
+            var known = Find(name);
+            if (known is null && File.Exists(PathOf(name)))
+                onDamaged?.Invoke($"the index file of {name}");
+            if (known != image)
                 DurableFile.Replace(PathOf(name), content);
         }
     }
@@ -45,15 +48,34 @@ sealed class ImageNames(string root)
     }
 
     public IReadOnlyList<NamedImage> All() =>
-        [.. Directory.EnumerateFiles(_names, "*.json").Select(Load).OrderBy(image => image.Name, StringComparer.Ordinal)];
+        [.. Directory.EnumerateFiles(_names, "*.json").Select(Load).OfType<NamedImage>().OrderBy(image => image.Name, StringComparer.Ordinal)];
+
+    /// <returns>How many files were damaged.</returns>
+    public int RemoveDamaged()
+    {
+        lock (_writing)
+        {
+            var damaged = Directory.GetFiles(_names, "*.json").Where(path => Load(path) is null).ToList();
+            damaged.ForEach(File.Delete);
+            return damaged.Count;
+        }
+    }
 
     string PathOf(ImageName name) => Path.Combine(_names, Digest.Of(Encoding.UTF8.GetBytes(name.ToString())).Hex + ".json");
 
-    static NamedImage Load(string path)
+    // Null for a damaged file, so that the name is resolved again.
+    NamedImage? Load(string path)
     {
-        var content = File.ReadAllBytes(path);
-        if (content.Length > FileBytes)
-            throw new InvalidDataException($"{path} is larger than {FileBytes} bytes");
-        return ImageJson.Read(content, ImageJson.Default.NamedImage, path);
+        try
+        {
+            if (new FileInfo(path).Length > FileBytes)
+                return null;
+            var image = ImageJson.Read(File.ReadAllBytes(path), ImageJson.Default.NamedImage, path);
+            return Digest.TryParse(image.ManifestDigest, out _) && PathOf(ImageName.Parse(image.Name ?? "")) == path ? image : null;
+        }
+        catch (Exception damaged) when (damaged is ImageException or FileNotFoundException)
+        {
+            return null;
+        }
     }
 }

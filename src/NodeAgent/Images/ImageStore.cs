@@ -27,15 +27,16 @@ public sealed partial class ImageStore : IDisposable
         _node = node;
         _time = time ?? TimeProvider.System;
         _limits = limits;
-        _blobs = new BlobStore(directory);
+        _blobs = new BlobStore(directory) { OnDamaged = digest => OnDamaged?.Invoke($"blob {digest}") };
         _layers = new LayerStore(directory, _blobs, limits);
-        _names = new ImageNames(directory);
+        _names = new ImageNames(directory, what => OnDamaged?.Invoke(what));
+        _outcomes = registries.Outcomes;
         _puller = new ImagePuller(_blobs, _layers, registries, limits, _time);
     }
 
     /// <summary>The store of an agent, which also pulls from the cluster's registry.</summary>
     internal ImageStore(NodeAgentOptions options, string directory)
-        : this(options.NodeName, directory, options.Registries, options.ImageLimits) =>
+        : this(options.NodeName, directory, options.Registries with { Outcomes = options.Outcomes }, options.ImageLimits) =>
         _cluster = new ClusterRegistryClient(options.Servers, options.ConfigureConnections, options.ImageLimits);
 
     /// <summary>
@@ -97,7 +98,7 @@ public sealed partial class ImageStore : IDisposable
         }
     }
 
-    // Null when a part of it is missing on the disk.
+    // Null when a part of it is missing or damaged on the disk.
     async Task<LocalImage?> TryReadAsync(ImageName name, Digest manifest, CancellationToken cancel)
     {
         try
@@ -105,7 +106,7 @@ public sealed partial class ImageStore : IDisposable
             var content = ImageContent.Read(_blobs, manifest, _limits);
             return new LocalImage(name, content, await _layers.UnpackAsync(content, null, cancel));
         }
-        catch (FileNotFoundException)
+        catch (Exception lost) when (IsLost(lost))
         {
             return null;
         }
@@ -127,8 +128,9 @@ public sealed partial class ImageStore : IDisposable
         foreach (var (imported, manifest) in found)
         {
             // Read whole before it gets a name: an image that can't be run is not imported.
-            ImageContent.Read(_blobs, manifest, _limits);
-            _names.Set(imported, manifest, imported: true);
+            var content = ImageContent.Read(_blobs, manifest, _limits);
+            _names.Set(imported, manifest, imported: true, fromCluster: await ClusterHasAsync(imported, cancel));
+            await RepairLayersAsync(imported, content, cancel);
         }
 
         return [.. found.Select(image => (image.Name.ToString(), image.Manifest.ToString()))];
@@ -141,7 +143,7 @@ public sealed partial class ImageStore : IDisposable
     internal string NewIncoming() => _blobs.NewIncoming();
 
     /// <summary>
-    /// Removes images that no pod uses, those first that were used longest ago, until there is room enough. Imported ones stay: nobody else may have them. While an image is
+    /// Removes images that no pod uses, those first that were used longest ago, until there is room enough. Imported ones that the registry did not take stay: nobody else may have them. While an image is
     /// pulled or opened nothing is removed.
     /// </summary>
     /// <param name="used">The images of the pods here, by name and, of those that were started, by manifest.</param>
@@ -153,10 +155,8 @@ public sealed partial class ImageStore : IDisposable
         await _door.WaitAsync(cancel);
         try
         {
-            // The layers of a container that runs must never go: what can't be read can't be spared.
-            if (used.Manifests.Where(manifest => !_blobs.Contains(manifest)).Select(manifest => (Digest?)manifest).FirstOrDefault() is { } lost)
-                throw new ImageException(ImageFault.NotFound, $"node {_node}: the manifest {lost} of a container is missing, so its layers are unknown");
-            var images = _names.All().Select(image => (Name: ImageName.Parse(image.Name), Manifest: Digest.Parse(image.ManifestDigest), image.Imported)).ToList();
+            RequireReadable(used);
+            var images = _names.All().Select(image => (Name: ImageName.Parse(image.Name), Manifest: Digest.Parse(image.ManifestDigest), Imported: image.Imported && !image.FromCluster)).ToList();
             foreach (var (name, _, _) in images.Where(image => used.Contains(image.Name, image.Manifest))) _names.Touch(name, _time.GetUtcNow());
             var unused = images.Where(image => !image.Imported && !used.Contains(image.Name, image.Manifest) && _names.LastUsed(image.Name) < before).OrderBy(image => _names.LastUsed(image.Name)).ToList();
             if (unused.Count > 0 && Volatile.Read(ref _inWork) > 0) return null;
@@ -180,9 +180,16 @@ public sealed partial class ImageStore : IDisposable
         }
     }
 
+    // The layers of a container that runs must never go: what can't be read can't be spared.
+    void RequireReadable(ImagesInUse used)
+    {
+        if (used.Manifests.Where(manifest => TryReadContent(manifest) is null).Select(manifest => (Digest?)manifest).FirstOrDefault() is { } lost)
+            throw new ImageException(ImageFault.NotFound, $"node {_node}: the manifest {lost} of a container is missing or damaged, so its layers are unknown; run `orch image verify`");
+    }
+
     void KeepOnly(IEnumerable<Digest> manifests)
     {
-        var kept = manifests.Distinct().Where(_blobs.Contains).Select(manifest => ImageContent.Read(_blobs, manifest, _limits)).ToList();
+        var kept = manifests.Distinct().Select(TryReadContent).OfType<ImageContent>().ToList();
         _layers.KeepOnly(kept.SelectMany(image => image.Layers));
         _blobs.KeepOnly(kept.SelectMany(image => image.Layers.Select(layer => layer.Blob).Append(image.Manifest).Append(image.Config)).Select(digest => digest.Hex).ToHashSet(StringComparer.Ordinal));
     }

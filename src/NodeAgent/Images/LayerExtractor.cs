@@ -12,9 +12,10 @@ namespace Orchestrator.NodeAgent.Images;
 /// </summary>
 sealed class LayerExtractor : IDisposable
 {
-    const string WhiteoutPrefix = ".wh.";
-    const string OpaqueMarker = ".wh..wh..opq";
-    const string CapabilityXattr = "security.capability";
+    public const string WhiteoutPrefix = ".wh.";
+    public const string OpaqueMarker = ".wh..wh..opq";
+    public const string OpaqueXattr = "trusted.overlay.opaque";
+    public const string CapabilityXattr = "security.capability";
     const string UserXattrs = "user.";
     const int CopyBytes = 128 * 1024;
 
@@ -222,7 +223,7 @@ sealed class LayerExtractor : IDisposable
     void SetOpaque(string directory)
     {
         using var handle = Reopen(directory);
-        SyscallException.Check(Libc.Fsetxattr(handle, "trusted.overlay.opaque", "y"u8, 1, 0), "fsetxattr", directory);
+        SyscallException.Check(Libc.Fsetxattr(handle, OpaqueXattr, "y"u8, 1, 0), "fsetxattr", directory);
     }
 
     static void Clear(SafeFileHandle parent, string path, string name)
@@ -258,7 +259,7 @@ sealed class LayerExtractor : IDisposable
     }
 
     // "..", wherever it stands, is refused: no honest tool writes it. A leading slash is cut as every tar does.
-    static string Clean(string path)
+    public static string Clean(string path)
     {
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (parts.Contains(".."))

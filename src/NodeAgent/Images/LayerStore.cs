@@ -64,6 +64,40 @@ sealed class LayerStore : IDisposable
         }
     }
 
+    /// <summary>Compares the unpacked layers of an image with their blobs, which must be intact, and repairs them.</summary>
+    /// <returns>How many files were damaged.</returns>
+    public async Task<int> RepairAsync(ImageContent image, CancellationToken cancel)
+    {
+        var repaired = 0;
+        foreach (var (index, layer) in image.Layers.Index())
+        {
+            using var turn = await _chains.AcquireAsync(layer.ChainId, cancel);
+            if (!Directory.Exists(PathOf(layer)) || await OnOwnThread(() => Matches(layer, cancel), cancel))
+                continue;
+            var scratch = PrivateDirectory.Make(Path.Combine(_unpacking, Path.GetRandomFileName()));
+            try
+            {
+                var fresh = Path.Combine(scratch, "fresh");
+                var directories = await ExtractAsync(layer, fresh, cancel);
+                repaired += await OnOwnThread(() =>
+                {
+                    directories.Apply(fresh, image.Layers.Take(index).Select(PathOf).Where(Directory.Exists).Reverse());
+                    Flush();
+                    return LayerRepair.Run(PathOf(layer), fresh, scratch, cancel);
+                }, cancel);
+            }
+            finally
+            {
+                Tree.Delete(scratch);
+            }
+        }
+
+        return repaired;
+    }
+
+    public static Task<T> OnOwnThread<T>(Func<T> work, CancellationToken cancel) =>
+        Task.Factory.StartNew(work, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     /// <summary>Takes away all layers but these. None goes by halves: what has a name is whole.</summary>
     public void KeepOnly(IEnumerable<ImageLayer> layers)
     {
@@ -97,7 +131,7 @@ sealed class LayerStore : IDisposable
             try
             {
                 if (fetch is not null) await fetch(layer, failing.Token);
-                return missing.TryGetValue(layer, out var beside) ? await ExtractAsync(layer, beside, failing.Token) : null;
+                return missing.TryGetValue(layer, out var beside) ? await ExtractOrRefetchAsync(layer, beside, fetch, failing.Token) : null;
             }
             catch (Exception e)
             {
@@ -110,13 +144,36 @@ sealed class LayerStore : IDisposable
         return extracted;
     }
 
+    bool Matches(ImageLayer layer, CancellationToken cancel)
+    {
+        using var tar = UnpackStream.Open(_blobs.Open(layer.Blob), _limits);
+        return LayerComparison.Matches(PathOf(layer), tar, cancel);
+    }
+
+    async Task<LayerDirectories> ExtractOrRefetchAsync(
+        ImageLayer layer, string beside, Func<ImageLayer, CancellationToken, Task>? fetch, CancellationToken cancel)
+    {
+        try
+        {
+            return await ExtractAsync(layer, beside, cancel);
+        }
+        catch (Exception failure) when (failure is ImageException or IOException && !_blobs.Verify(layer.Blob))
+        {
+            if (fetch is null)
+                throw new ImageException(ImageFault.Invalid, $"blob {layer.Blob} is missing or damaged", failure) { IsDamagedCopy = true };
+            Tree.Delete(beside);
+            await fetch(layer, cancel);
+            return await ExtractAsync(layer, beside, cancel);
+        }
+    }
+
     async Task<LayerDirectories> ExtractAsync(ImageLayer layer, string beside, CancellationToken cancel)
     {
         await _extractions.WaitAsync(cancel);
         try
         {
             // A thread of its own: it blocks for seconds, and heartbeats need the pool.
-            return await Task.Factory.StartNew(Extract, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return await OnOwnThread(Extract, cancel);
         }
         finally
         {
@@ -141,11 +198,19 @@ sealed class LayerStore : IDisposable
         List<string> places = [.. image.Layers.Select(layer => missing.GetValueOrDefault(layer) ?? PathOf(layer))];
         for (var i = 0; i < places.Count; i++)
             extracted[i]?.Apply(places[i], places.Take(i).Reverse());
-        using (RootedTree tree = new(_unpacking))
-        using (var any = tree.TryOpen("", Libc.ORdonly | Libc.ODirectory) ?? throw new DirectoryNotFoundException(_unpacking))
-            SyscallException.Check(Libc.Syncfs(any), "syncfs", _unpacking);
+        Flush();
         foreach (var (layer, beside) in missing)
+        {
+            File.Delete(PathOf(layer)); // fsck may leave a file in place of a directory
             DurableFile.Rename(beside, PathOf(layer));
+        }
+    }
+
+    void Flush()
+    {
+        using RootedTree tree = new(_unpacking);
+        using var any = tree.TryOpen("", Libc.ORdonly | Libc.ODirectory) ?? throw new DirectoryNotFoundException(_unpacking);
+        SyscallException.Check(Libc.Syncfs(any), "syncfs", _unpacking);
     }
 
     public void Dispose() => _extractions.Dispose();

@@ -59,6 +59,10 @@ static class RootFilesystem
         return (rootfs, upper);
     }
 
+    /// <summary>Makes a mounted overlay see repaired files: a remount drops its unused directory entries from the kernel's cache.</summary>
+    public static void Refresh(string rootfs) =>
+        SyscallException.Check(Libc.Mount("overlay", rootfs, "overlay", Libc.MsRemount | Libc.MsNodev, ""), "mount", $"remount of {rootfs}");
+
     /// <summary>Unmounts and removes everything of it. Nothing there is no error.</summary>
     public static void Remove(string directory)
     {

@@ -19,7 +19,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
 sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
-    VolumeCalls volumes, BuildService builds, KubeletApi kubelet, ILogger log)
+    VolumeCalls volumes, BuildService builds, ImageVerification verification, KubeletApi kubelet, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -82,6 +82,7 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.RemovedPodStatuses => StatusesAsync(asker, call.RemovedPodStatuses, cancel),
         Call.RequestOneofCase.HeldPorts => HeldPortsAsync(asker, call.HeldPorts, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
+        Call.RequestOneofCase.VerifyImages => VerifyAsync(asker, call.VerifyImages, cancel),
         Call.RequestOneofCase.Exec when call.Exec.Operation is not null && !call.OperationAuthorized => throw new NotSupportedException("the server's version does not support the request; upgrade it"),
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
@@ -102,6 +103,12 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
     {
         foreach (var pod in removed.StatusesOf(request.Uids))
             await asker.SendAsync(new Frame { Data = pod.ToMessage().ToByteString() }, cancel);
+    }
+
+    async Task VerifyAsync(Asker asker, VerifyImagesRequest request, CancellationToken cancel)
+    {
+        foreach (var image in await verification.RunAsync(request, cancel))
+            await asker.SendAsync(new Frame { Data = image.ToByteString() }, cancel);
     }
 
     async Task KubeletAsync(Asker asker, KubeletRequest request, CancellationToken cancel)

@@ -70,7 +70,7 @@ public sealed class ImageImport(ImportSource source, BlobStore blobs, ImageLimit
 
     async Task CopyAsync(Digest digest, long? size, long limit, CancellationToken cancel)
     {
-        if (blobs.Contains(digest))
+        if (blobs.Verify(digest))
             return;
         await using var content = source.OpenRead($"blobs/sha256/{digest.Hex}");
         await blobs.AddAsync(digest, size, limit, content, cancel);

@@ -31,7 +31,7 @@ public sealed class ImagePull(
         {
             using (await downloads.AcquireAsync(digest, cancel))
             {
-                if (!blobs.Contains(digest))
+                if (!blobs.Verify(digest))
                     await DownloadManifestAsync(digest.ToString(), digest, cancel);
             }
 

@@ -19,6 +19,8 @@ sealed class RateLimits(TimeProvider time)
         if (response.Headers.RetryAfter is not { } retry)
             return false;
         var length = retry.Delta ?? retry.Date - (response.Headers.Date ?? time.GetUtcNow()) ?? TimeSpan.Zero;
+        foreach (var over in _blocks.Where(each => time.GetElapsedTime(each.Value.Since) > each.Value.Length))
+            _blocks.TryRemove(over);
         _blocks[key] = (time.GetTimestamp(), length < LongestBlock ? length : LongestBlock);
         return length <= LongestWait;
     }

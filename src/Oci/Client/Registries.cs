@@ -10,6 +10,9 @@ namespace Orchestrator.Oci.Client;
 public sealed class Registries(RegistryOptions options, ImageLimits limits, TimeProvider time) : IDisposable
 {
     const int Redirects = 5;
+
+    /// <summary>Any pod can name another host.</summary>
+    const int MaxHosts = 64;
     static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     readonly ConcurrentDictionary<string, HttpClient> _connections = new();
@@ -70,6 +73,8 @@ public sealed class Registries(RegistryOptions options, ImageLimits limits, Time
     )
     {
         var dialer = new RegistryDialer(options, api).Create();
+        if (_connections.Count >= MaxHosts && !_connections.ContainsKey(host))
+            _connections.Clear(); // not disposed, since pulls may use them; idle connections time out
         var http = _connections.GetOrAdd(host, _ => Connect(host, api, dialer));
         var scope = $"repository:{repository}:{actions}";
         return new RegistryClient(http, new Uri(api, repository + "/"), $"registry {host}", limits)

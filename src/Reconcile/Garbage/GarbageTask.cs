@@ -29,6 +29,10 @@ public abstract record GarbageTask
             .. objects
                 .Where(each => UpstreamFinalizers.AreDue(state, each))
                 .Select(each => new UpstreamFinalizers(each.Key)),
+            .. objects
+                .Where(FinishedObjects.Counts)
+                .Select(each => new FinishedObjects(each.Key.Kind, each.Namespace))
+                .Distinct(),
             .. state.OwnerUids().Select(uid => new Dependents(uid)),
             .. namespaces.Where(name => NamespaceContent.IsDue(state, name)).Select(name => new NamespaceContent(name)),
             .. state
@@ -41,6 +45,11 @@ public abstract record GarbageTask
     /// <summary>The tasks that a change may have given something to do.</summary>
     /// <param name="state">The state at the change or later.</param>
     public static IEnumerable<GarbageTask> Concerned(Change change, ClusterState state) =>
+        FinishedObjects.Counts(change.After) && !FinishedObjects.Counts(change.Before)
+            ? OfLifecycle(change, state).Append(new FinishedObjects(change.Key.Kind, change.Key.Namespace))
+            : OfLifecycle(change, state);
+
+    static IEnumerable<GarbageTask> OfLifecycle(Change change, ClusterState state) =>
         change is { Before: { } before, After: { } after } && HasSameLifecycle(before, after)
             ? []
             : OfOwnership(change, state).Concat(OfPlace(change, state));

@@ -198,6 +198,19 @@ public sealed class LimitFindingTests
         );
     }
 
+    [Theory]
+    [InlineData(60, null)]
+    [InlineData(80, "its certificate expires in 10d")]
+    [InlineData(91, "its certificate has expired")]
+    public void A_connected_agent_reports_the_expiry_of_its_certificate(int age, string? summary)
+    {
+        _log.For(LimitChecks.MachineCertificate).Measured(age * TimeSpan.SecondsPerDay, 90 * TimeSpan.SecondsPerDay);
+        Assert.Equal(
+            summary,
+            LimitFindings.Of(OutcomeDiagnosis.Of(ClusterState.Empty, _log.Report().Outcomes)).SingleOrDefault()?.Summary
+        );
+    }
+
     static string? Summary(params Resource[] objects)
     {
         var state = ClusterState.Of(objects);

@@ -27,6 +27,7 @@ sealed class InstantLog(
             StoreOptions options = new(directory, member, [new(member, new Uri("http://127.0.0.1:1"))])
             {
                 OperationTimeout = TimeSpan.FromMinutes(1),
+                HistoryAge = TimeSpan.FromDays(7),
             };
             stores.Add(
                 await ClusterStore.OpenAsync(

@@ -20,11 +20,11 @@ sealed class TestAuthority(string directory)
 
     /// <param name="signed">When the certificate was signed; now when not given.</param>
     /// <param name="trusting">Whose root its bearer trusts; its own CA's when not given.</param>
-    public CredentialFiles Give(Identity identity, DateTimeOffset? signed = null, TestAuthority? trusting = null)
+    public CredentialFiles Give(Identity identity, DateTimeOffset? signed = null, TestAuthority? trusting = null, TimeSpan? life = null)
     {
         var files = new CredentialFiles(Path.Combine(directory, $"pki-{identity.Name}-{Interlocked.Increment(ref _given)}"));
         using var key = CredentialFiles.NewKey();
-        files.Replace(Root.Sign(CredentialFiles.RequestFor(key), identity, signed ?? DateTimeOffset.UtcNow, Life), key, (trusting ?? this).Root.Certificate.ExportCertificatePem());
+        files.Replace(Root.Sign(CredentialFiles.RequestFor(key), identity, signed ?? DateTimeOffset.UtcNow, life ?? Life), key, (trusting ?? this).Root.Certificate.ExportCertificatePem());
         return files;
     }
 

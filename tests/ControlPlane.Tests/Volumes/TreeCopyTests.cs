@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes.Moves;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;

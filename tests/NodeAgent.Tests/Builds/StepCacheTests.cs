@@ -31,6 +31,30 @@ public sealed class StepCacheTests(BuildAgent node) : IClassFixture<BuildAgent>
         );
     }
 
+    [Theory]
+    [InlineData("blob", 1)]
+    [InlineData("digests", 1)]
+    [InlineData("checksum", 0)]
+    [InlineData("copied", 0)]
+    [InlineData("*", 0)]
+    public async Task Damaged_files_of_the_cache_are_made_again(string pattern, int cached)
+    {
+        var cache = Path.Combine(node.Agent.Options.DataDirectory, "builds", "cache");
+        EnumerationOptions files = new()
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        var others = Directory.GetFiles(cache, pattern, files);
+        (await _build.File("a", "content").RunAsync("COPY a /copied")).Succeeded();
+        foreach (var file in Directory.GetFiles(cache, pattern, files).Except(others))
+            File.WriteAllBytes(file, new byte[new FileInfo(file).Length]);
+
+        var again = (await _build.RunAsync("COPY a /copied")).Succeeded();
+
+        Assert.Equal((cached, "content"), (again.Cached, again.Text("copied")));
+    }
+
     [Fact]
     public async Task Builds_at_the_same_time_run_a_common_step_once()
     {

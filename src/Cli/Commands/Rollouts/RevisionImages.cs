@@ -33,6 +33,10 @@ static class RevisionImages
             await Console.Error.WriteLineAsync(
                 $"warning: {image} has changed since revision {revision.Number}, so it is pinned to {pinned} until you apply it again"
             );
+        foreach (var image in reply.Gone)
+            await Console.Error.WriteLineAsync(
+                $"warning: the image that {image} stood for in revision {revision.Number} is gone from the registry"
+            );
         var spec = revision.Template.Spec;
         spec = spec with
         {

@@ -4,7 +4,7 @@ using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Forwarding.FastPath;
 
-/// <summary>The kept connections to all pods. An address is never forgotten: there are no more of them than a cluster's ranges have.</summary>
+/// <summary>The kept connections to all pods. An address is forgotten after its last connection.</summary>
 sealed class PodConnections : IDisposable
 {
     static readonly TimeSpan BetweenSweeps = TimeSpan.FromSeconds(5);
@@ -19,6 +19,8 @@ sealed class PodConnections : IDisposable
         (_sockets, _time) = (sockets, time);
         _sweeps = time.CreateTimer(_ => Sweep(), null, BetweenSweeps, BetweenSweeps);
     }
+
+    public int Count => _pools.Count;
 
     /// <param name="destination">http://ADDRESS:PORT/</param>
     /// <returns>null for a destination that is no address.</returns>
@@ -40,6 +42,10 @@ sealed class PodConnections : IDisposable
 
     void Sweep()
     {
-        foreach (var pool in _pools.Values) pool?.Sweep(RouteConfigs.IdleTimeout);
+        foreach (var each in _pools)
+        {
+            each.Value?.Sweep(RouteConfigs.IdleTimeout);
+            if (each.Value?.TryRetire() != false) _pools.TryRemove(each);
+        }
     }
 }

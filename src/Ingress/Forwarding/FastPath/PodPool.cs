@@ -19,6 +19,9 @@ sealed class PodPool(IPEndPoint address, PodSockets sockets, TimeProvider time)
     // A thread takes the latest first that it has returned itself. It is the one that watches it, so that a request keeps to one thread.
     readonly ConcurrentBag<PodConnection> _waiting = [];
 
+    bool _wasEmpty;
+    volatile bool _isRetired;
+
 
     /// <summary>A connection that waits; null when there is none.</summary>
     public PodConnection? TakeWaiting()
@@ -59,7 +62,7 @@ sealed class PodPool(IPEndPoint address, PodSockets sockets, TimeProvider time)
     public void Return(PodConnection connection)
     {
         connection.ReadAhead();
-        if (connection.IsQuiet) _waiting.Add(connection);
+        if (connection.IsQuiet && !_isRetired) _waiting.Add(connection);
         else Drop(connection);
     }
 
@@ -88,6 +91,17 @@ sealed class PodPool(IPEndPoint address, PodSockets sockets, TimeProvider time)
             {
                 if (connection.Idle >= idleTimeout) connection.TimeOut(); // its user finds out
             }
+        }
+    }
+
+    /// <summary>True if it had no connection at two calls in a row. A request that still holds it may connect, but keeps nothing open.</summary>
+    public bool TryRetire()
+    {
+        lock (_lock)
+        {
+            _isRetired |= _wasEmpty && _open.Count == 0;
+            _wasEmpty = _open.Count == 0;
+            return _isRetired;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.Moves;
 

@@ -5,12 +5,11 @@ using System.Text;
 using Google.Protobuf;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Syscalls;
 
-namespace Orchestrator.NodeAgent.Volumes.Moves;
+namespace Orchestrator.NodeAgent.Syscalls;
 
 /// <summary>
-/// A file, directory or link of a volume, held by an O_PATH descriptor. Containers change the tree meanwhile, so no
+/// A file, directory or link of a tree, held by an O_PATH descriptor. Containers may change it meanwhile, so no
 /// path is resolved and no link is followed.
 /// </summary>
 sealed class TreeEntry : IDisposable
@@ -21,7 +20,7 @@ sealed class TreeEntry : IDisposable
         LinkType = 0xA000;
 
     /// <summary>A descriptor and a stack frame are held for each level.</summary>
-    const int MaxDepth = 256;
+    public const int MaxDepth = 256;
 
     const int MaxLinkBytes = 4096;
     const int ListingBytes = 32 * 1024;
@@ -74,6 +73,13 @@ sealed class TreeEntry : IDisposable
             null,
             ByteString.Empty
         );
+
+    /// <summary>Takes over an O_PATH descriptor.</summary>
+    public static TreeEntry Adopt(SafeFileHandle handle)
+    {
+        handle.SetHandleAsInvalid();
+        return new((int)handle.DangerousGetHandle(), null, ByteString.Empty);
+    }
 
     public static byte[] Terminated(ByteString name) => [.. name.Span, 0];
 
