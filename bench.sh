@@ -40,8 +40,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             parts: writes-1, writes-16, clients, custom, idle, rollouts
   kubelet   that Kubernetes node with orun below containerd   (root)
   growth [PART ...]
-            ours alone: an idle agent, three idle servers, delete -f, memory under pod churn, 1,000 hollow nodes
-            (root; agent, servers, delete, churn, nodes)
+            ours alone: an idle agent, three idle servers, delete -f, memory under churn and pressure, 1,000 hollow nodes
+            (root; agent, servers, delete, churn, patches, pressure, nodes)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]

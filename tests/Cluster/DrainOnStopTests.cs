@@ -1,4 +1,3 @@
-using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
 

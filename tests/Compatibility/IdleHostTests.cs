@@ -22,7 +22,7 @@ public sealed class IdleHostTests
     [Theory]
     [InlineData(30, 0, 20, new[] { 2 })]
     [InlineData(30, 1, 20, new[] { 2, 14, 26 })]
-    [InlineData(30, 5, 20, new int[0])]
+    [InlineData(30, 17, 20, new int[0])]
     [InlineData(30, 0, 129, new int[0])]
     public void Only_a_small_idle_heap_is_collected(long startMiB, long intervalMiB, long heapMiB, int[] expected)
     {

@@ -10,6 +10,7 @@ using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;
@@ -27,6 +28,13 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     public bool HasLeader => Opened.Store.Leader is not null;
 
     public bool IsSoleMember => Opened.Store.IsSoleMember;
+
+    public bool MayPause =>
+        IsSoleMember
+        || (
+            settings.Timing.ElectionTimeout > ClusterTiming.Stall
+            && ServerFeatures.AllHave(Opened.Store.Current, ServerFeatures.SlowHeartbeats)
+        );
 
     public Task<Exception> Failed => Opened.Store.Failed;
 

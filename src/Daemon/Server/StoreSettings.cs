@@ -29,7 +29,7 @@ static class StoreSettings
             LocalSnapshots = SnapshotsOf(settings),
             ReserveBytes = ReserveBytes,
             Memory = MemoryBudget.Process,
-            Archive = HistoryPolicy.Options(new Contracts.Time.ClockJournal(TimeProvider.System), settings.Outcomes) with { Age = settings.History?.Age ?? ArchiveOptions.DefaultAge, Revisions = settings.History?.Revisions },
+            Archive = HistoryPolicy.Options(settings.ClockJournal, settings.Outcomes) with { Age = settings.History?.Age ?? ArchiveOptions.DefaultAge, Revisions = settings.History?.Revisions },
             PeerAt = raft => settings.ApiOf(raft.Address), // the ports are the same on all servers
             Tls = tls is null ? null : new RaftTls(tls.AcceptAsync, tls.ConnectAsync),
         };

@@ -90,6 +90,7 @@ public static class StateMachine
         var sameSpec = resource.SameSpecAs(stored!);
         if (!sameSpec && resource is Service service && state.Claims.HeldByAnother(service) is { } holder) return Step.Refuse(Taken(resource.Key, holder));
         var next = update.Verbatim ? resource : resource.WithStatusOf(stored!);
+        if (sameSpec) next = next.WithSpecOf(stored!); // shared, so that the history holds it once
         next = next with
         {
             Metadata = next.Metadata with

@@ -13,7 +13,7 @@ namespace Orchestrator.NodeAgent.Logs;
 /// <summary>How much of removed pods a node keeps.</summary>
 sealed record ArchiveLimits
 {
-    /// <summary>As long as the store keeps its history by default, by which removed pods are found.</summary>
+    /// <summary>The store's history, by which removed pods are found, lasts longer.</summary>
     public TimeSpan Age { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>Each is read when the agent starts.</summary>

@@ -12,6 +12,9 @@ interface IServerRole : IServerCredentials, IDisposable
 
     bool IsSoleMember { get; }
 
+    /// <summary>Whether a full garbage collection is far shorter than every member's election timeout.</summary>
+    bool MayPause { get; }
+
     /// <summary>Completes if the Raft log fails.</summary>
     Task<Exception> Failed { get; }
 

@@ -9,7 +9,7 @@ sealed class IdleCollector
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     /// <summary>Allocated in one interval. Heartbeats stay below it.</summary>
-    const long IdleBytes = 4 << 20;
+    const long IdleBytes = 16 << 20;
 
     /// <summary>Allocated since the last collection. Less is not worth one.</summary>
     const long MinGarbageBytes = 4 << 20;

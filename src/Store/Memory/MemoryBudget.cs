@@ -20,7 +20,7 @@ public enum MemoryPressure
 public sealed class MemoryBudget(long limit)
 {
     /// <summary>With <see cref="BytesPerObject"/>: a larger cluster has longer lists, and more changes during one.</summary>
-    const long BaseBytes = 12 << 20,
+    const long BaseBytes = 8 << 20,
         BytesPerObject = 12 << 10;
 
     const long BytesUnderPressure = 2 << 20;

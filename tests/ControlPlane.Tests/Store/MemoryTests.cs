@@ -69,7 +69,7 @@ public sealed class MemoryTests
         await WriteAsync(new Create(Map("shop", "large", "")));
         for (var i = 0; i < 40; i++)
             await WriteAsync(new Update(Map("shop", "large", new string('x', 500_000 + i))));
-        Assert.Equal(33, store.Current.Revision - store.OldestRevision); // a sixteenth of the limit
+        Assert.Equal(33, store.Current.Revision - store.OldestRevision); // 32 MiB
 
         budget.Update(new(Limit, 1 << 20), heapBytes: 30 << 20); // pods have the memory
         Assert.Equal(2, store.Current.Revision - store.OldestRevision);
