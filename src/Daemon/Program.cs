@@ -11,6 +11,7 @@ WorkerThreads.EnoughToWait();
 // Before the command line is built: the edge process has no options, and would load the control plane for them.
 return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? () => EdgeHost.RunAsync(EdgeIngress.StartAsync, AssemblyPreload.Run) : () =>
 {
+    if (args is ["server" or "dev", ..]) GcBudget.Ensure();
     var root = CommandTree.Create();
     var arguments = Configuration.Complete(root, args, Environment.GetEnvironmentVariables());
     var parsed = root.Parse(arguments);

@@ -54,7 +54,6 @@ static class EdgeProcesses
         {
             start.Environment.TryAdd("DOTNET_TieredPGO", "1");
             start.Environment.TryAdd("DOTNET_TC_CallCountThreshold", "7D0"); // 2,000 calls make a better profile
-            start.Environment.TryAdd("DOTNET_gcServer", "0");
             start.Environment.TryAdd("DOTNET_GCgen0size", "800000"); // 8 MiB; the default follows the CPU cache, from 256 KiB to hundreds of MiB
             start.Environment.TryAdd("DOTNET_hostBuilder__reloadConfigOnChange", "false"); // no inotify instance for files that are never read
         }

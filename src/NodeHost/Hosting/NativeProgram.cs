@@ -32,14 +32,21 @@ static class NativeProgram
         using var file = Libc.Own(Libc.MemfdCreate("arguments", 0), "memfd_create");
         RandomAccess.Write(file, Encoding.UTF8.GetBytes(string.Join('\0', arguments)), 0);
         Libc.Check(Libc.Setenv(ArgumentsVariable, $"{file.DangerousGetHandle()}", overwrite: 1), "setenv");
+        Exec(Location);
+    }
+
+    /// <summary>Replaces this process, with the same command line.</summary>
+    /// <exception cref="StartException">The program can't be executed.</exception>
+    public static void Exec(string program)
+    {
         RemoveDiagnosticEndpoints();
-        _ = Libc.Execv(Location, [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null]);
+        _ = Libc.Execv(program, [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null]);
         throw new StartException(
-            $"{Location} can't be executed: {Marshal.GetLastPInvokeErrorMessage()}; reinstall orchd"
+            $"{program} can't be executed: {Marshal.GetLastPInvokeErrorMessage()}; reinstall orchd"
         );
     }
 
-    /// <summary>The arguments of <see cref="Exec"/>.</summary>
+    /// <summary>The arguments of <see cref="Exec(IReadOnlyList{string})"/>.</summary>
     /// <exception cref="StartException">Someone else has started this program, and has read no configuration.</exception>
     public static string[] ReceiveArguments()
     {
