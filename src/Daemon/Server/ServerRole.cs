@@ -112,6 +112,10 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             // Without keepalive pings, a dead peer goes unnoticed until TCP times out after 15 minutes.
             kestrel.Limits.Http2.KeepAlivePingDelay = settings.Timing.StreamPing;
             kestrel.Limits.Http2.KeepAlivePingTimeout = settings.Timing.ClientResponse;
+
+            // With less, the unread bodies of queued requests block the body of the request that they wait for.
+            kestrel.Limits.Http2.InitialConnectionWindowSize =
+                kestrel.Limits.Http2.InitialStreamWindowSize * kestrel.Limits.Http2.MaxStreamsPerConnection;
             foreach (
                 var address in new[] { settings.Advertise, settings.BindAddress, settings.Vip }.OfType<IPAddress>()
             )
