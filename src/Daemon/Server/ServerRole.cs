@@ -114,8 +114,9 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             kestrel.Limits.Http2.KeepAlivePingTimeout = settings.Timing.ClientResponse;
 
             // With less, the unread bodies of queued requests block the body of the request that they wait for.
+            // Twice all streams, because Kestrel reopens the window only after half of it was read.
             kestrel.Limits.Http2.InitialConnectionWindowSize =
-                kestrel.Limits.Http2.InitialStreamWindowSize * kestrel.Limits.Http2.MaxStreamsPerConnection;
+                2 * kestrel.Limits.Http2.InitialStreamWindowSize * kestrel.Limits.Http2.MaxStreamsPerConnection;
             foreach (
                 var address in new[] { settings.Advertise, settings.BindAddress, settings.Vip }.OfType<IPAddress>()
             )
