@@ -81,7 +81,8 @@ public sealed class ObservabilityTests(SharedCluster shared)
             Cluster.HoldsAsync(
                 async () =>
                     await Cluster.TryOrchAsync("status", "-n", ns.Name) is { ExitCode: 0 } found
-                    && found.Output.EndsWith("1 of 1 ready in diagnosed\n\nNo problems.\n", StringComparison.Ordinal),
+                    && found.Output.Contains("1 of 1 ready in diagnosed\nUndo:     back to ", StringComparison.Ordinal)
+                    && found.Output.EndsWith(")\n\nNo problems.\n", StringComparison.Ordinal),
                 "a healthy namespace"
             );
     }
