@@ -172,6 +172,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             throw new VolumeOperationException($"gave up after {MaxAttempts} attempts; {status.Message}");
         if (status.Attempts > 0)
             await WaitForNodesAsync(state => NodesOf(status).All(node => IsReady(state, node)), NodeTimeout, token);
+        await AwaitSilentNodeAsync(token);
         await CommitAsync(
             now =>
                 now with
@@ -191,6 +192,17 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
                 _ => throw new System.Diagnostics.UnreachableException(),
             }
         );
+    }
+
+    /// <summary>An attempt fails for good on a node that is not ready, so one that has just gone silent gets time to return.</summary>
+    async Task AwaitSilentNodeAsync(CancellationToken token)
+    {
+        var operation = Operation;
+        string? Silent(ClusterState state) => SilentNodes.NeededBy(state, operation, cluster.Clock.GetUtcNow());
+        if (Silent(cluster.Current()) is not { } node)
+            return;
+        await CommitAsync(status => status with { Message = $"waiting for node {node}, which is not ready" }, token);
+        await WaitForNodesAsync(state => Silent(state) is null, SilentNodes.Grace, token);
     }
 
     /// <returns>Whether it has failed for good.</returns>

@@ -210,6 +210,37 @@ public sealed class MoveTests
         Assert.Equal((Phase.Succeeded, 2), ((await settled)?.Phase, world.Status(move)?.Attempts));
     }
 
+    [Theory]
+    [InlineData("n1", ToN2)]
+    [InlineData("n2", ToN2)]
+    [InlineData("n2", "{'claimName':'data'}")]
+    public async Task A_node_that_has_just_gone_silent_is_waited_for(string node, string spec)
+    {
+        await using VolumeWorld world = new();
+        var ready = Silence(world, node, DateTimeOffset.UtcNow);
+        var move = world.Start(VolumeMove.KindName, spec);
+        world.Elect();
+
+        await Eventually.HoldsAsync(() => world.Status(move)?.Message is not null, "the move to wait");
+        Assert.Equal($"waiting for node {node}, which is not ready", world.Status(move)?.Message);
+        world.Write(new UpdateStatus(ready));
+
+        Assert.Equal((Phase.Succeeded, 1), ((await world.SettleAsync(move))?.Phase, world.Status(move)?.Attempts));
+    }
+
+    [Fact]
+    public async Task A_node_that_is_lost_fails_the_move_without_a_wait()
+    {
+        await using VolumeWorld world = new();
+        Silence(world, "n2", DateTimeOffset.UtcNow.AddHours(-1));
+        List<string> steps = [];
+        world.OnStep = steps.Add;
+
+        Assert.Equal("node n2 is not ready", (await FailsAsync(world, ToN2)).Message);
+
+        Assert.Single(steps, "leader: after Pending");
+    }
+
     [Fact]
     public async Task A_store_restored_to_the_middle_of_a_move_can_not_delete_the_copy_that_is_in_use()
     {
@@ -258,6 +289,20 @@ public sealed class MoveTests
         world.Write(new Delete(budget.Key));
 
         Assert.Equal(Phase.Succeeded, (await world.SettleAsync(move))?.Phase);
+    }
+
+    /// <returns>The node as it was.</returns>
+    static Node Silence(VolumeWorld world, string name, DateTimeOffset since)
+    {
+        var node = world.State.All<Node>(Node.KindName).Single(each => each.Name == name);
+        node = node with { Metadata = node.Metadata.Unversioned() };
+        var unknown = node.Status.Conditions.Single() with
+        {
+            Status = Model.Meta.ConditionStatus.Unknown,
+            LastTransitionTime = since,
+        };
+        world.Write(new UpdateStatus(node with { Status = node.Status with { Conditions = [unknown] } }));
+        return node;
     }
 
     static void Once(VolumeWorld world, string when, Action act) =>
