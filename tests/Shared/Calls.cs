@@ -26,8 +26,8 @@ sealed class DirectCall : ServerCallContext
     public static RequestPipeline PipelineOver(ClusterStore store, TimeProvider? clock = null) =>
         new(store, new ServedResources(store), new ApiServerOptions("s1"), clock ?? TimeProvider.System, []);
 
-    public static ClusterService ApiOver(ClusterStore store) =>
-        new(PipelineOver(store), store, null!, null!, new ApiServerOptions("s1"), TimeProvider.System); // no node is called or measured
+    public static ClusterService ApiOver(ClusterStore store, TimeProvider? clock = null) =>
+        new(PipelineOver(store, clock), store, null!, null!, new ApiServerOptions("s1"), clock ?? TimeProvider.System); // no node is called or measured
 
     protected override string MethodCore => "";
     protected override string HostCore => "";

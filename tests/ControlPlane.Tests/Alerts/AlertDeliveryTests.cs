@@ -243,7 +243,7 @@ public sealed partial class AlertDeliveryTests : IAsyncLifetime, IDisposable
         Assert.True(Explain()?.InProgress);
 
         await WriteAsync(new Delete(service.Key));
-        await DirectCall.ApiOver(_store).Rollback(request, new DirectCall());
+        await DirectCall.ApiOver(_store, _clock).Rollback(request, new DirectCall());
 
         Assert.False(Explain()?.InProgress);
         Assert.True(ApiServer.Grpc.Rollback.SaysTheSame(service with { Metadata = Stored().Metadata }, service));
