@@ -18,7 +18,7 @@ static class KnownGaps
             [
                 "API Chunking, server should support continue listing from the last key even if the original version has been compacted away"
             ] =
-                "upstream's test would fail: it only waits, and here a list expires after 16,384 writes, not after a time",
+                "upstream's test would fail: it only waits, and here a list expires after at most 16,384 writes, not after a time",
             ["Custom Resource OpenAPI Publish, with validation schema"] =
                 "upstream's test would fail: `kubectl explain` has no descriptions of `apiVersion` and `metadata`",
             ["StatefulSet, Recreate Failed Pod"] =

@@ -123,7 +123,7 @@ static class ReferenceCluster
             target.OnStop(
                 RunningProgram
                     .StartLogged(
-                        $"{target.Directory}/{program}.log",
+                        Write($"{program}.log", ""), // it may be read before the program has started
                         network.Enter([CondaPrograms.PathOf(program), .. arguments])
                     )
                     .DisposeAsync
