@@ -195,39 +195,35 @@ sealed partial class AgentSession(
         }
     }
 
-    /// <summary>Pods that come together cost one command. One that has gone meanwhile would have the others refused: each is then written by itself.</summary>
+    /// <summary>Pods that come together cost one command. One that has gone or changed meanwhile would have the others refused: each is then written by itself.</summary>
     async Task TakeAsync(NodeSession session, PodReport[] reports, CancellationToken token)
     {
         var read = reports.Select(report => OperationsOfAsync(session, report, token)).ToList();
         await Task.WhenAll(read.Cast<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var valid = reports.Zip(read).Where(each => each.Second.IsCompletedSuccessfully)
-            .ToLookup(each => IsConditional(each.Second.Result));
-        var operations = valid[false].SelectMany(each => each.Second.Result).ToList();
+            .SelectMany(each => each.Second.Result, (each, operation) => (Report: each.First, Operation: operation))
+            .ToList();
         // Deletions by themselves: a disk that is almost full still takes them.
-        var writes = operations
-            .GroupBy(operation => operation is Delete)
-            .Select(kind => WriteAllAsync(session, [.. kind], token))
-            .Concat(valid[true].Select(each => WriteConditionalAsync(session, each.First, each.Second.Result, token)));
+        var writes = valid
+            .GroupBy(each => each.Operation is Delete)
+            .Select(kind => kind.Key ? WriteAllAsync(session, [.. kind.Select(each => each.Operation)], token) : WriteStatusesAsync(session, [.. kind], token));
         await Task.WhenAll(writes.Concat(read)); // a report that says what it may not ends the session, but keeps no other from being heard
     }
 
-    static bool IsConditional(IReadOnlyList<Operation> operations) =>
-        operations is [UpdateStatus { Resource.Metadata.ResourceVersion: not null }, ..];
-
-    /// <summary>
-    /// The status of a pod with readiness gates is merged again after each conflict with another writer.
-    /// </summary>
-    async Task WriteConditionalAsync(
-        NodeSession session,
-        PodReport report,
-        IReadOnlyList<Operation> operations,
-        CancellationToken token
-    )
+    async Task WriteStatusesAsync(NodeSession session, List<(PodReport Report, Operation Operation)> statuses, CancellationToken token)
     {
-        while (operations.Count > 0 && !await WriteAsync(session, operations, token))
+        if (await WriteAsync(session, [.. statuses.Select(each => each.Operation)], token)) return;
+        await store.ReadAsync(token);
+        await Task.WhenAll(statuses.Select(each => RetryStatusAsync(session, each.Report, token)));
+    }
+
+    /// <summary>Merges the status again after each conflict with another writer.</summary>
+    async Task RetryStatusAsync(NodeSession session, PodReport report, CancellationToken token)
+    {
+        for (var conflicts = 1; await OperationsOfAsync(session, report, token, conflicts) is [UpdateStatus status, ..]; conflicts++)
         {
+            if (await WriteAsync(session, [status], token)) return;
             await store.ReadAsync(token);
-            operations = await OperationsOfAsync(session, report, token);
         }
     }
 
@@ -238,14 +234,14 @@ sealed partial class AgentSession(
     }
 
     /// <summary>What a report comes to; nothing for a pod that is gone, which needs no status.</summary>
-    async Task<IReadOnlyList<Operation>> OperationsOfAsync(NodeSession session, PodReport report, CancellationToken token)
+    async Task<IReadOnlyList<Operation>> OperationsOfAsync(NodeSession session, PodReport report, CancellationToken token, int conflicts = 0)
     {
         var key = new ResourceKey(Pod.KindName, report.Namespace, report.Name);
         // What this server has not heard of yet is looked for where it must be.
         var pod = store.Current.Find(key) ?? (await store.ReadAsync(token)).Find(key);
         if (pod is not Pod { } told || told.Metadata.Uid != report.Uid) return [];
         if (told.Spec.NodeName != session.Node) throw NotYours($"{key} is not a pod of node {session.Node}");
-        return PodReports.ToOperations(told, report.Removed, () => StatusOf(report.Status.Span));
+        return PodReports.ToOperations(told, report.Removed, () => StatusOf(report.Status.Span), conflicts);
     }
 
     /// <summary>False when a pod among them is gone or has changed: then nothing was written.</summary>

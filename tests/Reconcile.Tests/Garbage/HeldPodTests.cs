@@ -27,9 +27,15 @@ public sealed class HeldPodTests
     {
         var state = Given.After(Given.State(Running), new([new Delete(Running.Key)]));
         var operations = PodReports.ToOperations(Stored(state), isRemoved: true, () => Ended);
+        Assert.Equal([typeof(UpdateStatus), typeof(Delete)], operations.Select(each => each.GetType()));
 
-        foreach (var operation in isReversed ? operations.Reverse() : operations)
-            state = Given.After(state, new([operation]));
+        state = Given.After(state, new([operations[isReversed ? 1 : 0]]));
+
+        // A status that conflicts with the deletion is merged again.
+        var second = isReversed
+            ? PodReports.ToOperations(Stored(state), isRemoved: true, () => Ended)
+            : [operations[1]];
+        state = Given.After(state, new(second));
 
         Assert.Equal((PodPhase.Succeeded, true), (Stored(state).Status.Phase, Stored(state).AwaitsFinalizers()));
         Assert.DoesNotContain(PodReports.ToOperations(Stored(state), isRemoved: true, () => Ended), each =>
