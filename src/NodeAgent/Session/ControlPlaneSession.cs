@@ -79,9 +79,10 @@ sealed partial class ControlPlaneSession(
     async Task OneAsync(Uri server, int round, CancellationToken cancel)
     {
         using var connection = Open(server, round);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using SilenceTimer silence = new(TimeProvider.System);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, silence.Expired);
         using var call = connection.Client.Session(cancellationToken: ending.Token);
-        ending.CancelAfter(_patience.Silence);
+        silence.Restart(_patience.Silence);
         var promise = fences.BeginSession();
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true, IgnoresRepeatedCalls = true };
@@ -107,7 +108,7 @@ sealed partial class ControlPlaneSession(
         var sending = SendAsync(call.RequestStream, ending.Token);
         try
         {
-            await ReceiveAsync(call.ResponseStream, question => calls.Begin(connection, question, cancel), TimeSpan.FromSeconds(welcome.LeaseSeconds), ending, cancel);
+            await ReceiveAsync(call.ResponseStream, question => calls.Begin(connection, question, cancel), TimeSpan.FromSeconds(welcome.LeaseSeconds), silence, ending.Token, cancel);
         }
         finally
         {
@@ -175,13 +176,12 @@ sealed partial class ControlPlaneSession(
         await rest;
     }
 
-    async Task ReceiveAsync(IAsyncStreamReader<ServerMessage> stream, Action<Call> answer, TimeSpan leaseLength, CancellationTokenSource ending, CancellationToken agent)
+    async Task ReceiveAsync(IAsyncStreamReader<ServerMessage> stream, Action<Call> answer, TimeSpan leaseLength, SilenceTimer silence, CancellationToken session, CancellationToken agent)
     {
-        var session = ending.Token;
         _carryingOut = AfterAsync(_carryingOut);
         while (true)
         {
-            ending.CancelAfter(_patience.Silence);
+            silence.Restart(_patience.Silence);
             if (!await stream.MoveNext(session))
                 throw new IOException("the server ended the session");
             if (_carryingOut.IsFaulted) await _carryingOut;
