@@ -54,9 +54,12 @@ public sealed record ClusterTiming
     /// <summary>For entries, which are flushed first. A leader that reaches no quorum for so long steps down.</summary>
     public TimeSpan RaftRequest => ElectionTimeout * 2;
 
-    /// <summary>For a connection or a pre-vote. A hung member adds up to three of these to an election.</summary>
+    /// <summary>
+    /// For a pre-vote, or a connection with its TLS handshake. A miss costs a whole election timeout, and a hung member
+    /// adds up to three of these to an election.
+    /// </summary>
     public TimeSpan RaftPreVote =>
-        Min(ElectionTimeout * 0.4, Milliseconds(120) + Max(TimeSpan.Zero, ElectionTimeout - Default.ElectionTimeout));
+        Min(ElectionTimeout * 0.4, Tick + Max(TimeSpan.Zero, ElectionTimeout - Default.ElectionTimeout));
 
     /// <summary>For each step of a snapshot's transfer.</summary>
     public static TimeSpan RaftSnapshot => Seconds(30);
