@@ -111,7 +111,8 @@ public sealed partial class ClusterStore : IAsyncDisposable
     public IAsyncEnumerable<RevisionChanges> WatchAsync(long after, string kind, CancellationToken token) => _cluster.History.WatchAsync(after, token, kind);
 
     /// <inheritdoc cref="History.ChangeAsync"/>
-    public Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token) => _cluster.History.ChangeAsync(after, concerns, token);
+    public Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token, CancellationToken expired = default) =>
+        _cluster.History.ChangeAsync(after, concerns, token, expired);
 
     /// <summary>
     /// Waits until this server leads, and claims the leadership in the log: from then on what an earlier leader's

@@ -12,7 +12,8 @@ sealed partial class History
 
     /// <summary>Ends with the first revision after this one that has such a change; or when so much was missed that everything has to be looked at.</summary>
     /// <param name="concerns">Asked while entries are applied: it has to be quick, and to wait for nothing.</param>
-    public async Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token)
+    /// <param name="expired">Ends the wait without an exception, which costs more than most loops' work.</param>
+    public async Task ChangeAsync(long after, Func<Change, bool> concerns, CancellationToken token, CancellationToken expired = default)
     {
         token.ThrowIfCancellationRequested();
         var waiter = new Waiter(concerns) { Seen = after };
@@ -21,14 +22,15 @@ sealed partial class History
             if (!TryWake(waiter)) _waiters.Add(waiter);
         }
 
+        using var expiry = expired.Register(() => waiter.Woken.TrySetResult());
         try
         {
             await waiter.Woken.Task.WaitAsync(token);
         }
-        catch (OperationCanceledException)
+        finally
         {
-            lock (_access) _waiters.Remove(waiter);
-            throw;
+            if (token.IsCancellationRequested || expired.IsCancellationRequested)
+                lock (_access) _waiters.Remove(waiter);
         }
     }
 

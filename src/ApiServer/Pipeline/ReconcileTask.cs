@@ -72,7 +72,7 @@ public abstract class ReconcileTask(string author, ClusterStore store, RequestPi
 
 public static class StoreWaits
 {
-    /// <summary>Waits for a relevant change, or until the timeout.</summary>
+    /// <summary>Waits for a relevant change, the timeout, or a jump of the clock from which that was computed.</summary>
     public static async Task ChangeAsync(
         this ClusterStore store,
         long after,
@@ -83,14 +83,7 @@ public static class StoreWaits
     )
     {
         using var timer = new CancellationTokenSource(timeout, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, timer.Token, clock.NextJump());
-        try
-        {
-            await store.ChangeAsync(after, concerns, either.Token);
-        }
-        catch (OperationCanceledException) when (!token.IsCancellationRequested)
-        {
-            // The timeout, or a jump of the clock from which it was computed.
-        }
+        using var expired = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, clock.NextJump());
+        await store.ChangeAsync(after, concerns, token, expired.Token);
     }
 }

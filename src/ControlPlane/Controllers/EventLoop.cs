@@ -66,15 +66,7 @@ sealed partial class EventLoop(RequestPipeline pipeline, ClusterStore store, Tim
     async Task WaitForChangeAsync(long after, CancellationToken token)
     {
         using var timeout = new CancellationTokenSource(ExpiryPeriod, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, timeout.Token);
-        try
-        {
-            await store.ChangeAsync(after, Concerns, either.Token);
-        }
-        catch (OperationCanceledException) when (!token.IsCancellationRequested)
-        {
-            // The period is over.
-        }
+        await store.ChangeAsync(after, Concerns, token, timeout.Token);
     }
 
     // The Events of clients count towards the limit too.

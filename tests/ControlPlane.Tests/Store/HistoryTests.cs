@@ -245,6 +245,22 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task A_wait_that_expires_ends_without_an_exception_and_is_forgotten()
+    {
+        using CancellationTokenSource expired = new();
+        var asked = 0;
+        var waiting = _history.ChangeAsync(after: 0, _ => ++asked < 0, CancellationToken.None, expired.Token);
+        Assert.False(waiting.IsCompleted);
+
+        await expired.CancelAsync();
+        await waiting;
+        Change("any");
+        _history.Announce();
+
+        Assert.Equal(0, asked);
+    }
+
+    [Fact]
     public async Task A_bug_of_who_waits_for_a_change_is_theirs_and_not_the_logs()
     {
         var waiting = _history.ChangeAsync(after: 0, _ => throw new FormatException(), CancellationToken.None);
