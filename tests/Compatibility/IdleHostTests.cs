@@ -33,6 +33,17 @@ public sealed class IdleHostTests
         Assert.Equal(expected, due.ToArray());
     }
 
+    [Theory]
+    [InlineData(400, new[] { 3, 6 })]
+    [InlineData(2_500, new[] { 1, 2, 3, 4, 5, 6 })]
+    [InlineData(20_000, new int[0])]
+    public void The_young_generation_is_collected_while_little_is_allocated(long intervalKiB, int[] expected)
+    {
+        IdleCollector collector = new();
+        var due = Enumerable.Range(1, 6).Where(check => collector.IsYoungDue((check * intervalKiB) << 10));
+        Assert.Equal(expected, due.ToArray());
+    }
+
     [Fact]
     public void The_edge_process_preloads_what_the_ingress_refers_to() =>
         Assert.Empty(

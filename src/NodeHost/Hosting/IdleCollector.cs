@@ -20,7 +20,11 @@ sealed class IdleCollector
     /// <summary>Between two collections: two minutes.</summary>
     const int MinIntervals = 12;
 
+    /// <summary>Collecting this much garbage takes about a millisecond.</summary>
+    const long MinYoungBytes = 1 << 20;
+
     long _atCheck;
+    long _atYoungCheck;
     long _atCollection;
     long _intervals = MinIntervals;
 
@@ -32,11 +36,27 @@ sealed class IdleCollector
 
         void Check()
         {
-            if (!mayPause() || !collector.IsDue(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false)))
-                return;
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
+            var allocated = GC.GetTotalAllocatedBytes();
+            var isYoungDue = collector.IsYoungDue(allocated);
+            if (mayPause() && collector.IsDue(allocated, GC.GetTotalMemory(false)))
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
+            }
+            else if (isYoungDue)
+                GC.Collect(0);
         }
+    }
+
+    /// <summary>Heartbeats would otherwise fill a young generation that is sized for load. Called once per interval.</summary>
+    /// <param name="allocatedBytes">Since the process started.</param>
+    public bool IsYoungDue(long allocatedBytes)
+    {
+        var garbage = allocatedBytes - _atYoungCheck;
+        if (garbage < MinYoungBytes)
+            return false;
+        _atYoungCheck = allocatedBytes;
+        return garbage < IdleBytes;
     }
 
     /// <summary>Called once per interval.</summary>
