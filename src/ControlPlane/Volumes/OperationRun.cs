@@ -194,7 +194,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
         );
     }
 
-    /// <summary>An attempt fails for good on a node that is not ready, so one that has just gone silent gets time to return.</summary>
+    /// <summary>An attempt fails permanently on a node that is not ready, so one that has just gone silent gets time to return.</summary>
     async Task AwaitSilentNodeAsync(CancellationToken token)
     {
         var operation = Operation;

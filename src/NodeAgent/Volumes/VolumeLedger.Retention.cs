@@ -22,7 +22,7 @@ sealed partial class VolumeLedger
     /// <summary>Purges the trash beyond <see cref="MinTrashTime"/>, oldest first, while space is needed.</summary>
     public void MakeRoom(Func<bool> isNeeded) => Evict(isNeeded, IsExpendable);
 
-    /// <summary>Trash that is dated in the future starts its time anew.</summary>
+    /// <summary>Trash that is dated in the future restarts its retention.</summary>
     public void RepairDates()
     {
         var now = clock.GetUtcNow();
