@@ -4,6 +4,7 @@ using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
 
+[Collection("alone")]
 [Trait("Run", "alone")] // other tests would lengthen the stalls
 public sealed class StallTests
 {

@@ -6,6 +6,7 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster.Clients;
 
 /// <summary>With the default node lease and election timeout.</summary>
+[Collection("alone")] // or the tests with this trait would run beside each other
 [Trait("Run", "alone")]
 public sealed class FloodTests
 {
