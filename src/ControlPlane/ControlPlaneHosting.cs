@@ -9,20 +9,21 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Alerts;
-using Orchestrator.ControlPlane.Backups;
 using Orchestrator.ControlPlane.Builds;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Volumes;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane;
 

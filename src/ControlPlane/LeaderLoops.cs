@@ -4,14 +4,15 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane;

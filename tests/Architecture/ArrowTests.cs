@@ -23,13 +23,16 @@ public sealed class ArrowTests
         ["Provisioning"] = ["Model", "Manifests"],
         ["Store"] = ["Model", "Contracts"],
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
-        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci", "Diagnosis"],
+        ["ServerCore"] = ["Model", "ApiMachinery", "Reconcile", "Contracts", "Store", "ApiServer"],
+        ["Registry"] = ["Model", "ApiMachinery", "Reconcile", "Contracts", "Oci", "Store", "ApiServer", "ServerCore"],
+        ["Volumes"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Oci", "Store", "ApiServer", "ServerCore", "Registry"],
+        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci", "Diagnosis", "ServerCore", "Registry", "Volumes"],
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
         ["Ingress"] = ["Model", "Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose", "Diagnosis", "Provisioning"],
         ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent"],
         ["NodeDaemon"] = ["NodeHost"],
-        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci"],
+        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci", "ServerCore", "Registry", "Volumes"],
         ["Runtime"] = [],
     };
 

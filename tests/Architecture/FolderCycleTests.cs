@@ -8,6 +8,7 @@ public sealed class FolderCycleTests
     /// <summary>The files at a project's root compose its folders, and are no part of the order.</summary>
     [Theory]
     [InlineData("ControlPlane")]
+    [InlineData("ServerCore")]
     [InlineData("ApiServer")]
     [InlineData("ApiMachinery")]
     [InlineData("NodeAgent")]

@@ -16,7 +16,7 @@ public sealed class NativeProgramTests
         Assert.Contains("Orchestrator.NodeAgent", names, StringComparer.OrdinalIgnoreCase);
         Assert.All(names, name =>
             Assert.DoesNotMatch(
-                @"(?i)^orchd$|\.(Store|ApiServer|ApiMachinery|ControlPlane|Scheduler)$|Orleans|DotNext",
+                @"(?i)^orchd$|\.(Store|ApiServer|ApiMachinery|ServerCore|ControlPlane|Scheduler)$|Orleans|DotNext",
                 name
             )
         );

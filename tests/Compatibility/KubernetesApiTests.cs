@@ -5,8 +5,8 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.Compatibility;
 

@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
-using Orchestrator.ControlPlane;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Compatibility;

@@ -1,4 +1,4 @@
-using Orchestrator.ControlPlane.Registry;
+using Orchestrator.Registry;
 
 namespace Orchestrator.Compatibility;
 

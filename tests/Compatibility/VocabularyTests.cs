@@ -1,8 +1,8 @@
 using System.Text;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Peering;
 using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.Compatibility;

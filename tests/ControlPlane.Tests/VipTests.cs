@@ -1,12 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Diagnosis;
 using Orchestrator.Model.State;
 using Orchestrator.NodeAgent.Networking.Vip;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.ControlPlane.Tests;
 

@@ -1,10 +1,10 @@
 using System.Text;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.ServerCore.Peering;
 using static Orchestrator.Simulation.AppManifest;
 
 namespace Orchestrator.Simulation;

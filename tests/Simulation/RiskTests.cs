@@ -1,13 +1,13 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Risks;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Testing;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 using static Orchestrator.Contracts.Risk.Types;
 
 namespace Orchestrator.Simulation;

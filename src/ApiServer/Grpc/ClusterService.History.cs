@@ -71,8 +71,8 @@ public sealed partial class ClusterService
     // Nodes are not rolled back, but users cordon, label and taint them.
     static bool IsSpecChange(Change change) =>
         (change.After ?? change.Before) is { } resource
-        && (resource is Model.Nodes.Node || Grpc.Rollback.IsUserWritten(resource))
-        && (change is not { Before: { } before, After: { } after } || !Grpc.Rollback.SaysTheSame(before, after));
+        && (resource is Model.Nodes.Node || Rollbacks.Rollback.IsUserWritten(resource))
+        && (change is not { Before: { } before, After: { } after } || !Rollbacks.Rollback.SaysTheSame(before, after));
 
     static HistoryEntry Entry(Change change, PastChange revision) =>
         Sign(new HistoryEntry { Before = change.Before?.ToUserMessage(), After = change.After?.ToUserMessage() }, revision);
@@ -107,7 +107,7 @@ public sealed partial class ClusterService
 
         public bool Takes(Resource resource) =>
             MayTake(resource.Key) && (AnyKind || resource is not Unstructured)
-            && (Derived || Grpc.Rollback.IsUserWritten(resource))
+            && (Derived || Rollbacks.Rollback.IsUserWritten(resource))
             && Visible?.IsOfEarlierTenant(resource) != true;
     }
 }

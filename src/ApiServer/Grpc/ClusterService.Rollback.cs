@@ -25,10 +25,10 @@ public sealed partial class ClusterService
             pinned.AddRange(MissingAutomation(earlier));
             Resource Pin(Resource past, Resource? live, Action<string> warn) =>
                 images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
-            var decision = Grpc.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
+            var decision = Rollbacks.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
                 (past, live) => Pin(past, live, pinned.Add), draft.Now);
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) }, DataEffects = { decision.Claims.Effects } };
-            if (!draft.Caller.IsAdministrator && Grpc.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
+            if (!draft.Caller.IsAdministrator && Rollbacks.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
                     (past, live) => Pin(past, live, static _ => { }), draft.Now).Steps.Count > decision.Steps.Count)
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
             draft.Steps.AddRange(decision.WriteSteps());
@@ -48,20 +48,20 @@ public sealed partial class ClusterService
         if (scope.Name.Length == 0) return;
         var key = new ResourceKey(scope.Kind!.StorageName, scope.Namespace, scope.Name); // a name goes with a kind
         var found = now.Find(key) ?? then.Find(key) ?? throw RpcErrors.NotFound(key);
-        if (Grpc.Rollback.IsUserWritten(found)) return;
+        if (Rollbacks.Rollback.IsUserWritten(found)) return;
         throw RpcErrors.Invalid(found.Metadata.Controller() is { } owner
             ? $"{key} is controlled by {owner.Kind.ToLowerInvariant()}/{owner.Name}; roll that back instead"
             : $"a {scope.Kind.Singular} is managed by the cluster and can't be rolled back");
     }
 
-    static RolledBackObject Message(Rollback.Step step, bool anyKind) => new()
+    static RolledBackObject Message(Rollbacks.Rollback.Step step, bool anyKind) => new()
     {
         Action = step.Action switch
         {
-            Grpc.Rollback.Action.Configured => RolledBackObject.Types.Action.Configured,
-            Grpc.Rollback.Action.Created => RolledBackObject.Types.Action.Created,
-            Grpc.Rollback.Action.Deleted => RolledBackObject.Types.Action.Deleted,
-            Grpc.Rollback.Action.Left => RolledBackObject.Types.Action.Left,
+            Rollbacks.Rollback.Action.Configured => RolledBackObject.Types.Action.Configured,
+            Rollbacks.Rollback.Action.Created => RolledBackObject.Types.Action.Created,
+            Rollbacks.Rollback.Action.Deleted => RolledBackObject.Types.Action.Deleted,
+            Rollbacks.Rollback.Action.Left => RolledBackObject.Types.Action.Left,
         },
         Before = !anyKind && step is { Before: Unstructured, After: not null } ? null : step.Before?.ToUserMessage(), // a released client would decode both to compare them
         After = step.After?.ToUserMessage(),

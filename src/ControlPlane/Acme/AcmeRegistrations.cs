@@ -1,8 +1,8 @@
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.ServerCore.Leading;
 
 namespace Orchestrator.ControlPlane.Acme;
 

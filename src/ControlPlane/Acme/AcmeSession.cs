@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Orchestrator.Contracts.Dialing;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
@@ -12,6 +11,7 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Acme;

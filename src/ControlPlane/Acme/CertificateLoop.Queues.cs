@@ -1,7 +1,7 @@
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.ServerCore.Leading;
 
 namespace Orchestrator.ControlPlane.Acme;
 

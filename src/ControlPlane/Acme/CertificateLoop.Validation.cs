@@ -1,9 +1,9 @@
 using System.Globalization;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.ServerCore.Leading;
 
 namespace Orchestrator.ControlPlane.Acme;
 

@@ -3,13 +3,14 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Certificates;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Acme;

@@ -1,7 +1,7 @@
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Alerts;

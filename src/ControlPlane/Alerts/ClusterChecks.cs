@@ -1,14 +1,15 @@
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
-using Orchestrator.ControlPlane.Backups;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Outcomes;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Alerts;
 

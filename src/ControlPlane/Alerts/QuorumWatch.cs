@@ -4,6 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Alerts;

@@ -4,8 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Configuration;
@@ -13,6 +11,8 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.ServerCore.Security;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Alerts;
 

@@ -1,6 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Meta;
@@ -11,6 +9,9 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Alerts;
 

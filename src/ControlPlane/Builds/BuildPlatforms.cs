@@ -1,10 +1,10 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Registry;
 
 namespace Orchestrator.ControlPlane.Builds;
 

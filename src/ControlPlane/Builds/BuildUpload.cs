@@ -4,8 +4,8 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Oci;
+using Orchestrator.Registry;
 
 namespace Orchestrator.ControlPlane.Builds;
 

@@ -5,10 +5,10 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
+using Orchestrator.Registry;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Builds;

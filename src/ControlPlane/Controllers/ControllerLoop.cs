@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;

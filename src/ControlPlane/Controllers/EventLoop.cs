@@ -5,6 +5,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Events;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Events;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Events;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;

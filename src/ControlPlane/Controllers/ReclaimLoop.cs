@@ -2,7 +2,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -11,6 +10,8 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Controllers;

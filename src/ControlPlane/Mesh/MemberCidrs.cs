@@ -2,12 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Mesh;
 

@@ -1,9 +1,9 @@
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Mesh;

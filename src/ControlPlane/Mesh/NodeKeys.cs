@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Mesh;
 

@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Aggregation;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;

@@ -1,7 +1,8 @@
 using Grpc.Core;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;

@@ -1,8 +1,9 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Tables;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Metrics;

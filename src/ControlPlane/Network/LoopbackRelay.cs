@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Services;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Network;

@@ -3,12 +3,13 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Contract = Orchestrator.Contracts;
 

@@ -1,10 +1,10 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Mesh;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;

@@ -7,7 +7,6 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Metrics;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -18,6 +17,8 @@ using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Pods;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;

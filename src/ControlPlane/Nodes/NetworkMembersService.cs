@@ -7,9 +7,10 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Mesh;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;

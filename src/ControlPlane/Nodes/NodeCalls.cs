@@ -3,7 +3,8 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -3,12 +3,13 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;

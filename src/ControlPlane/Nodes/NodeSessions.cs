@@ -1,6 +1,7 @@
 using Orchestrator.ControlPlane.Nodes.Silo;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

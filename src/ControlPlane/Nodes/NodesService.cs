@@ -8,9 +8,10 @@ using Orchestrator.ApiServer.Kubelet;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Evictions;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.ControlPlane.Nodes;
 

@@ -1,14 +1,14 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
-using Orchestrator.ControlPlane.Backups;
 using Orchestrator.ControlPlane.Scheduling;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Tables;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 using static Orchestrator.Contracts.Risk.Types;
 
 namespace Orchestrator.ControlPlane.Risks;

@@ -1,9 +1,9 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.ServerCore.Peering;
 using static Orchestrator.Contracts.Risk.Types;
 
 namespace Orchestrator.ControlPlane.Risks;

@@ -6,7 +6,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
-using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Risks;

@@ -4,6 +4,7 @@ using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.ControlPlane.Scheduling;
 

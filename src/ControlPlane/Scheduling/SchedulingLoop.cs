@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -7,6 +6,8 @@ using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Scheduler;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Scheduling;

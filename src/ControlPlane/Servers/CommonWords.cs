@@ -1,6 +1,6 @@
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;

@@ -1,8 +1,9 @@
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Orchestrator.Contracts.Outcomes;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Outcomes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 using Orchestrator.Store.Archive;
 

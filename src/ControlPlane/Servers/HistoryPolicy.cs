@@ -1,8 +1,7 @@
-using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -10,6 +9,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Registry;
 using Orchestrator.Store;
 using Orchestrator.Store.Archive;
 

@@ -4,8 +4,8 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Servers;
 

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Servers;
 

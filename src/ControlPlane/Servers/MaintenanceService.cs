@@ -5,11 +5,12 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Nodes.Silo;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;

@@ -3,9 +3,10 @@ using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;

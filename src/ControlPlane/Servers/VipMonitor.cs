@@ -2,9 +2,10 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Servers;

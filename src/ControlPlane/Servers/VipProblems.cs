@@ -1,8 +1,8 @@
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Diagnosis;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.ControlPlane.Servers;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Net;
-using Orchestrator.ControlPlane;
 using Orchestrator.Daemon.Server;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Daemon.Server;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.Registry;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Commands;

@@ -18,6 +18,6 @@ static class RegistryQuotaOption
     public static long? Read(string? text) =>
         text is null
             ? null
-            : ControlPlane.Registry.RegistryStorage.ParseQuota(text)
+            : Orchestrator.Registry.RegistryStorage.ParseQuota(text)
                 ?? throw new StartException($"--registry-quota {text}: give a size in bytes, such as 500Mi or 20Gi");
 }

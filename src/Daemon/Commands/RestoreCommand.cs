@@ -2,11 +2,11 @@ using System.CommandLine;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Backups;
 using Orchestrator.Daemon.Server;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Hosting;
 using Orchestrator.Store;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Orchestrator.ControlPlane;
 using Orchestrator.Daemon.Server;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeHost.Commands;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.Registry;
 
 namespace Orchestrator.Daemon.Commands;
 

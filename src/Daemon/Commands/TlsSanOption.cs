@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.Daemon.Commands;
 

@@ -1,5 +1,5 @@
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Server;

@@ -1,10 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Orchestrator.ApiServer.Authentication;
-using Orchestrator.ControlPlane;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeAgent.Networking.Vip;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.Daemon.Server;
 
@@ -33,7 +33,7 @@ sealed record ServerSettings : NodeSettings
     public long? RegistryQuotaBytes { get; init; }
 
     /// <summary>Null keeps all tags.</summary>
-    public ControlPlane.Registry.TagRetention? TagRetention { get; init; }
+    public Orchestrator.Registry.TagRetention? TagRetention { get; init; }
 
     /// <summary>Whether this is a cluster of one machine, for trying.</summary>
     public bool IsDev { get; init; }

@@ -1,7 +1,7 @@
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Server;

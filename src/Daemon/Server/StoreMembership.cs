@@ -1,9 +1,9 @@
 using System.Net;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.NodeHost.Hosting;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.Daemon.Server;

@@ -1,8 +1,8 @@
 using System.Net;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orchestrator.Store.Archive;
 using Orchestrator.Store.Memory;

@@ -3,15 +3,15 @@ using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.Compatibility.Formats;
 

@@ -1,10 +1,10 @@
 using Orchestrator.ControlPlane.Alerts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Certificates;
+using Orchestrator.Registry;
 
 namespace Orchestrator.Compatibility.Formats;
 

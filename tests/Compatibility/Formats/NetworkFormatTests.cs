@@ -2,13 +2,13 @@ using System.Text.Json;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.Ingress;
 using Orchestrator.Ingress.Feed;
 using Orchestrator.Model.Gateways;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Networking.WireGuard;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Peering;
 
 namespace Orchestrator.Compatibility.Formats;
 

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Acme;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
@@ -16,6 +15,8 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 using Orchestrator.Testing;
 

@@ -83,7 +83,12 @@ public sealed partial class AlertDeliveryTests
     {
         AlertRequests.RequireSupport(_store.Current, AlertFormats.Discord);
         await WriteAsync(
-            new Create(new Peering.ServerInfo("old", "", "", "0.3.0") { Features = [ServerFeatures.Alerts] }.ToRecord())
+            new Create(
+                new ServerCore.Peering.ServerInfo("old", "", "", "0.3.0")
+                {
+                    Features = [ServerFeatures.Alerts],
+                }.ToRecord()
+            )
         );
 
         AlertRequests.RequireSupport(_store.Current, AlertFormats.Slack);

@@ -225,7 +225,7 @@ public sealed partial class AlertDeliveryTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_receiver_is_rejected_while_a_server_is_older()
     {
-        await WriteAsync(new Create(new Peering.ServerInfo("old", "", "", "0.2.0").ToRecord()));
+        await WriteAsync(new Create(new ServerCore.Peering.ServerInfo("old", "", "", "0.2.0").ToRecord()));
 
         Assert.Contains("upgraded", (await Assert.ThrowsAsync<RpcException>(() => AddAsync("json"))).Message);
     }
@@ -246,7 +246,7 @@ public sealed partial class AlertDeliveryTests : IAsyncLifetime, IDisposable
         await DirectCall.ApiOver(_store, _clock).Rollback(request, new DirectCall());
 
         Assert.False(Explain()?.InProgress);
-        Assert.True(ApiServer.Grpc.Rollback.SaysTheSame(service with { Metadata = Stored().Metadata }, service));
+        Assert.True(ApiServer.Rollbacks.Rollback.SaysTheSame(service with { Metadata = Stored().Metadata }, service));
 
         Model.Meta.Resource Stored() => _store.Current.Find(service.Key)!;
 

@@ -4,8 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.ControlPlane.Alerts;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Tests.Registry;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Diagnosis;
@@ -14,6 +12,9 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.NodeAgent.Machine;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Security;
 using static Orchestrator.ControlPlane.Tests.Alerts.AlertObjects;
 
 namespace Orchestrator.ControlPlane.Tests.Alerts;

@@ -1,4 +1,4 @@
-using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;

@@ -1,9 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Time;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
@@ -12,7 +9,10 @@ using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Jobs;
 using Orchestrator.Reconcile.Volumes.Backups;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Testing;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Tests.Clocks;
 

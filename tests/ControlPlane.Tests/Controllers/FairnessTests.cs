@@ -2,10 +2,10 @@ using System.Text;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model;
 using Orchestrator.Model.State;
 using Orchestrator.Testing;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Tests.Controllers;
 

@@ -11,7 +11,6 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Webhooks;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Events;
 using Orchestrator.Model.Meta;
@@ -19,6 +18,8 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 using Orchestrator.Testing;
 

@@ -1,11 +1,12 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Controllers;

@@ -2,9 +2,8 @@ using System.Collections.Concurrent;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.ControlPlane.Volumes;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Manifests;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -12,6 +11,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Tests.Data;
 

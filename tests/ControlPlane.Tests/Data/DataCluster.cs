@@ -1,5 +1,4 @@
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -8,6 +7,7 @@ using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Simulation;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Tests.Data;
 

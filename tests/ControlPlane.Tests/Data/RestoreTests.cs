@@ -132,7 +132,7 @@ public sealed class RestoreTests : DataScenario
         Assert.StartsWith("waits", Read());
 
         Cluster.Request(draft =>
-            ControlPlane.Volumes.VolumeRequests.Adopt(
+            Orchestrator.Volumes.VolumeRequests.Adopt(
                 draft,
                 new()
                 {

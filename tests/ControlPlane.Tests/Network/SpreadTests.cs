@@ -2,6 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
 using Orchestrator.Testing;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Orchestrator.ControlPlane.Peering;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.ControlPlane.Tests.Nodes;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.ControlPlane.Nodes.Silo;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.ControlPlane.Tests.Nodes;
 

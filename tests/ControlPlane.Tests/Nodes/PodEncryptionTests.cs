@@ -1,14 +1,14 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Leading;
 using Orchestrator.ControlPlane.Mesh;
 using Orchestrator.ControlPlane.Nodes;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Nodes;
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.JsonWebTokens;
-using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;

@@ -1,9 +1,9 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Registry;
 using static System.Net.HttpStatusCode;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;

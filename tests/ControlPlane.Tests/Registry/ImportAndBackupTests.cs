@@ -4,9 +4,9 @@ using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
+using Orchestrator.Registry;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;

@@ -1,5 +1,4 @@
 using System.Net;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -9,6 +8,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Oci;
 using Orchestrator.Reconcile;
+using Orchestrator.Registry;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;
 

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 using static System.Net.HttpStatusCode;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;
@@ -174,7 +174,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
         await UserAsync("puller", "get", "web");
         await UserAsync("builder", "*", "other");
         var state = _servers.Index.State;
-        var server = new Uri(Peering.ServerInfo.All(state)[0].Api).Authority;
+        var server = new Uri(ServerCore.Peering.ServerInfo.All(state)[0].Api).Authority;
         string[] names =
         [
             "web:1",

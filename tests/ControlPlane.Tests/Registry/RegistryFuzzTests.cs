@@ -1,8 +1,8 @@
 using System.Text;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
+using Orchestrator.Registry;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;

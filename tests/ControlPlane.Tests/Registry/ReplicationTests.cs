@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.Oci;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Testing;
 using static System.Net.HttpStatusCode;
 

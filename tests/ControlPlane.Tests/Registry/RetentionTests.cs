@@ -3,10 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Registry;
 using Orchestrator.ControlPlane.Tests.Alerts;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.State;
+using Orchestrator.Registry;
 using static System.Net.HttpStatusCode;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 

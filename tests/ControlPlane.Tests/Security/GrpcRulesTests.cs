@@ -1,6 +1,6 @@
 using Google.Protobuf.Reflection;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 

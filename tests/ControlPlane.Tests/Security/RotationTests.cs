@@ -1,7 +1,7 @@
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Manifests;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 

@@ -5,8 +5,8 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Tests.Store;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Security;

@@ -1,5 +1,5 @@
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Security;
+using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 

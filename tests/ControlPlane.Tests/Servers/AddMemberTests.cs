@@ -2,10 +2,11 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Peering;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Servers;

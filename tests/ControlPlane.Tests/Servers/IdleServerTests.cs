@@ -5,13 +5,14 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orchestrator.Testing;
 

@@ -247,7 +247,7 @@ public sealed class ArchiveTests
         await server.WriteAsync("alice", new Delete(pod.Key, GraceSeconds: 0));
         await server.EvictAsync();
         var api = DirectCall.ApiOver(server.Store);
-        using ControlPlane.Registry.RegistryLog registry = new(
+        using Orchestrator.Registry.RegistryLog registry = new(
             server.Store,
             new("s1", new("http://127.0.0.1:1")),
             server.Clock

@@ -5,16 +5,16 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Registry;
-using Orchestrator.ControlPlane.Security;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.State;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orchestrator.Testing;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 

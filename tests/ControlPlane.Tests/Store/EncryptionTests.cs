@@ -1,5 +1,5 @@
 using System.Text;
-using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.History;

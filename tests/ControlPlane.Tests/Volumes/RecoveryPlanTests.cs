@@ -1,7 +1,4 @@
 using System.Text;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
@@ -11,6 +8,9 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 

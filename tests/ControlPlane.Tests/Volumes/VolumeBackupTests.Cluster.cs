@@ -2,12 +2,12 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Backups;
-using Orchestrator.ControlPlane.Leading;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.Volumes;
+using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 

@@ -8,10 +8,10 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.ControlPlane.Tests.Store;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 

@@ -1,6 +1,6 @@
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Volumes;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;

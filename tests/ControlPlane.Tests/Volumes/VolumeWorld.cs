@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Controllers;
-using Orchestrator.ControlPlane.Volumes;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -13,6 +12,7 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Scheduler;
 using Orchestrator.Testing;
+using Orchestrator.Volumes;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
 

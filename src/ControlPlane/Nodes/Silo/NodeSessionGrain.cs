@@ -1,3 +1,5 @@
+using Orchestrator.ServerCore;
+
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>Shares one node's lease among the servers.</summary>

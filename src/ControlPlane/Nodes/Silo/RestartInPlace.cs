@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orchestrator.ServerCore;
 
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 

@@ -3,10 +3,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Orchestrator.ControlPlane.Peering;
-using Orchestrator.ControlPlane.Security;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.ServerCore;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orleans.Configuration;
 

@@ -1,0 +1,223 @@
+using System.Net;
+using System.Net.Sockets;
+using Google.Protobuf;
+using Orchestrator.Contracts;
+using Orchestrator.Contracts.Backups;
+using Orchestrator.Contracts.Security;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
+using Orchestrator.Registry;
+using Orchestrator.ServerCore.Leading;
+using Orchestrator.ServerCore.Peering;
+using Orchestrator.ServerCore.Security;
+using Orchestrator.Store;
+
+namespace Orchestrator.Volumes.Backups;
+
+/// <summary>Turns a backup into the data of a cluster's only server.</summary>
+/// <param name="output">Gets progress, and what the operator has to know.</param>
+public sealed class ClusterRestore(
+    StoreOptions store,
+    RegistryStorage registry,
+    CredentialFiles credentials,
+    TextWriter output,
+    TimeProvider clock
+)
+{
+    /// <summary>A resourceVersion has room for 560,000 jumps.</summary>
+    const int MaxExtraJumps = 10_000;
+
+    const long RevisionsPerSecond = 100_000;
+
+    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+
+    byte[]? _clusterKey;
+
+    public bool KeepsIdentity { get; init; }
+
+    /// <summary>Also while a server of the backup responds.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Where the volumes are; null for a backup in a file, which has none.</summary>
+    public BackupRepository? Target { get; init; }
+
+    public int WaitSeconds { get; init; }
+
+    public required TimeSpan CertificateLife { get; init; }
+
+    /// <summary>The network options that the backed-up servers had, each after a space.</summary>
+    public string ServerOptions { get; private set; } = "";
+
+    /// <summary>The newest snapshot, or the one whose id begins so.</summary>
+    /// <exception cref="IOException">There is none, or no single one.</exception>
+    public static BackupSnapshot Pick(IReadOnlyList<BackupSnapshot> oldestFirst, string? id)
+    {
+        if (id is not null)
+            return oldestFirst.Where(each => each.Id.StartsWith(id, StringComparison.Ordinal)).ToList() is [var only]
+                ? only
+                : throw new IOException($"no single snapshot begins with {id}; --list shows them");
+        var newest = oldestFirst[^1];
+        return oldestFirst
+            .SkipWhile(each => each.Schedule != newest.Schedule)
+            .All(each => each.Schedule == newest.Schedule)
+            ? newest
+            : throw new IOException(
+                "two copies of the cluster have written to this target in turn; choose a snapshot with --list and --snapshot"
+            );
+    }
+
+    public static string Describe(BackupSnapshot snapshot) =>
+        $"{snapshot.Id[..ResticRepository.ShortIdLength]}  {DateTimeOffset.FromUnixTimeSeconds(snapshot.UnixSeconds):u}  {snapshot.Schedule}  {ByteSize.Text(snapshot.Bytes)}";
+
+    /// <inheritdoc cref="RegistryRestore.RunAsync"/>
+    public async Task<(StoreContent Content, IReadOnlyList<string> MissingImages)> RunAsync(
+        string backup,
+        SnapshotDecryption decryption,
+        CancellationToken token
+    )
+    {
+        var restored = await RegistryRestore.RunWithAsync(
+            backup,
+            store,
+            registry,
+            decryption,
+            state => PrepareAsync(state, decryption, token),
+            token
+        );
+        if (KeepsIdentity && _clusterKey is not null)
+            ClusterIdentity.Install(
+                restored.Content.State,
+                store.ServerName,
+                _clusterKey,
+                credentials,
+                CertificateLife
+            );
+        return restored;
+    }
+
+    async Task<ClusterState> PrepareAsync(ClusterState state, SnapshotDecryption decryption, CancellationToken token)
+    {
+        var now = clock.GetUtcNow();
+
+        // Run again, they would replace data that is newer than this state.
+        state = VolumeOperations
+            .Active(state)
+            .ToList()
+            .Aggregate(state, (next, each) =>
+                next.With(
+                    each.With(
+                        each.Status with
+                        {
+                            Phase = VolumeOperationPhase.Failed,
+                            Message = "the cluster was restored from a backup",
+                            CompletionTime = now,
+                        }
+                    )
+                )
+            );
+        if (!KeepsIdentity && Target is null)
+            return state;
+
+        if (!Force)
+            await RequireServersDownAsync(state, token);
+        if (KeepsIdentity)
+        {
+            _clusterKey = ClusterIdentity.KeyOf(state, decryption.AllKeys(), ClusterIdentity.KeyIn(credentials));
+            output.WriteLine("These have access again, even if it was revoked after the backup. To revoke it:");
+            foreach (var line in ClusterIdentity.Admitted(state, now))
+                output.WriteLine($"  {line}");
+            output.WriteLine(
+                "The same holds for users and agents that were added later, and for service accounts and role bindings."
+            );
+            state = ClusterIdentity.WithOnlyServer(state, store.ServerName, now);
+        }
+        else
+        {
+            ClusterAuthority.Found(credentials, store.ServerName, CertificateLife, now);
+            _clusterKey = ClusterIdentity.KeyIn(credentials);
+        }
+
+        var taken = ClusterIdentity.TimeOf(state) ?? now;
+        if (Target is not null && _clusterKey is not null)
+            state = WithRecovery(state, Target, _clusterKey, now);
+        return state with { Revision = RevisionAfter(state.Revision, now - taken) };
+    }
+
+    /// <summary>Grows with the backup's age, so that a second restore also passes the revisions that clients saw after the first.</summary>
+    internal static long RevisionAfter(long revision, TimeSpan age)
+    {
+        var (hours, seconds) = Math.DivRem((long)Math.Max(0, age.TotalSeconds), 3600);
+        return (
+                ((revision / OfflineStore.RevisionBump) + 1 + Math.Min(hours, MaxExtraJumps))
+                * OfflineStore.RevisionBump
+            ) + (seconds * RevisionsPerSecond);
+    }
+
+    ClusterState WithRecovery(ClusterState state, BackupRepository target, byte[] clusterKey, DateTimeOffset now)
+    {
+        var settings = BackupSettings.Of(state)
+            ?? throw new IOException("the snapshot is not a scheduled backup of a cluster");
+        var progress = BackupProgress.Of(state, settings);
+        ServerOptions = progress.ServerOptions;
+        var saved = SavedVolume.All(state, settings).ToDictionary(each => each.ClaimKey());
+        foreach (
+            var (claim, _) in SavedVolume.Covered(state).Where(each => each.Volume.Status.Usage != VolumeUsage.Unused)
+        )
+            output.WriteLine(
+                saved.GetValueOrDefault(claim.Key) is { } volume
+                    ? $"claim {claim.Namespace}/{claim.Name}: {ByteSize.Text(volume.Bytes)} of {volume.Taken:u}, unless a node still has its data"
+                    : $"Not in this backup: claim {claim.Namespace}/{claim.Name}"
+            );
+        foreach (var excluded in SavedVolume.Excluded(state))
+            output.WriteLine($"Not in this backup: {excluded}");
+
+        // A compromised cluster knew the recovery key, and one that still runs owns the target.
+        var isSuspended = !KeepsIdentity || Force;
+        if (isSuspended)
+            output.WriteLine(
+                "Scheduled backups are suspended. Once the volumes are back, schedule them with a new key and target."
+            );
+        List<Operation> operations =
+        [
+            state.Put(
+                BackupSettings.Name,
+                settings with
+                {
+                    Root = target.Root,
+                    SealedTarget = ClusterKey.Seal(clusterKey, target.ToByteArray()),
+                    Id = BackupSettings.NewId(),
+                    Since = now,
+                    Requested = 0,
+                    Suspended = settings.Suspended || isSuspended,
+                }
+            ),
+            state.Put(
+                BackupProgress.Name,
+                progress with
+                {
+                    Run = null,
+                    Activity = null,
+                    Saved = progress.Started,
+                    Failures = [],
+                }
+            ),
+            .. Recovery.Begin(state, settings, WaitSeconds),
+        ];
+        return operations.Aggregate(state, (next, operation) => next.Offline(operation, now));
+    }
+
+    static async Task RequireServersDownAsync(ClusterState state, CancellationToken token)
+    {
+        var servers = ServerInfo.All(state);
+        var outcomes = await Task.WhenAll(
+            servers.Select(server => Knock.AtAsync(IPEndPoint.Parse(server.Raft), ConnectTimeout, token))
+        );
+        if (Array.IndexOf(outcomes, SocketError.Success) is >= 0 and var alive)
+            throw new IOException(
+                $"nothing was restored, because server {servers[alive].Name} still responds at {servers[alive].Raft}. Its state is newer: "
+                    + "`orchd server recover` there keeps it. Otherwise stop it first, or pass --force to run a second copy of every workload"
+            );
+    }
+}

@@ -1,0 +1,81 @@
+using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.ServerCore.Leading;
+
+namespace Orchestrator.Volumes.Backups;
+
+/// <summary>A claim's latest snapshot. It is stored before the state is saved, so each state names its own volumes.</summary>
+sealed record SavedVolume(
+    string Repository,
+    string Namespace,
+    string Claim,
+    string? ClaimUid,
+    string Run,
+    string Snapshot,
+    long Bytes,
+    long ApparentBytes,
+    DateTimeOffset Taken
+)
+{
+    public const string Prefix = "cluster-backup-volume ";
+
+    /// <summary>Those at this target whose claims still exist.</summary>
+    public static List<SavedVolume> All(ClusterState state, BackupSettings settings) =>
+        state
+            .ReadAll<SavedVolume>(Prefix)
+            .FindAll(each =>
+                each.Repository == settings.Repository && state.Find(each.ClaimKey())?.Metadata.Uid == each.ClaimUid
+            );
+
+    /// <summary>The claims with a built-in volume, except those that end with their pod.</summary>
+    public static IEnumerable<(PersistentVolumeClaim Claim, PersistentVolume Volume)> Covered(ClusterState state) =>
+        from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+        where claim.NodeName() is not null && claim.Metadata.Controller()?.Kind != Pod.KindName
+        let volume = VolumeSwitch.Find(state, claim.Spec.VolumeName)
+        where volume is not null && volume.IsBuiltIn()
+        select (claim, volume);
+
+    public static IEnumerable<string> Excluded(ClusterState state) => ExcludedVolumes(state).Union(HostPaths(state));
+
+    /// <summary>Such as Compose's bind mounts. Those of a DaemonSet are the node's own files.</summary>
+    public static IEnumerable<string?> WritableHostPaths(Pod pod) =>
+        from volume in pod.Spec.Volumes
+        where pod.Spec.NodeName is not null && pod.Metadata.Controller()?.Kind != Model.Workloads.DaemonSet.KindName
+        where
+            volume.HostPath is not null
+            && pod.Spec.Containers.SelectMany(each => each.VolumeMounts)
+                .Any(mount => mount.Name == volume.Name && !mount.ReadOnly)
+        select volume.HostPath?.Path;
+
+    static IEnumerable<string> HostPaths(ClusterState state) =>
+        from pod in state.All<Pod>(Pod.KindName)
+        from path in WritableHostPaths(pod)
+        select $"host path {path} on node {pod.Spec.NodeName}, which pods of {pod.Namespace} can write";
+
+    static IEnumerable<string> ExcludedVolumes(ClusterState state) =>
+        from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
+        where
+            volume.IsBuiltIn()
+                ? volume
+                    is { Status.Phase: not VolumePhase.Bound, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain }
+                : volume.Status.Phase == VolumePhase.Bound
+        select volume.IsBuiltIn()
+            ? $"volume {volume.Name}, which has no claim"
+            : $"claim {volume.Spec.ClaimRef?.Namespace}/{volume.Spec.ClaimRef?.Name}, whose volume is not built-in";
+
+    public string RecordName() => $"{Prefix}{Namespace}/{Claim}";
+
+    public ResourceKey ClaimKey() => new(PersistentVolumeClaim.KindName, Namespace, Claim);
+
+    public BackupSnapshot ToSnapshot() =>
+        new()
+        {
+            Id = Snapshot,
+            Bytes = Bytes,
+            ApparentBytes = ApparentBytes,
+        };
+}
