@@ -81,10 +81,15 @@ public sealed class EdgeTests
 
         Assert.Contains("Routes of revision", host.LogText(), StringComparison.Ordinal);
         Assert.Contains("DNS server listening on", host.LogText(), StringComparison.Ordinal);
-        var metrics = (await host.CurlAsync("-f", "http://127.0.0.1:6443/metrics")).Succeeded().Lines;
-        Assert.Contains(metrics, line =>
-            line.StartsWith("http_server_request_duration_seconds_count{", StringComparison.Ordinal)
-            && line.Contains("process=\"edge\"", StringComparison.Ordinal)
+        // The first scrape compiles the exporter in both processes, and orchd leaves out an edge process that is late.
+        IReadOnlyList<string> metrics = [];
+        await cluster.HoldsAsync(
+            async () =>
+                (metrics = (await host.CurlAsync("-f", "http://127.0.0.1:6443/metrics")).Lines).Any(line =>
+                    line.StartsWith("http_server_request_duration_seconds_count{", StringComparison.Ordinal)
+                    && line.Contains("process=\"edge\"", StringComparison.Ordinal)
+                ),
+            "the metrics of the edge process"
         );
         Assert.Single(metrics, line =>
             line.StartsWith("# TYPE http_server_request_duration_seconds ", StringComparison.Ordinal)

@@ -132,7 +132,7 @@ public sealed class LanHost
 
     /// <summary>Asks for a page from this host, with the answer's status as the last line.</summary>
     public Task<ShellResult> CurlAsync(params IReadOnlyList<string> arguments) =>
-        Namespace.TryAsync(["curl", "-s", "-m", "5", .. arguments]);
+        Namespace.TryAsync(["curl", "-s", "--connect-timeout", "5", "-m", "30", .. arguments]);
 
     public string LogText() => File.Exists(Log) ? File.ReadAllText(Log) : "";
 
