@@ -1,7 +1,6 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.Diagnosis;
 
@@ -32,7 +31,7 @@ public static class ClaimFindings
             return new(claim.Key, $"was rolled back without its data: {lost}")
             {
                 Advice =
-                    $"`orch volume restore` a backup, or `orch volume adopt` a copy. {VolumeHold.HowToStartEmpty(claim)}",
+                    $"`orch volume restore` a backup, or `orch volume adopt` a copy. {ClaimGate.HowToStartEmpty(claim)}",
             };
         if (Obstacle(view, claim) is { } obstacle)
             return new(claim.Key, $"not bound: {obstacle}");

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Outcomes;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Tables;
 
 namespace Orchestrator.Diagnosis;
@@ -10,6 +11,11 @@ static class NodeFindings
 {
     public static Finding? Of(Diagnoser diagnoser, Node node)
     {
+        if (node.Annotation(VolumeAnnotations.Expected) is { } reason && node.Status.SessionEpoch == 0)
+            return new(node.Key, $"may hold volumes that the restored cluster lacks: {reason}")
+            {
+                Advice = $"start it, or give up its data with `orch node rm {node.Name}`",
+            };
         var alarms = node
             .Status.Conditions.Where(each => each.Type != NodeConditions.Ready && each.Status == ConditionStatus.True)
             // Its outcomes say more, and those of a node that is down are outdated.
@@ -55,6 +61,16 @@ static class NodeFindings
             return new(node.Key, $"reports {string.Join(", ", alarms.Select(each => each.Type))}")
             {
                 Details = details,
+            };
+        if (node.Annotation(VolumeAnnotations.Rewound) is { } noticed)
+            return new(
+                node.Key,
+                $"has seen changes that the cluster lacks: the state was rewound, as by a VM snapshot (noticed {noticed})"
+            )
+            {
+                Advice =
+                    "apply the lost changes and revocations again; claims get their data back. "
+                    + $"Then dismiss this with `orch annotate node/{node.Name} {VolumeAnnotations.Rewound}-`",
             };
         return node.Spec.Unschedulable
             ? new(node.Key, "cordoned: it takes no new pods")

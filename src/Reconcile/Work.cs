@@ -191,6 +191,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             case PersistentVolume or StorageClass:
                 foreach (var claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName).Where(each => (each.Spec.VolumeName ?? resource.Name) == resource.Name))
                     yield return new Work(Controller.Claims, claim.Namespace, claim.Name);
+                if (resource is PersistentVolume { Spec.ClaimRef: { Uid: null } reserved }) yield return new Work(Controller.Claims, reserved.Namespace, reserved.Name);
                 yield return Volumes;
                 break;
             case ConfigMap or Secret:

@@ -116,6 +116,7 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
             : claim.Metadata.Controller()?.Kind == Pod.KindName ? "is ephemeral, and is deleted with its pod"
             : claim.IsBeingDeleted() || volume.IsBeingDeleted() ? "or its volume is being deleted"
             : claim.NodeName() != source ? $"is used by the same pod, but is on node {claim.NodeName()}"
+            : ClaimState.Of(state, claim) is ClaimState.Unconfirmed ? ClaimGate.WhyBlocked(state, claim)
             : null;
         return problem is null
             ? new MovedVolume(volume, volume.OnNode(claim))

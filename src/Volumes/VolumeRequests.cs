@@ -10,6 +10,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Tables;
 using Orchestrator.Model.Values;
+using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
 
@@ -79,10 +80,11 @@ static class VolumeRequests
         )
             throw Rejection(problem);
         // Its own volume is declared the newest, which ends the wait for a lost successor.
-        var writes =
+        ClaimEvent choice =
             present is not null && present == volume.Volume
-                ? [new Update(present.AsNewest(state, key, draft.Now))]
-                : VolumeOwnership.Reserve(state, volume, key, draft.Now, uid);
+                ? new ClaimEvent.Confirm(draft.Now)
+                : new ClaimEvent.Reserve(volume, draft.Now, uid);
+        var writes = ClaimMachine.Apply(state, key, choice).OrThrow();
         draft.Steps.Add(new WriteStep(draft.Steps.Count, null) { Before = writes });
         return effect
             + (volume.Identity is { Replaced: true } old ? $", which lacks the later writes to {old.Successor}" : "")

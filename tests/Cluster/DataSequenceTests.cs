@@ -4,13 +4,12 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>
-/// Sequences of the data model test (ControlPlane.Tests) on real hosts, in a seeded order. They use only commands of
-/// release 0.2, so they can be run against its programs.
+/// Sequences of the data model test (ControlPlane.Tests) on real hosts, in a seeded order.
 /// </summary>
 public sealed class DataSequenceTests
 {
     [Fact]
-    public async Task Pods_see_all_their_rows_after_moves_deletions_rollbacks_and_a_restore()
+    public async Task Pods_see_all_their_rows_after_moves_deletions_rollbacks_a_restore_and_a_rewind()
     {
         await using var cluster = await TestCluster.StartApartAsync(agents: 2, []);
         Shop shop = new(cluster);
@@ -29,6 +28,8 @@ public sealed class DataSequenceTests
             foreach (var sequence in sequences)
                 await sequence();
         }
+
+        await shop.RevertServerAsync();
     }
 
     sealed class Shop(TestCluster cluster)
@@ -90,6 +91,38 @@ public sealed class DataSequenceTests
                 $"the pod of {later}"
             );
             await CheckAndWriteAsync();
+        }
+
+        public async Task RevertServerAsync()
+        {
+            var server = cluster.Hosts[0];
+            var (store, copy) = ($"{server.DataDirectory}/store", $"{server.DataDirectory}/store.copy");
+            await RestartAsync(() => Shell.RunAsync("cp", "-a", store, copy));
+            await ApplyAsync("reverted");
+            await CheckAndWriteAsync();
+
+            await RestartAsync(() => Shell.RunAsync("sh", "-c", "rm -r \"$0\" && mv \"$1\" \"$0\"", store, copy));
+            await cluster.HoldsAsync(
+                async () =>
+                    (await cluster.TryOrchAsync("status")).Output.Contains(
+                        "the state was rewound",
+                        StringComparison.Ordinal
+                    ),
+                "the rewind in the status"
+            );
+            await ApplyAsync("reverted");
+            await CheckAndWriteAsync();
+
+            async Task RestartAsync(Func<Task> whileStopped)
+            {
+                await server.KillAsync();
+                await whileStopped();
+                server.Start(["server", .. NameOf(server)]);
+                await cluster.HoldsAsync(
+                    async () => (await cluster.TryOrchAsync("get", "nodes")).ExitCode == 0,
+                    "the server"
+                );
+            }
         }
 
         public async Task CheckAndWriteAsync()

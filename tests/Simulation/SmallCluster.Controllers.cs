@@ -17,10 +17,11 @@ sealed partial class SmallCluster
 
     void Controllers()
     {
+        CommitSomePlans();
         if (!_due.Values.Any(at => at <= Now)) return;
         var all = InSomeOrder(Work.All(State));
         foreach (var gone in _due.Keys.Except(all).ToList()) _due.Remove(gone);
-        foreach (var work in all.Where(IsDue))
+        foreach (var work in all.Where(each => IsDue(each) && !_plansInFlight.ContainsKey(each)))
         {
             _due.Remove(work);
             var plan = work.Decide(State, Now, new Ids(shuffled ? _random.Next() : (int)State.Revision), Lease, PodRange);
@@ -31,7 +32,7 @@ sealed partial class SmallCluster
                 if (rejection is not null) _due[work] = Now; // the leader retries with back-off
             }
 
-            if (!CarryOut(plan, work.Controller.ToString())) _due[work] = Now;
+            if (!TryDelay(work, plan) && !CarryOut(plan, work.Controller.ToString())) _due[work] = Now;
         }
     }
 

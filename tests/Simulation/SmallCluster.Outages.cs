@@ -20,9 +20,10 @@ sealed partial class SmallCluster
         };
 
     /// <summary>Replaces the state, as a cluster restore does. The new leader looks at everything.</summary>
-    public void Restore(ClusterState backup)
+    public void Restore(ClusterState backup, long jump = Model.Storage.RestoreEpoch.Revisions)
     {
-        State = backup with { Revision = backup.Revision + Model.Storage.RestoreEpoch.Revisions };
+        _bindingsInFlight = [];
+        State = backup with { Revision = backup.Revision + jump };
         _scheduledAt = 0;
         foreach (var work in Reconcile.Work.All(State))
             _due[work] = Now;

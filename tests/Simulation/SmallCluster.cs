@@ -144,10 +144,11 @@ sealed partial class SmallCluster(int seed, bool shuffled = true)
 
     void Schedule()
     {
-        if (_scheduledAt == State.Revision) return;
+        if (_scheduledAt == State.Revision || HasBindingsInFlight) return;
         _scheduledAt = State.Revision;
         if (Placement.Pending(State) is not [_, ..] pending) return;
         var decisions = Placement.Decide(State, pending);
+        if (TryDelay([.. decisions.OfType<Placed>()])) return;
         foreach (var placed in decisions.OfType<Placed>())
             WriteAs(ChangeEvents.SchedulerAuthor, new Bind(placed.Pod.Key, placed.Pod.Metadata.Uid!, placed.Node)); // stored objects have a uid
         if (!PreemptsAndExplains) return;

@@ -1,8 +1,8 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Workloads;
+using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
 
@@ -97,7 +97,9 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
     {
         var wasRetained =
             VolumeSwitch.Find(then, past.Spec.VolumeName)?.Spec.PersistentVolumeReclaimPolicy == ReclaimPolicy.Retain;
-        Reservations.AddRange(VolumeOwnership.Reserve(now, volume, past.Key, time, newUid(), wasRetained));
+        Reservations.AddRange(
+            ClaimMachine.Apply(now, past.Key, new ClaimEvent.Reserve(volume, time, newUid(), wasRetained)).Writes
+        );
         Switched.Add(past.Key);
         Effects.Add(
             $"claim {past.Namespace}/{past.Name} gets {volume.Place}"
@@ -123,7 +125,7 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
             past,
             problem,
             present is null
-                ? $"Its pods wait for `orch volume restore` or `orch volume adopt`. {VolumeHold.HowToStartEmpty(past)}"
+                ? $"Its pods wait for `orch volume restore` or `orch volume adopt`. {ClaimGate.HowToStartEmpty(past)}"
                 : $"It keeps its present volume {present.Name}"
         );
         return present is null ? Marked(past.On(null, null), problem) : past;

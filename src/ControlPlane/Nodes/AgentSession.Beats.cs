@@ -53,6 +53,8 @@ sealed partial class AgentSession
                 await feed.TellUpToAsync(revision, token); // else the agent would start again what was given away meanwhile
                 var roundTrip = (int)Math.Max(AgentRoundTrip.TotalMilliseconds, store.RoundTrip.TotalMilliseconds);
                 await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence, RoundTripMilliseconds = roundTrip, TestRound = metrics.Outcomes.Round } }, token);
+                if (_presented is not null && Watermarks.OnHeartbeat(store.Current, session.Node, clock.GetUtcNow()) is { } watermark)
+                    await _outgoing.Writer.WriteAsync(new ServerMessage { Watermark = watermark }, token);
                 return true;
             case BeatAnswer.Superseded:
                 Superseded(session.Node, session.Epoch);

@@ -17,6 +17,7 @@ using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Evictions;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Pods;
+using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
@@ -61,6 +62,7 @@ sealed partial class AgentSession(
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
         _knowsEncryption = incoming.Current.Hello.KnowsEncryption;
         _inventory = InventoryIn(incoming.Current.Hello.Volumes);
+        _presented = incoming.Current.Hello.Watermark;
         var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
         calls.Attach(session.Node, _outgoing.Writer, incoming.Current.Hello.IgnoresRepeatedCalls);
@@ -123,7 +125,7 @@ sealed partial class AgentSession(
     {
         _movableFenceSeconds = said.Status.MovableFenceSeconds;
         _registeredResources = said.Status.Allocatable.Keys;
-        var state = await store.ReadAsync(token); // an older one may not know yet who had the name before
+        var state = await ReadForOpeningAsync(said.Name, token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
             throw RpcErrors.Unavailable($"{string.Join(", ", pods.Select(pod => pod.Key))} may still be running on the previous machine named {said.Name}; this one is admitted once those are fenced");
         await CheckMachineAsync(state, said, isAddressLost, token);
@@ -131,11 +133,11 @@ sealed partial class AgentSession(
         var known = state.Find<Node>(Node.KindName, "", said.Name);
         said = said with { Status = ExtendedResources.CarriedOver(said.Status, known?.Status) };
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
-        var (node, rejected) = NodeLabels.Apply(known ?? unlabelled, said.Metadata.Labels, isServer);
+        var (node, rejected) = NodeLabels.Apply(known is null ? unlabelled : ExpectedNodes.Arrived(known, said), said.Metadata.Labels, isServer);
         if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
         var updates = starts && NodeDrain.Undo(state.With(node), said.Name) is [_, ..] undone ? undone : known is null || ReferenceEquals(node, known) ? [] : [new Update(node)];
         var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"node/{said.Name}") { Operations = known is null ? [new Expect(node.Key, 0), new OpenSession(node)] : [.. updates, new OpenSession(unlabelled)] };
-        var result = await store.WriteAsync(command with { Operations = [.. command.Operations, .. InventoryWrites(state, said.Name)] }, token);
+        var result = await store.WriteAsync(command with { Operations = [.. command.Operations, .. InventoryWrites(state, said.Name), .. Watermarks.Expect(state, said.Name, _presented, NewUid)] }, token);
         if (result is Conflict or AlreadyExists or NotFound) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
         if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is lagging; connect to another one"); // an old list would end some and revive others

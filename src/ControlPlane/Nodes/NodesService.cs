@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Kubelet;
@@ -17,7 +18,7 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The API for node agents.</summary>
-sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ServiceAccountTokens tokens, KubeletReviews reviews, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
+sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls calls, SharedPeers peers, HeardMetrics metrics, NetworkFeed network, Withdrawal withdrawal, ServiceAccountTokens tokens, KubeletReviews reviews, IClusterTrust trust, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs)
     : Contracts.Nodes.NodesBase
 {
     public override async Task Session(
@@ -25,6 +26,7 @@ sealed class NodesService(ClusterStore store, NodeSessions sessions, NodeCalls c
     {
         var session = new AgentSession(store, sessions, calls, peers, metrics, new PodTokens(tokens, clock), options, clock, logs.CreateLogger<AgentSession>())
         {
+            Watermarks = new(trust.Seal, trust.Open, logs.CreateLogger<Watermarks>()),
             AgentRoundTrip = context.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket is { ProtocolType: ProtocolType.Tcp } socket ? RoundTripTime.Measure(socket) : TimeSpan.Zero,
         };
         await session.RunAsync(context.Caller(), requestStream, responseStream, context.CancellationToken);

@@ -7,6 +7,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
@@ -33,9 +34,9 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     {
         while (true)
         {
-            var (revision, references) = await TellAsync(token);
+            var (revision, references, gated) = await TellAsync(token);
             await store.ChangeAsync(revision, change => !TransientKinds.Has(change.Key) && (references.Contains(change.Key) || ToldPods.IsNews(node, change)
-                || StorageFeed.IsNews(node, references, change)), tokens.UntilRenewal, clock, token);
+                || StorageFeed.IsNews(node, references, change) || gated.DependsOn(change)), tokens.UntilRenewal, clock, token);
             await Task.Delay(Gathering, clock, token);
         }
     }
@@ -45,7 +46,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
 
     public void Dispose() => _telling.Dispose();
 
-    async Task<(long Revision, HashSet<ResourceKey> References)> TellAsync(CancellationToken token)
+    async Task<(long Revision, HashSet<ResourceKey> References, GatedVolumes Gated)> TellAsync(CancellationToken token)
     {
         await _telling.WaitAsync(token);
         try
@@ -58,8 +59,10 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             var mounting = KnowsExternalVolumes ? placed : [];
             if (KnowsExternalVolumes) references.UnionWith(StorageFeed.References(state, node, mounting));
 
+            GatedVolumes gated = new(node);
+
             // First, so that no pod begins without what it refers to.
-            var contents = ContentsOf(references.Select(state.Find).Concat(tokens.Storage.Tokens(state, mounting)));
+            var contents = ContentsOf(references.Select(key => gated.Find(state, key)).Concat(tokens.Storage.Tokens(state, mounting)));
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
             if (_pods.Next(state.Revision, tokens.AddTo(state, placed)) is { } pods)
@@ -71,7 +74,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
 
             Interlocked.Exchange(ref _toldUpTo, state.Revision);
             references.UnionWith(placed.Select(pod => pod.ServiceAccountKey()).Append(IClusterTrust.Key)); // watched for the tokens, and never sent
-            return (state.Revision, references);
+            return (state.Revision, references, gated);
         }
         finally
         {

@@ -3,13 +3,14 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Scheduler;
 
 namespace Orchestrator.ControlPlane.Scheduling;
 
 /// <summary>
-/// Turns placements into transactions that are refused when a node or a pod has changed since the snapshot: each writes a new revision of every node it fills, so
+/// Turns placements into transactions that are refused when a node, a pod, a claim or a volume has changed since the snapshot: each writes a new revision of every node it fills, so
 /// of two that were decided by the same one only the first goes through. Pure.
 /// </summary>
 public static class Bindings
@@ -28,9 +29,15 @@ public static class Bindings
             if (state.Find<Node>(Node.KindName, "", name) is { } node) operations.Add(new UpdateStatus(node with { Status = node.Status with { Bindings = node.Status.Bindings + 1 } }));
         }
 
+        operations.AddRange(StorageOf(state, placed).Select(each => new Expect(each.Key, each.Metadata.Revision())));
         operations.AddRange(placed.Select(each => new Bind(each.Pod.Key, each.Pod.Metadata.Uid!, each.Node) { Seen = each.Pod.Metadata.Revision(), Devices = each.Devices })); // stored objects have a uid
         return operations;
     }
+
+    static IEnumerable<Resource> StorageOf(ClusterState state, IReadOnlyList<Placed> placed) => placed
+        .Where(each => each.Pod.Spec.Volumes.Count > 0).SelectMany(each => each.Pod.Contents(state))
+        .Where(key => key.Kind is PersistentVolumeClaim.KindName or PersistentVolume.KindName)
+        .Distinct().Select(state.Find).OfType<Resource>();
 
     /// <summary>Stops the pods that make way, and says where room is made.</summary>
     public static IReadOnlyList<Operation> Of(Preempting preempting, DateTimeOffset now)

@@ -1,10 +1,11 @@
+using System.Globalization;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Model.Storage;
 
-/// <summary>Tells what was written before the last cluster restore, by the jump that a restore gives the revision.</summary>
+/// <summary>Tells what was written before the last cluster restore, which makes the revision jump, or the last rewind.</summary>
 public static class RestoreEpoch
 {
     /// <summary>A restore advances the revision by at least this.</summary>
@@ -13,8 +14,16 @@ public static class RestoreEpoch
     /// <summary>Starts the name of the record of each node's volumes.</summary>
     public const string InventoryPrefix = "volumes-";
 
-    public static bool IsBeforeRestore(ClusterState state, long revision) =>
-        revision / Revisions < state.Revision / Revisions;
+    /// <summary>Written when a node proves that the state has gone back without a restore.</summary>
+    public static ResourceKey RewindKey { get; } = new(Record.KindName, "", "cluster-rewind");
+
+    /// <summary>The first revision after the last restore or rewind; 0 if there was none.</summary>
+    public static long Start(ClusterState state) =>
+        Math.Max(state.Revision / Revisions * Revisions, state.Find(RewindKey)?.Metadata.Revision() ?? 0);
+
+    public static string Id(ClusterState state) => Start(state).ToString(CultureInfo.InvariantCulture);
+
+    public static bool IsBeforeRestore(ClusterState state, long revision) => revision < Start(state);
 
     public static ResourceKey InventoryKey(string node) => new(Record.KindName, "", InventoryPrefix + node);
 
@@ -24,8 +33,8 @@ public static class RestoreEpoch
 
     /// <summary>The nodes that have not been back since a restore. They may hold volumes that the state lacks.</summary>
     public static IEnumerable<string> AwaitedNodes(ClusterState state) =>
-        from node in state.Revision < Revisions ? [] : state.All<Node>(Node.KindName)
-        where node.Status.SessionEpoch > 0 && IsBeforeRestore(state, node.Status.SessionEpoch)
-        where !HasReported(state, node.Name)
+        from node in Start(state) == 0 ? [] : state.All<Node>(Node.KindName)
+        where node.Status.SessionEpoch > 0 || node.Annotation(VolumeAnnotations.Expected) is not null
+        where IsBeforeRestore(state, node.Status.SessionEpoch) && !HasReported(state, node.Name)
         select node.Name;
 }

@@ -26,6 +26,15 @@ public static class VolumeAnnotations
     /// <summary>The uid of a claim that is about to get this volume in place of its own.</summary>
     public const string AdoptedBy = Prefix + "adopted-by";
 
+    /// <summary>The <see cref="RestoreEpoch.Id"/> in which it was chosen although nodes had not reported.</summary>
+    public const string Confirmed = Prefix + "confirmed";
+
+    /// <summary>On a Node that a restored state lacked, until its agent connects: why it is awaited.</summary>
+    public const string Expected = Prefix + "expected";
+
+    /// <summary>On the Node that proved a rewind of the cluster, until the operator removes it: when.</summary>
+    public const string Rewound = Prefix + "rewound";
+
     /// <summary>What its node's report meant after a cluster restore: one of the three values below.</summary>
     public const string Recovery = Prefix + "recovery";
 

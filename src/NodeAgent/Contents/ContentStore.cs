@@ -14,17 +14,20 @@ sealed class ContentStore(PodJournal journal, Action<string>? onLoadProblem = nu
 {
     volatile IReadOnlyDictionary<ResourceKey, Resource> _contents = journal.LoadContents(onLoadProblem).ToDictionary(each => each.Key);
 
-    volatile bool _isCurrent;
+    readonly TaskCompletionSource _received = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether a server has sent them since the agent started.</summary>
-    public bool IsCurrent => _isCurrent;
+    public bool IsCurrent => Received.IsCompleted;
+
+    /// <summary>Completes when they become current.</summary>
+    public Task Received => _received.Task;
 
     /// <summary>Takes what is told now, for all that was told before.</summary>
     /// <exception cref="IOException">It could not be kept; it holds for this agent all the same.</exception>
     public void Set(IReadOnlyList<Resource> contents)
     {
         _contents = contents.ToDictionary(each => each.Key);
-        _isCurrent = true;
+        _received.TrySetResult();
         journal.SaveContents(contents);
     }
 

@@ -33,6 +33,7 @@ sealed partial class ControlPlaneSession(
     const int MessageBytes = 64 * 1024 * 1024;
 
     readonly SessionPatience _patience = new();
+    readonly WatermarkFile _watermark = new(Path.Combine(options.DataDirectory, "watermark"), log);
     bool _welcomed, _addressLost;
 
     /// <summary>The last heartbeat of this session that announced no shutdown.</summary>
@@ -89,6 +90,7 @@ sealed partial class ControlPlaneSession(
         hello.KnowsExternalVolumes = true;
         hello.KnowsEncryption = options.CniConfigurations is null;
         hello.Volumes = volumes();
+        hello.Watermark = _watermark.Latest;
         hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
         if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
@@ -114,7 +116,7 @@ sealed partial class ControlPlaneSession(
         {
             await ending.CancelAsync();
             withdrawals.Use(Client = null);
-            await Task.WhenAll(sending, following).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(sending, following, cancel.IsCancellationRequested ? _watermark.Saved : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -191,6 +193,9 @@ sealed partial class ControlPlaneSession(
             {
                 case ServerMessage.MessageOneofCase.Reported:
                     reports.Acknowledged(message.Reported.Sequence);
+                    break;
+                case ServerMessage.MessageOneofCase.Watermark:
+                    _watermark.Set(message.Watermark);
                     break;
                 case ServerMessage.MessageOneofCase.Call:
                     answer(message.Call);

@@ -6,6 +6,7 @@ namespace Orchestrator.NodeAgent.Syscalls;
 static partial class Libc
 {
     public const uint StatxBasicStats = 0x7ff;
+    public const uint StatxBtime = 0x800;
 
     /// <summary>struct statx.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]
@@ -31,6 +32,12 @@ static partial class Libc
 
         [FieldOffset(48)]
         public long Blocks;
+
+        [FieldOffset(80)]
+        public long BirthSeconds;
+
+        [FieldOffset(88)]
+        public uint BirthNanoseconds;
 
         [FieldOffset(96)]
         public long ChangedSeconds;

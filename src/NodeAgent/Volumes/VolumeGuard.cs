@@ -26,10 +26,9 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
     public async Task PrepareAsync(Pod pod, bool wasSetUp)
     {
         var provisioned = volumes.ClaimsOf(pod, contents).Where(claimed => !claimed.IsLocal).ToList();
+        RequireGateOpen(pod);
         foreach (var claimed in provisioned)
         {
-            if (!wasSetUp && VolumeHold.HolderOf(claimed.Volume) is { } holder)
-                throw new MissingContentException($"volume {claimed.Name} is held by {holder}");
             await RequireNewestAsync(claimed);
             await volumes.Directories.MountAsync(claimed.Name);
         }
@@ -37,6 +36,18 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         Check(pod, wasSetUp);
         foreach (var claimed in provisioned)
             await volumes.CreateSizedAsync(claimed);
+    }
+
+    /// <summary>Enforces <see cref="ClaimGate"/>, whose decision the servers send with each volume.</summary>
+    /// <exception cref="MissingContentException">The pod has to wait.</exception>
+    public void RequireGateOpen(Pod pod)
+    {
+        foreach (var claim in pod.Claims().Select(contents.Find).OfType<PersistentVolumeClaim>())
+        {
+            var volume = contents.Find(new(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? ""));
+            if (VolumeHold.HolderOf(volume as PersistentVolume) is { } holder)
+                throw new MissingContentException($"volume {claim.Spec.VolumeName} is held by {holder}");
+        }
     }
 
     async Task RequireNewestAsync(ClaimedVolume claimed)
@@ -107,7 +118,8 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         if (File.Exists(accept))
         {
             Write(claimed);
-            File.Delete(accept);
+            if (!claimed.IsLocal || !HasFingerprint(claimed)) // nothing can be deleted from an append-only directory
+                File.Delete(accept);
             LogAccepted(log, claimed.Name, claimed.Path);
             return;
         }
@@ -138,7 +150,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         throw new MissingContentException(problem);
     }
 
-    static bool IsBlank(ClaimedVolume claimed, bool isRecorded)
+    bool IsBlank(ClaimedVolume claimed, bool isRecorded)
     {
         if (!IsEmpty(claimed.Path))
             return false;
@@ -146,7 +158,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         if (!isRecorded && claimed.Volume?.Status.Usage is null && MountTable.IsMountPoint(claimed.Path))
             return false;
         return VolumeMark.IsOn(claimed.Path) is { } isMarked
-            ? !isMarked
+            ? !isMarked && !HasFingerprint(claimed)
             : !isRecorded && !MountTable.IsMountPoint(claimed.Path);
     }
 
@@ -178,9 +190,15 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         var record = RecordOf(claimed);
         if (!File.Exists(record) || File.ReadAllText(record) != ownDisk)
             WriteRecord(record, ownDisk);
-        if (claimed.IsLocal)
-            VolumeMark.Put(claimed.Path);
+        if (claimed.IsLocal && !VolumeMark.TryPut(claimed.Path) && !HasFingerprint(claimed))
+            WriteRecord(FingerprintOf(claimed), VolumeMark.Fingerprint(claimed.Path));
     }
+
+    bool HasFingerprint(ClaimedVolume claimed) =>
+        File.Exists(FingerprintOf(claimed))
+        && File.ReadAllText(FingerprintOf(claimed)) == VolumeMark.Fingerprint(claimed.Path);
+
+    string FingerprintOf(ClaimedVolume claimed) => $"{RecordOf(claimed)}.fingerprint";
 
     // The directory is created late, so that an upgraded agent starts on a full disk.
     void WriteRecord(string record, string ownDisk)

@@ -24,13 +24,18 @@ static class VolumeMark
         };
     }
 
-    /// <exception cref="IOException">The filesystem is full or broken.</exception>
-    public static void Put(string directory)
+    /// <returns>False if the directory can't be modified: it is append-only, immutable, read-only or full.</returns>
+    public static bool TryPut(string directory) =>
+        IsOn(directory) != false || Libc.Setxattr(directory, Attribute, "1"u8, 1, 0) == 0;
+
+    /// <summary>Identifies a directory that takes no mark, by its inode and birth time. Device numbers change at a reboot.</summary>
+    public static string Fingerprint(string directory)
     {
-        if (IsOn(directory) != false || Libc.Setxattr(directory, Attribute, "1"u8, 1, 0) == 0)
-            return;
-        // Nothing is written to a read-only disk, so nothing can be lost there.
-        if (Marshal.GetLastPInvokeError() is var errno and not (Errno.Erofs or Errno.Enotsup))
-            throw new SyscallException("setxattr", errno, directory);
+        SyscallException.Check(
+            Libc.Statx(Libc.AtFdCwd, directory, 0, Libc.StatxBasicStats | Libc.StatxBtime, out var status),
+            "statx",
+            directory
+        );
+        return FormattableString.Invariant($"{status.Inode} {status.BirthSeconds}.{status.BirthNanoseconds:D9}");
     }
 }

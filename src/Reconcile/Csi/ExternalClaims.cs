@@ -28,7 +28,7 @@ public static class ExternalClaims
     /// <returns>Null for a claim that <see cref="ClaimReconciler"/> looks after.</returns>
     public static Plan? Reconcile(ClusterState state, PersistentVolumeClaim claim, DateTimeOffset now)
     {
-        if (claim.IsBeingDeleted())
+        if (claim.IsBeingDeleted() || ClaimState.Of(state, claim) is ClaimState.Switching)
             return null;
         if (claim.Spec.VolumeName is { } name)
         {
@@ -65,29 +65,23 @@ public static class ExternalClaims
             return Plan.Nothing;
         if (volume.IsBoundTo(claim) && claim.Status.Phase == ClaimPhase.Bound)
             return RecordUse(state, claim, volume);
-        var reference = new ClaimReference
-        {
-            Namespace = claim.Namespace,
-            Name = claim.Name,
-            Uid = claim.Metadata.Uid,
-        };
-        var status = claim.Status with { Phase = ClaimPhase.Bound, Capacity = volume.Spec.Capacity };
-        if (volume.Spec.OtherFields?.TryGetValue(ExternalStorage.AttributesClassField, out var attributes) == true)
-            status = status with { OtherFields = WithAttributesClass(status, attributes) };
-
         // Without a node: an agent of an earlier release would take a volume named pvc-UID for a directory to create.
-        var bound = claim.On(volume.Name, null).Annotated((BoundAnnotation, "yes"), (SelectedAtAnnotation, null));
-        return new Plan(
-            [
-                volume.IsBoundTo(claim)
-                    ? new Expect(volume.Key, volume.Metadata.Revision())
-                    : new Update(volume with { Spec = volume.Spec with { ClaimRef = reference } }),
-                new Update(bound),
-                new UpdateStatus(claim with { Metadata = claim.Metadata.Unversioned(), Status = status }),
-            ],
-            $"gets {volume.Name}"
-        );
+        return ClaimMachine.Apply(state, claim.Key, new ClaimEvent.Bind(volume, null)).ToPlan($"gets {volume.Name}");
     }
+
+    /// <summary>The claim with what upstream's sidecars expect of a bound one.</summary>
+    internal static PersistentVolumeClaim AsBound(PersistentVolumeClaim claim, PersistentVolume volume) =>
+        claim with
+        {
+            Metadata = claim.Annotated((BoundAnnotation, "yes"), (SelectedAtAnnotation, null)).Metadata,
+            Status =
+                volume.Spec.OtherFields?.TryGetValue(ExternalStorage.AttributesClassField, out var attributes) == true
+                    ? claim.Status with
+                    {
+                        OtherFields = WithAttributesClass(claim.Status, attributes),
+                    }
+                    : claim.Status,
+        };
 
     /// <summary>So that a LUN which has lost its filesystem is not formatted again.</summary>
     static Plan RecordUse(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>

@@ -2,9 +2,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
-using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Reconcile.Volumes;
@@ -17,9 +15,11 @@ public static class ClaimReconciler
 {
     public static Plan Reconcile(ClusterState state, PersistentVolumeClaim claim)
     {
+        var current = ClaimState.Of(state, claim);
+        if (current is ClaimState.Switching(var next)) return ClaimMachine.Apply(state, claim.Key, new ClaimEvent.Adopt()).ToPlan($"adopts {next.Name}");
         if (claim.IsBeingDeleted()) return claim.IsInUse(state) ? Plan.Nothing : new Plan([new Delete(claim.Key, claim.Metadata.Uid)], "is deleted, as no pod uses it any more");
         if (claim.Spec.VolumeName is { } name) return Named(state, claim, name);
-        if (VolumeHold.Reason(state, claim) is not null) return Plan.Nothing;
+        if (current is not ClaimState.Pending) return Plan.Nothing;
         var offered = VolumeChoice.Offered(state, claim);
         if (offered is [{ Spec.HostPath: not null } first, ..]
             && VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer)
@@ -30,15 +30,14 @@ public static class ClaimReconciler
 
         // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
         if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
-        var volume = VolumeOf(state, claim, node).AsNewest(state, claim.Key, claim.Metadata.CreationTimestamp);
+        var volume = VolumeOf(state, claim, node);
         if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
-        return new Plan([new Create(volume), new Update(claim.On(volume.Name, node)), .. VolumeOwnership.PassOver(state, claim, volume)], $"gets {volume.Name} on {node}");
+        return state.Find(volume.Key) is null ? Bind(state, claim, volume) : Plan.Nothing;
     }
 
     /// <summary>The volumes whose claims have come or gone. One that was deleted meanwhile goes now, unless <see cref="Reclaim"/> takes it with its files.</summary>
     public static Plan Phases(ClusterState state)
     {
-        if (VolumeOwnership.Adopt(state) is { } adoption) return adoption;
         if (state.All<PersistentVolume>(PersistentVolume.KindName).FirstOrDefault(IsOver) is { } over)
             return new Plan([new Expect(over.Key, over.Metadata.Revision()), new Delete(over.Key)], $"{over.Name} is deleted, as no claim uses it any more");
 
@@ -64,21 +63,11 @@ public static class ClaimReconciler
         return bound.IsEmpty ? VolumeUse.Record(state, claim, volume) : bound;
     }
 
-    // Both in one command, each at the revision that was seen: of two claims only one gets it.
     static Plan Bind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
     {
         var node = NodeOf(state, claim, volume);
-        List<Operation> operations =
-        [
-            new Update(VolumeOwnership.OnBind(state, claim, volume).For(ReferenceTo(claim))),
-            new Update(claim.On(volume.Name, node)),
-            .. VolumeUse.OnBind(volume),
-            .. VolumeOwnership.PassOver(state, claim, volume),
-        ];
-        // Without a node only its status says that it is bound. The update before has checked the revision.
-        if (node is null)
-            operations.Add(BoundStatus(claim, volume));
-        return new(operations, node is null ? $"gets {volume.Name}" : $"gets {volume.Name} on {node}");
+        return ClaimMachine.Apply(state, claim.Key, new ClaimEvent.Bind(volume, node))
+            .ToPlan(node is null ? $"gets {volume.Name}" : $"gets {volume.Name} on {node}");
     }
 
     /// <summary>Unconditional, for a command that checks a revision earlier.</summary>

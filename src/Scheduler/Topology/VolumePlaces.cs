@@ -3,7 +3,6 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.Scheduler.Topology;
 
@@ -21,7 +20,6 @@ sealed class VolumePlaces(ClusterState state)
     readonly Dictionary<ResourceKey, string> _promised = []; // the free volumes that claims are about to get
     readonly Dictionary<ResourceKey, IReadOnlyList<PersistentVolume>> _offered = [];
     readonly ExternalPlaces _external = new(state);
-    ILookup<ResourceKey, string>? _reserved;
 
     /// <summary>Null when every node will do.</summary>
     public VolumeReach? ReachOf(Pod pod) => pod.Spec.Volumes.Count > 0
@@ -66,8 +64,7 @@ sealed class VolumePlaces(ClusterState state)
             if (!pod.Uses(claim))
                 return new([], $"claim {key.Name} is not this pod's, whose ephemeral volume needs the name");
             var users = _users.GetValueOrDefault(key) ?? [];
-            if (!claim.IsBeingDeleted()
-                && (VolumeHold.Reason(state, claim) ?? PendingSwitch(key) ?? LeavingWriter(claim, users)) is { } held)
+            if (!claim.IsBeingDeleted() && ClaimGate.WhyBlocked(state, claim, users) is { } held)
                 return new([], $"claim {key.Name} {held}", IsHeld: true);
             if (Obstacle(claim, users.Find(user => user.Pod != pod.Name).Pod) is { } obstacle) return new([], $"claim {key.Name} {obstacle}");
             var named = NamedBy(claim);
@@ -109,20 +106,6 @@ sealed class VolumePlaces(ClusterState state)
             if ((nodes = [.. nodes.Where(allows)]).Count == 0) return new([], otherwise);
         return new([.. nodes.Select(node => node.Name)]);
     }
-
-    /// <summary>A pod that started now would write to the volume that the claim is about to release.</summary>
-    string? PendingSwitch(ResourceKey claim)
-    {
-        _reserved ??= VolumeHold.Reservations(state).ToLookup(each => each.Claim.Key, each => each.Volume.Name);
-        return _reserved[claim].FirstOrDefault() is { } volume ? $"is being switched to volume {volume}" : null;
-    }
-
-    /// <summary>Without an attachment, as with NFS, nothing else keeps a ReadWriteOnce volume on one node.</summary>
-    string? LeavingWriter(PersistentVolumeClaim claim, List<(string Pod, string Node)> users) =>
-        users is [var (pod, node), ..] && !claim.IsShared() && NamedBy(claim) is { } volume && volume.IsExternal()
-        && VolumeAttachment.AttacherOf(volume, state.Find) is null && !users.Exists(user => Stays(claim.Key, user.Pod))
-            ? $"is ReadWriteOnce, and pod {pod} may still write to it on node {node}"
-            : null;
 
     bool Stays(ResourceKey claim, string pod) =>
         state.Find<Pod>(Pod.KindName, claim.Namespace, pod)?.IsBeingDeleted() != true;

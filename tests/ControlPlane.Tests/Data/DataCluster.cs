@@ -31,6 +31,7 @@ sealed partial class DataCluster : TimeProvider, IDisposable
                 .Range(1, 3)
                 .Select(i => new DataNode($"n{i}", $"{_root}/n{i}", this, TimeSpan.FromHours(trashHours))),
         ];
+        _registration = _cluster.NodeNamed("n1");
         Nodes.ForEach(Rejoin);
     }
 
@@ -89,23 +90,6 @@ sealed partial class DataCluster : TimeProvider, IDisposable
         _cluster.Kill(node.Name);
     }
 
-    public void Rejoin(DataNode node)
-    {
-        if (node.IsUp)
-            return;
-        node.IsUp = true;
-        node.Guard.Ledger.Rescan();
-        _cluster.Revive(node.Name);
-        Commit([new OpenSession(_cluster.NodeNamed(node.Name)), .. ReportOf(node)]);
-    }
-
-    /// <summary>All nodes are away afterwards.</summary>
-    public void Restore(ClusterState backup)
-    {
-        Nodes.ForEach(Kill);
-        _cluster.Restore(backup);
-    }
-
     public void Pass(TimeSpan time)
     {
         _cluster.Step(Agents, (int)time.TotalSeconds);
@@ -118,12 +102,18 @@ sealed partial class DataCluster : TimeProvider, IDisposable
         for (var round = 0; round < MaxRounds; round++)
         {
             var before = State.Revision;
+            var wasInFlight = _cluster.HasPlansInFlight;
             Step();
             if (
                 State.Revision == before
+                && !wasInFlight
+                && !_cluster.HasPlansInFlight
                 && Nodes.TrueForAll(node => node.IsUp || _cluster.NodeNamed(node.Name)?.IsReady() != true)
             )
+            {
+                Nodes.FindAll(node => node.IsUp).ForEach(SendWatermark);
                 return;
+            }
         }
 
         Assert.Fail("the cluster does not settle");
@@ -148,6 +138,7 @@ sealed partial class DataCluster : TimeProvider, IDisposable
             return;
         _synced = State.Revision;
         var up = Nodes.FindAll(node => node.IsUp);
+        PinSomePods();
         up.ForEach(RunPods);
         foreach (var (volume, name) in Reclaim.Due(State))
         {

@@ -14,7 +14,7 @@ sealed class Dataset
     public bool IsDestroyed { get; set; }
 }
 
-/// <summary>What each claim should hold. It knows claims and rows, and nothing of volumes, nodes or generations.</summary>
+/// <summary>What each claim should hold by the rules of docs/design/claims.md. It knows no volumes, nodes or generations.</summary>
 sealed class DataModel(DataCluster cluster)
 {
     /// <summary>By the claim's uid. Several only where data that no pod has written, or that was purged, leaves a choice.</summary>
@@ -140,6 +140,8 @@ sealed class DataModel(DataCluster cluster)
             data.IsDestroyed = true;
         }
 
+        if (cluster.HasBindingsInFlight)
+            return;
         foreach (var pod in cluster.Pods.Where(pod => cluster.FileOf(pod.Claims().Single().Name) is null))
             Assert.False(string.IsNullOrEmpty(cluster.WhyWaiting(pod)), $"{pod.Name} waits without a reason");
     }

@@ -53,7 +53,7 @@ public sealed class DataModelTests
         for (var i = 0; i < Cases.Or(400, 30_000) && failures.Count < MaxShown; i++)
         {
             var seed = unchecked(Cases.Seed + i);
-            using DataSequence sequence = new(seed);
+            using DataSequence sequence = new(seed, races: true);
             if (Record.Exception(() => sequence.Run(Length)) is { } failure)
                 failures.Add(
                     $"ORCH_SEED={seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{sequence}"
@@ -62,6 +62,19 @@ public sealed class DataModelTests
         }
 
         Assert.True(failures.Count == 0, string.Join("\n\n", failures));
-        Assert.Superset(new HashSet<string> { "move", "drain", "rollback", "restore volume", "restore cluster" }, done);
+        Assert.Superset(
+            new HashSet<string>
+            {
+                "move",
+                "drain",
+                "rollback",
+                "restore volume",
+                "restore cluster",
+                "join",
+                "rewind",
+                "fail over",
+            },
+            done
+        );
     }
 }

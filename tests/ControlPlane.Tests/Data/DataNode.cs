@@ -6,6 +6,7 @@ using Orchestrator.Model.State;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 
 namespace Orchestrator.ControlPlane.Tests.Data;
@@ -36,6 +37,8 @@ sealed class DataNode
 
     public bool IsUp { get; set; }
 
+    public Watermark? Watermark { get; set; }
+
     public VolumeGuard Guard { get; }
 
     public VolumeDirectories Directories => _store.Directories;
@@ -59,13 +62,14 @@ sealed class DataNode
 
     public void Tell(ClusterState state)
     {
+        GatedVolumes gated = new(Name);
         List<Resource> contents =
         [
             .. state
                 .PodsOn(Name)
                 .SelectMany(pod => pod.Contents(state))
                 .Distinct()
-                .Select(state.Find)
+                .Select(key => gated.Find(state, key))
                 .OfType<Resource>(),
         ];
         if (!contents.SequenceEqual(_told, ReferenceEqualityComparer.Instance))

@@ -21,7 +21,8 @@ sealed class DataSequence : IDisposable
     readonly (string Name, Func<bool> Run)[] _steps;
     string _claim = "";
 
-    public DataSequence(int seed)
+    /// <param name="races">Adds stale decisions, nodeName, rewinds, a late node, and restores while nodes are away.</param>
+    public DataSequence(int seed, bool races = false)
     {
         (_random, _cluster) = (new(seed), new(seed));
         _model = new(_cluster);
@@ -49,6 +50,16 @@ sealed class DataSequence : IDisposable
             ("rejoin", () => Do(() => _cluster.Rejoin(Any(_cluster.Nodes)))),
             ("empty trash", EmptyTrash),
         ];
+        if (!races)
+            return;
+        _cluster.Races = new(~seed);
+        _steps =
+        [
+            .. _steps,
+            ("join", () => _cluster.Nodes.Count == 3 && Do(() => _cluster.Join())),
+            ("rewind", Rewind),
+            ("fail over", FailOver),
+        ];
     }
 
     /// <summary>The steps that took effect.</summary>
@@ -62,6 +73,11 @@ sealed class DataSequence : IDisposable
         for (var i = 0; i < length; i++)
             Step(Any(_steps));
         RejoinAll();
+        _cluster.Races = null;
+        _cluster.CommitBindings();
+        _cluster.Settle();
+        _cluster.DeleteMispinnedPods();
+        _cluster.Settle();
         _model.Check(mayPurge: false);
         _model.CheckRunning();
     }
@@ -92,6 +108,9 @@ sealed class DataSequence : IDisposable
         }
 
         Done.Add(step.Name);
+        for (var rounds = _cluster.Races?.Next(3); rounds > 0; rounds--)
+            _cluster.Step();
+        _cluster.CommitBindings();
         _cluster.Settle();
         foreach (var name in _model.Names)
         {
@@ -217,14 +236,47 @@ sealed class DataSequence : IDisposable
         return true;
     }
 
-    // A node that the lost cluster could not reach may serve old data until a newer holder is back: see RestoreTests.
-    bool RestoreCluster()
+    /// <summary>The claim's node dies, and so misses the restore of its volume elsewhere.</summary>
+    bool FailOver()
+    {
+        FinishRestore();
+        if (_cluster.NodeOf(_claim) is not { IsUp: true } node)
+            return false;
+        _volumeBackups.TryAdd(_claim, "");
+        _cluster.Kill(node);
+        RestoreVolume();
+        return true;
+    }
+
+    // The first node to return has to have seen the lost changes, or nothing can tell.
+    bool Rewind()
     {
         RejoinAll();
+        if (_history.FindAll(each => each.State.Revision < _cluster.State.Revision) is not [_, ..] earlier)
+            return false;
+        var (lost, snapshot) = (_model.Snapshot(), Any(earlier).State);
+        _log[^1] += $" to r{snapshot.Revision}";
+        _history.Clear();
+        _cluster.Rewind(snapshot);
+        _model.Restored(lost);
+        _cluster.Rejoin(Any(_cluster.Nodes));
+        return true;
+    }
+
+    bool RestoreCluster()
+    {
+        FinishRestore();
+        if (_cluster.Races is null)
+            RejoinAll();
         var (lost, backup) = (_model.Snapshot(), Any(_backups));
         _log[^1] += $" from r{backup.Revision}";
         _history.Clear();
-        _cluster.Restore(backup);
+        // Rule 7: the operator names a later node that no node of the backup has seen.
+        var witnesses = _cluster.Nodes.Where(node => backup.Find<Node>(Node.KindName, "", node.Name) is not null);
+        _cluster.Restore(
+            backup,
+            _cluster.Nodes.Select(node => node.Name).Except(witnesses.SelectMany(node => node.Watermark!.Nodes))
+        );
         _model.Restored(lost);
         for (var i = _random.Next(4); i > 0; i--)
         {

@@ -23,8 +23,11 @@ public sealed class RestoreTests : DataScenario
         Cluster.Restore(Then);
         Cluster.Rejoin(N1);
         Cluster.InstallRelease();
-        Assert.Contains($"newer data in volume {moved} on node n2", Read());
+        Assert.Contains("may have newer data on n2, n3", Read());
         Assert.Contains("may have data on n2, n3", Read(Uploads));
+        Cluster.Rejoin(N3);
+        Cluster.Commit(new Delete(new("Node", "", "n2")));
+        Assert.Contains($"newer data in volume {moved} on node n2", Read());
 
         Cluster.Nodes.ForEach(Cluster.Rejoin);
         Assert.Equal(("moved", "later", null), (Read(), Read(Uploads), StateOf(First)));
@@ -52,18 +55,48 @@ public sealed class RestoreTests : DataScenario
     }
 
     [Fact]
-    public void An_old_copy_that_missed_its_replacement_gives_way_and_is_flagged()
+    public void No_pod_starts_on_an_old_copy_that_missed_its_replacement()
     {
-        Cluster.Kill(N1);
-        Cluster.Replace(Database, N2, "restored");
-        Write("newer");
-        Cluster.Restore(Then);
-        Cluster.Rejoin(N1);
+        RestoreAfterAMissedReplacement();
+        Assert.Contains("may have newer data on n2, n3", Read());
+        Assert.Contains("may have newer data", Cluster.Replace(Database, N3));
+
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Assert.Equal(("newer", "first"), (Read(), File.ReadAllText(N1.FileOf(First))));
+    }
+
+    [Fact]
+    public void An_old_copy_that_ran_after_nodes_were_given_up_gives_way_and_is_flagged()
+    {
+        RestoreAfterAMissedReplacement();
+        Cluster.Commit(new Delete(new("Node", "", "n2")), new Delete(new("Node", "", "n3")));
         Write("fork");
 
         Cluster.Rejoin(N2);
         Assert.Equal(("newer", "fork"), (Read(), File.ReadAllText(N1.FileOf(First))));
         Assert.Equal(VolumeAnnotations.Diverged, RecoveryOf(First));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Claims_wait_for_a_later_node_that_another_node_or_the_operator_names(bool wasSeen)
+    {
+        if (!wasSeen)
+            Cluster.Nodes.ForEach(Cluster.Kill);
+        var late = Cluster.Join();
+        Cluster.InstallRelease();
+        Write("later", Uploads);
+        Cluster.Replace(Uploads, late);
+        Cluster.Settle();
+
+        Cluster.Restore(Then, wasSeen ? [] : [late.Name]);
+        Cluster.Nodes[..3].ForEach(Cluster.Rejoin);
+        Cluster.InstallRelease();
+        Assert.Contains("may have data on n4", Read(Uploads));
+
+        Cluster.Rejoin(late);
+        Assert.Equal(("first", "later"), (Read(), Read(Uploads)));
     }
 
     [Fact]
@@ -155,6 +188,15 @@ public sealed class RestoreTests : DataScenario
     [InlineData("""{"volumes":[{"name":"pvc-a","identity":{}}],"trashSeconds":0,"evicted":[]}""")]
     public void An_invalid_report_is_rejected(string json) =>
         Assert.ThrowsAny<System.Text.Json.JsonException>(() => NodeInventory.Parse(json));
+
+    void RestoreAfterAMissedReplacement()
+    {
+        Cluster.Kill(N1);
+        Cluster.Replace(Database, N2, "restored");
+        Write("newer");
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N1);
+    }
 
     string? RecoveryOf(string volume) =>
         VolumeSwitch.Find(Cluster.State, volume)?.Annotation(VolumeAnnotations.Recovery);

@@ -1,4 +1,5 @@
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Volumes;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
@@ -85,11 +86,11 @@ public sealed partial class VolumeBackupTests
 
         Assert.Contains(
             "was not restored",
-            VolumeHold.Reason(world.State, world.Claim("copy")),
+            ClaimGate.WhyBlocked(world.State, world.Claim("copy")),
             StringComparison.Ordinal
         );
         world.Write(new Delete(key));
-        Assert.Null(VolumeHold.Reason(world.State, world.Claim("copy")));
+        Assert.Null(ClaimGate.WhyBlocked(world.State, world.Claim("copy")));
     }
 
     [Fact]

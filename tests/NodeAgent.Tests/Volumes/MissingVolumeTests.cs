@@ -94,6 +94,32 @@ public sealed class MissingVolumeTests : IDisposable
         guard.Check(_pod, wasSetUp: false);
     }
 
+    [Theory]
+    [InlineData('a')]
+    [InlineData('i')]
+    public async Task A_new_local_volume_that_takes_no_mark_starts_but_another_directory_in_its_place_does_not(
+        char flag
+    )
+    {
+        Directory.CreateDirectory(Disk);
+        var guard = Guard(VolumeUsage.Unused, Disk);
+        await Given.RunAsync("chattr", $"+{flag}", Disk);
+        try
+        {
+            guard.Check(_pod, wasSetUp: false);
+            guard.Record(_pod);
+            guard.Check(_pod, wasSetUp: true);
+        }
+        finally
+        {
+            await Given.RunAsync("chattr", $"-{flag}", Disk);
+        }
+
+        Directory.Move(Disk, Disk + ".away");
+        Directory.CreateDirectory(Disk);
+        Assert.Contains($"{Disk} is empty", Problem(guard), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_local_volume_of_an_earlier_release_blocks_only_as_a_bare_mount_point()
     {

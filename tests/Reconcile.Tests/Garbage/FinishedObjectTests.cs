@@ -59,7 +59,7 @@ public sealed class FinishedObjectTests
 
         Assert.Equal(3 * 20, cluster.Removed.Count);
         Assert.Equal(["b19", "m19", "r19"], cluster.Removed.TakeLast(3).Order(StringComparer.Ordinal));
-        Assert.StartsWith("was not restored", VolumeHold.Reason(cluster.State, claim));
+        Assert.StartsWith("was not restored", ClaimGate.WhyBlocked(cluster.State, claim));
     }
 
     static ObjectMeta Named(string name, string @namespace = "default") =>

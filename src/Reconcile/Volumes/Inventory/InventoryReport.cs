@@ -153,9 +153,10 @@ public sealed class InventoryReport
             volume = volume.WithGeneration(current.DataGeneration() + 1);
         Write([.. VolumeOwnership.Put(_state, volume, _ids.Uid())]);
         if (wins && claim is not null && VolumeSwitch.Find(_state, volume.Name) is { } stored)
-            Write([
-                .. VolumeOwnership.Switch(_state, claim, stored, current is null ? null : Displaced(current, identity)),
-            ]);
+        {
+            ClaimEvent.Recover recover = new(stored, current is null ? null : Displaced(current, identity));
+            Write(ClaimMachine.Apply(_state, claim.Key, recover).OrThrow());
+        }
     }
 
     bool Wins(VolumeIdentity identity, PersistentVolumeClaim claim, PersistentVolume? current, bool isStoodInFor)

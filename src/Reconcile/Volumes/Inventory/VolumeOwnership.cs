@@ -9,7 +9,7 @@ using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Reconcile.Volumes.Inventory;
 
-/// <summary>The writes that hand a built-in volume to a claim.</summary>
+/// <summary>Edits of a built-in volume's object: its rank, its claim and its policy.</summary>
 public static class VolumeOwnership
 {
     /// <summary>
@@ -44,96 +44,6 @@ public static class VolumeOwnership
 
     public static PersistentVolume WithGeneration(this PersistentVolume volume, long generation) =>
         volume.WithAnnotation(VolumeAnnotations.Generation, generation.ToString(CultureInfo.InvariantCulture));
-
-    /// <summary>The volume as a claim that had none gets it.</summary>
-    public static PersistentVolume OnBind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
-        !volume.IsBuiltIn() || volume.IsBoundTo(claim) ? volume
-        // A survivor keeps its rank: a node that rejoins later may have a newer one.
-        : volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
-        && claim.Spec.VolumeName is null
-            ? volume.WithAnnotation(VolumeAnnotations.Recovery, null)
-        : volume
-            .AsNewest(state, claim.Key, claim.Metadata.CreationTimestamp)
-            .WithAnnotation(VolumeAnnotations.Ephemeral, null);
-
-    /// <summary>Survivors that a claim does not get must not go to a later claim of its name.</summary>
-    public static IEnumerable<Operation> PassOver(
-        ClusterState state,
-        PersistentVolumeClaim claim,
-        PersistentVolume chosen
-    ) =>
-        from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
-        where volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
-        where volume.Spec.ClaimRef?.Key == claim.Key && volume.Name != chosen.Name
-        select new Update(volume.WithAnnotation(VolumeAnnotations.Recovery, VolumeAnnotations.Diverged));
-
-    /// <summary>Keeps a volume for a claim, which gets it next, in place of any that it has.</summary>
-    public static IReadOnlyList<Operation> Reserve(
-        ClusterState state,
-        KnownVolume known,
-        ResourceKey claim,
-        DateTimeOffset now,
-        string uid,
-        bool retain = false
-    )
-    {
-        var volume = (known.Volume ?? Describe(known, uid))
-            .AsNewest(state, claim, now)
-            .WithAnnotation(VolumeAnnotations.Ephemeral, null)
-            .WithAnnotation(VolumeAnnotations.AdoptedBy, state.Find(claim)?.Metadata.Uid);
-        return Put(
-            state,
-            (retain ? volume.Retained() : volume).For(new() { Namespace = claim.Namespace, Name = claim.Name }),
-            uid
-        );
-    }
-
-    /// <summary>Completes one reservation for an existing claim; null if there is none.</summary>
-    public static Plan? Adopt(ClusterState state) =>
-        (
-            from each in VolumeHold.Reservations(state)
-            orderby each.Volume.DataGeneration()
-            select new Plan(
-                [.. Switch(state, each.Claim, each.Volume.AsNewest(state, each.Claim.Key, null), recovery: null)],
-                $"{each.Claim.Key} adopts {each.Volume.Name}"
-            )
-        ).FirstOrDefault();
-
-    /// <summary>Binds the claim to a stored volume and restarts its pods. The volume that it had is retained.</summary>
-    /// <param name="recovery">The value of <see cref="VolumeAnnotations.Recovery"/> for that one.</param>
-    internal static IEnumerable<Operation> Switch(
-        ClusterState state,
-        PersistentVolumeClaim claim,
-        PersistentVolume volume,
-        string? recovery
-    )
-    {
-        var node = volume.NodeName();
-        if (KnownVolume.BoundTo(state, claim.Key) is { } old && old.Name != volume.Name)
-        {
-            var isCopy = VolumeIdentity.Of(old).Lineage == VolumeIdentity.Of(volume).Lineage;
-            // With a uid that no claim has, it counts as released.
-            yield return new Update(
-                old.For(ClaimReconciler.ReferenceTo(claim) with { Uid = old.Name })
-                    .Retained()
-                    .WithAnnotation(VolumeAnnotations.ReplacedBy, isCopy ? PlaceOf(volume) : null)
-                    .WithAnnotation(VolumeAnnotations.Recovery, recovery)
-            );
-        }
-
-        yield return new Update(volume.For(ClaimReconciler.ReferenceTo(claim)));
-        yield return new Update(claim.On(volume.Name, node));
-        yield return ClaimReconciler.BoundStatus(claim, volume);
-        foreach (var pod in ClaimGroup.PodsOf(state, claim.Namespace, [claim.Name]))
-        {
-            if (
-                pod.Spec.NodeName is { } on
-                && !pod.IsBeingDeleted()
-                && (on != node || pod.Status.PodIp is not null || claim.IsBound())
-            )
-                yield return new Delete(pod.Key, pod.Metadata.Uid);
-        }
-    }
 
     public static string PlaceOf(PersistentVolume volume) => $"volume {volume.Name} on node {volume.NodeName()}";
 
@@ -204,9 +114,11 @@ public static class VolumeOwnership
             Spec = volume.Spec with { ClaimRef = claim },
         };
 
-    internal static PersistentVolume Retained(this PersistentVolume volume) =>
+    internal static PersistentVolume Retained(this PersistentVolume volume) => volume.WithPolicy(ReclaimPolicy.Retain);
+
+    internal static PersistentVolume WithPolicy(this PersistentVolume volume, ReclaimPolicy policy) =>
         volume with
         {
-            Spec = volume.Spec with { PersistentVolumeReclaimPolicy = ReclaimPolicy.Retain },
+            Spec = volume.Spec with { PersistentVolumeReclaimPolicy = policy },
         };
 }

@@ -63,10 +63,9 @@ public static class VolumeSwitch
         ];
 
     public static IEnumerable<Operation> Hold(ClusterState state, IVolumeOperation operation) =>
-        from replacement in operation.Status.Volumes
-        let old = Find(state, replacement.From)
-        where old is not null
-        select new Update(old.WithAnnotation(VolumeHold.Annotation, VolumeHold.NameOf(operation)));
+        operation.Status.Volumes.SelectMany(each =>
+            Apply(state, operation, each, new ClaimEvent.Hold(operation)).OrThrow()
+        );
 
     /// <summary>Releases the holds of operations that have failed, start again, or were deleted.</summary>
     public static IEnumerable<Operation> ReleaseStaleHolds(ClusterState state)
@@ -78,7 +77,10 @@ public static class VolumeSwitch
             .ToHashSet();
         return from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
             where VolumeHold.HolderOf(volume) is not null && !holders.Contains(volume.Name)
-            select new Update(volume.WithAnnotation(VolumeHold.Annotation, null));
+            from write in ClaimMachine
+                .Apply(state, volume.Spec.ClaimRef?.Key ?? default, new ClaimEvent.Release(volume))
+                .Writes
+            select write;
     }
 
     /// <summary>Why the claims can't get their new volumes as things are; null if they can.</summary>
@@ -107,72 +109,29 @@ public static class VolumeSwitch
                 && VolumeHold.HolderOf(old) is null
             )
                 return $"the hold on volume {old.Name} was removed, so a pod may have written to it";
+            if (Apply(state, operation, replacement, new ClaimEvent.Hold(operation)).Refusal is { } refusal)
+                return refusal;
         }
 
         return null;
     }
 
     /// <summary>One transaction for all claims. The old volumes are retained. Ask <see cref="Obstacle"/> first.</summary>
-    public static IEnumerable<Operation> Switch(ClusterState state, IVolumeOperation operation)
-    {
-        foreach (var replacement in operation.Status.Volumes)
-        {
-            // Both are there, or there would be an obstacle.
-            var (claim, incoming) = (ClaimOf(state, operation, replacement)!, Find(state, replacement.To)!);
-            var old = Find(state, replacement.From);
-            var policy = old?.Spec.PersistentVolumeReclaimPolicy
-                ?? VolumeChoice.ClassOf(state, claim)?.ReclaimPolicy
-                ?? ReclaimPolicy.Retain;
-            yield return Assign(
-                Succeeding(state, operation, claim, incoming, old),
-                ClaimReconciler.ReferenceTo(claim),
-                policy
-            );
-            yield return new Update(claim.On(incoming.Name, incoming.NodeName()));
-            yield return ClaimReconciler.BoundStatus(claim, incoming);
-            if (old is not null)
-                yield return Assign(
-                    old.WithAnnotation(VolumeHold.Annotation, null)
-                        .WithAnnotation(VolumeAnnotations.ReplacedBy, VolumeOwnership.PlaceOf(incoming))
-                        .WithAnnotation(
-                            VolumeAnnotations.Recovery,
-                            IsStandIn(operation) ? VolumeAnnotations.Outdated : null
-                        ),
-                    ReferenceTo(operation, claim.Name),
-                    ReclaimPolicy.Retain
-                );
-        }
-    }
+    public static IEnumerable<Operation> Switch(ClusterState state, IVolumeOperation operation) =>
+        from replacement in operation.Status.Volumes
+        let incoming = Find(state, replacement.To)! // or there would be an obstacle
+        from write in Apply(state, operation, replacement, new ClaimEvent.Replace(operation, incoming)).OrThrow()
+        select write;
 
-    static bool IsStandIn(IVolumeOperation operation) =>
+    internal static bool IsStandIn(IVolumeOperation operation) =>
         operation is VolumeRestore restore && restore.Annotation(VolumeAnnotations.StandIn) is not null;
-
-    static PersistentVolume Succeeding(
-        ClusterState state,
-        IVolumeOperation operation,
-        PersistentVolumeClaim claim,
-        PersistentVolume incoming,
-        PersistentVolume? old
-    )
-    {
-        var next = incoming
-            .AsNewest(state, claim.Key, incoming.Metadata.CreationTimestamp)
-            .WithAnnotation(
-                VolumeAnnotations.Lineage,
-                old is null ? claim.Metadata.Uid : VolumeIdentity.Of(old).Lineage
-            );
-        // A stand-in ranks below every volume that the lost cluster went on with.
-        return IsStandIn(operation) && old is not null
-            ? next.WithGeneration(old.DataGeneration() + 1).WithAnnotation(VolumeAnnotations.StandIn, old.Name)
-            : next;
-    }
 
     /// <summary>Lets the old copies of a confirmed move be deleted, unless a claim has taken one meanwhile.</summary>
     public static IEnumerable<Operation> DeleteOld(ClusterState state, VolumeMove move) =>
         from replacement in move.Status.Volumes
         let old = Find(state, replacement.From)
         where old is not null && old.Spec.ClaimRef?.Uid == move.Metadata.Uid
-        select Assign(old, ReferenceTo(move, MovedPrefix + replacement.Claim), ReclaimPolicy.Delete);
+        select new Update(old.For(ReferenceTo(move, MovedPrefix + replacement.Claim)).WithPolicy(ReclaimPolicy.Delete));
 
     /// <param name="value">Null removes it.</param>
     public static PersistentVolume WithAnnotation(this PersistentVolume volume, string name, string? value)
@@ -189,8 +148,12 @@ public static class VolumeSwitch
     static PersistentVolumeClaim? ClaimOf(ClusterState state, IVolumeOperation operation, VolumeReplacement of) =>
         state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, operation.Key.Namespace, of.Claim);
 
-    static Update Assign(PersistentVolume volume, ClaimReference claim, ReclaimPolicy policy) =>
-        new(volume with { Spec = volume.Spec with { ClaimRef = claim, PersistentVolumeReclaimPolicy = policy } });
+    static ClaimTransition Apply(
+        ClusterState state,
+        IVolumeOperation operation,
+        VolumeReplacement of,
+        ClaimEvent @event
+    ) => ClaimMachine.Apply(state, new(PersistentVolumeClaim.KindName, operation.Key.Namespace, of.Claim), @event);
 
     // With the operation's uid, which no claim has, the volume counts as released.
     static ClaimReference ReferenceTo(IVolumeOperation operation, string name) =>
