@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.ServerCore.Security;
 
@@ -33,6 +34,13 @@ sealed partial class DataCluster
         node.Guard.Ledger.Rescan();
         _cluster.Revive(node.Name);
         Commit(NewWatermarks().Rewind(State, node.Name, node.Watermark, GetUtcNow(), _ids.Uid));
+        OpenSession(node);
+        // A rewind ends all earlier sessions.
+        Nodes.FindAll(each => each.IsUp && RestoreEpoch.AwaitedNodes(State).Contains(each.Name)).ForEach(OpenSession);
+    }
+
+    void OpenSession(DataNode node)
+    {
         var registered = _registration with
         {
             Metadata = new() { Name = node.Name, Uid = $"node-{node.Name}" },

@@ -29,6 +29,9 @@ sealed class DataModel(DataCluster cluster)
         [DataCluster.Database] = [],
         [DataCluster.Uploads] = [],
     };
+
+    /// <summary>By name: all that its claims have had since a pod last wrote, or all nodes were last up.</summary>
+    readonly Dictionary<string, List<Dataset>> _unacknowledged = [];
     int _rows;
 
     public IEnumerable<string> Names => _given.Keys;
@@ -58,6 +61,7 @@ sealed class DataModel(DataCluster cluster)
         );
         File.WriteAllText(file, data.Rows += $"{++_rows} ");
         _expected[claim.Metadata.Uid!] = [data];
+        _unacknowledged[name] = [data];
         Give(name, data);
     }
 
@@ -95,7 +99,8 @@ sealed class DataModel(DataCluster cluster)
                     .. before.GetValueOrDefault(claim.Name) ?? _survivors.GetValueOrDefault(claim.Name) ?? [],
                     new(),
                 ];
-            _survivors.Remove(claim.Name);
+            if (isSaidLost || claim.Spec.VolumeName is not null)
+                _survivors.Remove(claim.Name);
             if (isIntact)
                 past.ForEach(data => Give(claim.Name, data));
         }
@@ -122,12 +127,31 @@ sealed class DataModel(DataCluster cluster)
             // The backup predates the claim that took this survivor, and so its deletion too.
             else if (given is [.., { IsDestroyed: false } newest] && cluster.AwaitsClaim(name))
                 _survivors[name] = [newest, new()];
+            AllowMissedChanges(name, inUse ?? []);
         }
+    }
+
+    /// <summary>Rule 6: a rollback or deletion that a node missed may be lost with the state.</summary>
+    void AllowMissedChanges(string name, List<Dataset> inUse)
+    {
+        if (_unacknowledged.GetValueOrDefault(name)?.Except(inUse).ToList() is not [_, ..] earlier)
+            return;
+        if (cluster.Claim(name) is { } claim)
+            _expected[claim.Metadata.Uid!] = [.. Of(claim).Union(earlier)];
+        else
+            _survivors[name] = [.. earlier.Union(_survivors.GetValueOrDefault(name) ?? []), new()];
     }
 
     /// <param name="mayPurge">The trash has expired, or a disk was short.</param>
     public void Check(bool mayPurge)
     {
+        foreach (var name in Names)
+        {
+            var earlier = cluster.Nodes.TrueForAll(node => node.IsUp) ? null : _unacknowledged.GetValueOrDefault(name);
+            var present = cluster.Claim(name) is { } claim ? Of(claim) : _survivors.GetValueOrDefault(name);
+            _unacknowledged[name] = [.. (earlier ?? []).Union(present ?? []).Where(data => data.Rows.Length > 0)];
+        }
+
         var stored = cluster.Nodes.SelectMany(node => node.Files).Select(File.ReadAllText).ToHashSet();
         var claimed = Snapshot().Values.Where(each => each.Count == 1).Select(each => each[0]).ToList();
         foreach (

@@ -45,6 +45,20 @@ public sealed class DataModelTests
         Assert.True(sequence.Done.Count(step => step == "restore cluster") >= 2);
     }
 
+    [Theory]
+    [InlineData(910469, "rewind")] // the first node back had joined after the snapshot
+    [InlineData(911478, "rollback")] // to a claim that was still pending
+    [InlineData(912631, "fail over")] // then a rollback to a volume on the dead node, and a restore
+    [InlineData(916206, "restore cluster")] // two restores gave a pending claim its volume on different nodes
+    public void Sequences_with_races_that_once_failed_pass(int seed, string step)
+    {
+        using DataSequence sequence = new(seed, races: true);
+
+        sequence.Run(Length);
+
+        Assert.Contains(step, sequence.Done);
+    }
+
     [Fact]
     public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
     {

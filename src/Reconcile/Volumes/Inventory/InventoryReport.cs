@@ -73,6 +73,8 @@ public sealed class InventoryReport
     void Take(HeldVolume held, VolumeIdentity identity)
     {
         var volume = VolumeSwitch.Find(_state, held.Name);
+        if (volume is not null && IsUnusedTwin(volume))
+            volume = null;
         if (volume is not null && (volume.NodeName() != _node || !volume.IsBuiltIn()))
             return;
         var reported = NodeInventory.Of(_before, _node)?.Find(held.Name)?.Identity;
@@ -94,6 +96,14 @@ public sealed class InventoryReport
         )
             Recover(new(held.Name, _node, identity, volume, held), identity, current, isStoodInFor);
     }
+
+    // A claim that was pending in one backup gets a volume of the same name after each restore, perhaps on another node.
+    bool IsUnusedTwin(PersistentVolume volume) =>
+        IsFirstSinceRestore
+        && volume.IsBuiltIn()
+        && volume.NodeName() != _node
+        && volume.Status.Usage == VolumeUsage.Unused
+        && KnownVolume.Of(_state, volume).Held is null;
 
     // Whatever the state meant to delete, it did not know of the volume's later use.
     void CatchUp(PersistentVolume volume, VolumeIdentity identity, bool isNews)

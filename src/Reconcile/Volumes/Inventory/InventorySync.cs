@@ -78,6 +78,7 @@ public sealed record InventorySync(
                         Volume: null or { Status.Usage: VolumeUsage.Used }
                     }
                 && known.Volume?.Annotation(VolumeAnnotations.Recovery) is null
+                && !IsAheadOfItsDisk(known)
                 && known.StateIn(state) is not (VolumeState.Copying or VolumeState.Foreign)
             )
                 newest[identity.ClaimKey()] = known;
@@ -85,6 +86,9 @@ public sealed record InventorySync(
 
         return newest;
     }
+
+    // Its node was away for a rollback. After a restore, two volumes would name each other as the newer one.
+    static bool IsAheadOfItsDisk(KnownVolume known) => known.Identity?.Generation > known.Held?.Identity?.Generation;
 
     static IdentityUpdate? UpdateOf(ClusterState state, KnownVolume known, Dictionary<ResourceKey, KnownVolume> newest)
     {
@@ -102,6 +106,7 @@ public sealed record InventorySync(
             identity.Successor is null
             && KnownVolume.BoundTo(state, identity.ClaimKey()) is { Status.Usage: VolumeUsage.Used } current
             && current.DataGeneration() > identity.Generation
+            && !IsAheadOfItsDisk(KnownVolume.Of(state, current))
         )
             identity = identity with
             {
