@@ -126,12 +126,13 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         DirectorySizes sizes = new(time, log);
         using KubeletApi kubeletApi = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
-        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time),
-            new VolumeBackups(volumes.Directories, users, runtime, Path.Combine(options.RunDirectory, "restic"), time));
+        var scratch = Path.Combine(options.RunDirectory, "restic");
+        VolumeBackups backups = new(volumes.Directories, users, runtime, scratch, time);
+        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time), backups);
         ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => builds.With(pods.ImagesInUse()));
         CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
-            volumeCalls, builds, verification, kubeletApi, log);
+            volumeCalls, new BindMountBackups(backups, volumes.Directories, users, runtime, scratch, time), builds, verification, kubeletApi, log);
         DriveInfo disk = new(options.ImageDirectory);
         ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);

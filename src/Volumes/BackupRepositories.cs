@@ -8,6 +8,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Reconcile;
 
 namespace Orchestrator.Volumes;
 
@@ -22,12 +23,12 @@ static class BackupRepositories
         Func<byte[], byte[]>? unseal = null
     )
     {
-        name = string.IsNullOrEmpty(name) ? BackupLocation.DefaultName : name;
         // The namespace becomes a part of a path, so it must be a real one.
         if (state.Find<Namespace>(Namespace.KindName, "", @namespace) is null)
             throw new VolumeOperationException($"there is no namespace {@namespace}");
         if (unseal is not null && ClusterBackupAt(state, name) is { } settings)
             return settings.Target(unseal).ForVolumes(@namespace);
+        name = string.IsNullOrEmpty(name) ? BackupLocation.DefaultName : name;
         if (
             state.Find<BackupLocation>(BackupLocation.KindName, "", name)
                 is not { Spec.SecretRef: { } reference } location
@@ -35,6 +36,11 @@ static class BackupRepositories
         )
             throw new VolumeOperationException(
                 $"there is no BackupLocation {name} that allows namespace {@namespace}; an administrator can create one"
+                    + (
+                        BackupSettings.Of(state) is null
+                            ? ""
+                            : $". The cluster's backups are read with --location {BackupSettings.Location}"
+                    )
             );
         var secret = state.Find<Secret>(Secret.KindName, reference.Namespace, reference.Name);
         var values = secret?.Content().ToDictionary(each => each.Key, each => Encoding.UTF8.GetString(each.Value));
@@ -60,8 +66,22 @@ static class BackupRepositories
                 );
     }
 
+    /// <summary>Why a backup must not even begin; null if it may.</summary>
+    public static string? WhyNotWritable(ClusterState state, VolumeBackup backup) =>
+        state.IsCopy() ? $"no backup is written: {ClusterCopy.Reason}"
+        : string.IsNullOrEmpty(backup.Spec.Location) && ClusterBackupAt(state, null) is not null
+            ? $"there is no BackupLocation {BackupLocation.DefaultName}; an administrator can create one, or run `orch cluster backups now`"
+        : null;
+
+    /// <summary>The cluster's backups are also the default location, unless a BackupLocation is.</summary>
     public static BackupSettings? ClusterBackupAt(ClusterState state, string? location) =>
-        location == BackupSettings.Location ? BackupSettings.Of(state) : null;
+        location == BackupSettings.Location
+        || (
+            string.IsNullOrEmpty(location)
+            && state.Find(new(BackupLocation.KindName, "", BackupLocation.DefaultName)) is null
+        )
+            ? BackupSettings.Of(state)
+            : null;
 
     /// <summary>The node that reads a repository: the one asked for, else the claim's, else the first that is ready.</summary>
     public static string Reader(ClusterState state, ResourceKey claim, string? wanted)

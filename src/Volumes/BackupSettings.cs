@@ -33,6 +33,12 @@ sealed record BackupSettings(
 
     public bool Suspended { get; init; }
 
+    /// <summary>It is suspended only because the cluster is a copy.</summary>
+    public bool ResumesOnActivation { get; init; }
+
+    /// <summary>Bind mounts at or below these are left out.</summary>
+    public IReadOnlyList<string> ExcludedPaths { get; init; } = [];
+
     /// <summary>When it was scheduled or restored.</summary>
     public DateTimeOffset Since { get; init; }
 

@@ -166,6 +166,8 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             && RestoreEpoch.IsBeforeRestore(cluster.Current(), old.Metadata.Revision())
         )
             throw new VolumeOperationException("it is not repeated after a cluster restore");
+        if (Operation is VolumeBackup wanted && BackupRepositories.WhyNotWritable(cluster.Current(), wanted) is { } why)
+            throw new VolumeOperationException(why);
         if (status.Phase != Phase.Pending)
             throw new IOException(interruption ?? "the leader changed");
         if (status.Attempts >= MaxAttempts && !_resumes)

@@ -106,11 +106,22 @@ sealed class SwitchSteps(OperationRun run)
         };
         await run.WhileReadyAsync([node], ready => run.Cluster.Nodes.AskAsync(node, confirm, ready), token);
         await run.FinishAsync(
-            done => run.Operation is VolumeRestore ? done with { Message = KeptVolumes(done) } : done,
+            done =>
+                run.Operation is VolumeRestore
+                    ? done with
+                    {
+                        Message = EarlierData(run.Cluster.Current(), done),
+                    }
+                    : done,
             token,
             (state, operation) => operation is VolumeMove move ? VolumeSwitch.DeleteOld(state, move) : []
         );
     }
+
+    static string? EarlierData(ClusterState state, VolumeOperationStatus status) =>
+        status.SourceNode is { } node && state.Find<Node>(Node.KindName, "", node) is null
+            ? $"what was written after that snapshot was only on node {node}, which has been removed"
+            : KeptVolumes(status);
 
     static IEnumerable<Operation> Stop(ClusterState state, IVolumeOperation operation, bool force)
     {
@@ -130,10 +141,12 @@ sealed class SwitchSteps(OperationRun run)
 
     static string? WhyWaiting(ClusterState state, IReadOnlyList<Pod> pods) =>
         pods.FirstOrDefault(pod => state.Find<Node>(Node.KindName, "", pod.Spec.NodeName ?? "")?.IsReady() != true)
-            is { } lost
-            ? $"pod {lost.Name} may still run on node {lost.Spec.NodeName}, which is not ready; "
-                + $"if that machine is off, run `orch node rm {lost.Spec.NodeName}`, which gives up the volumes there"
-            : null;
+            is not { } lost
+            ? null
+        : state.Find<Node>(Node.KindName, "", lost.Spec.NodeName ?? "") is null
+            ? $"waiting for the grace period of pod {lost.Name}, whose node has been removed"
+        : $"pod {lost.Name} may still run on node {lost.Spec.NodeName}, which is not ready; "
+            + $"if that machine is off, run `orch node rm {lost.Spec.NodeName}`, which gives up the volumes there";
 
     async Task WaitAsync(ClusterState state, string? why, CancellationToken token)
     {

@@ -85,7 +85,8 @@ sealed partial class VolumeController(VolumeCluster cluster, ILogger log)
     }
 
     static bool Concerns(Change change) =>
-        (change.After ?? change.Before)
+        change.Key == ClusterCopy.Key
+        || (change.After ?? change.Before)
             is IVolumeOperation
                 or VolumeBackupSchedule
                 or PersistentVolume

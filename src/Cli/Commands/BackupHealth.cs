@@ -11,11 +11,17 @@ namespace Orchestrator.Cli.Commands;
 static class BackupHealth
 {
     /// <summary>Null if the user may not read it, or the server is of an earlier release.</summary>
-    public static async Task<ClusterBackupStatus?> ReadAsync(ClusterConnection cluster, CancellationToken token)
+    public static async Task<ClusterBackupStatus?> ReadAsync(
+        ClusterConnection cluster,
+        CancellationToken token,
+        string node = ""
+    )
     {
         try
         {
-            return await cluster.AskBackupsAsync(client => client.GetStatusAsync(new(), cancellationToken: token));
+            return await cluster.AskBackupsAsync(client =>
+                client.GetStatusAsync(new() { Node = node }, cancellationToken: token)
+            );
         }
         catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
         {

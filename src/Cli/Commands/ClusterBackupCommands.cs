@@ -30,7 +30,84 @@ static class ClusterBackupCommands
             Status(shared),
             List(shared),
             Suspend(shared),
+            RestoreMount(shared),
         };
+
+    public static Command Activate(SharedOptions shared)
+    {
+        Option<bool> force = new("--force") { Description = "also while a server of the original responds" };
+        var yes = DataPrompt.Option();
+        return Connected(
+            new(
+                "activate",
+                "Make a restored copy the real cluster: start its backups, alerts, certificates, addresses and CronJobs."
+            )
+            {
+                force,
+                yes,
+            },
+            shared,
+            async (cluster, parsed, token) =>
+            {
+                if (await BackupHealth.ReadAsync(cluster, token) is { IsCopy: true })
+                    DataPrompt.Confirm(
+                        [
+                            "this cluster will use the original's backup locations, receivers and addresses; make sure that the original is off",
+                        ],
+                        parsed.GetValue(yes)
+                    );
+                var status = await cluster.AskBackupsAsync(client =>
+                    client.ActivateAsync(new() { Force = parsed.GetValue(force) }, cancellationToken: token)
+                );
+                Console.WriteLine("This cluster is the real one.");
+                Show(status);
+                return 0;
+            }
+        );
+    }
+
+    static Command RestoreMount(SharedOptions shared)
+    {
+        Argument<string> path = new("path") { Description = "its absolute path on the node, as `status` lists it" };
+        Option<string> node = new("--node") { Description = "its node, if several have that path" };
+        Option<string> snapshot = new("--snapshot")
+        {
+            Description = "an id from `orch volume backups`; by default the last",
+        };
+        Option<bool> overwrite = new("--overwrite")
+        {
+            Description = "replace a path that exists; it is kept as PATH.before-restore-TIME",
+        };
+        Option<bool> skip = new("--skip") { Description = "restore nothing, and accept whatever the node has" };
+        return Connected(
+            new("restore-mount", "Restore a Compose project's bind mount on its node.")
+            {
+                path,
+                node,
+                snapshot,
+                overwrite,
+                skip,
+            },
+            shared,
+            async (cluster, parsed, token) =>
+            {
+                RestoreMountRequest request = new()
+                {
+                    Path = parsed.GetRequiredValue(path).TrimEnd('/'),
+                    Node = parsed.GetValue(node) ?? "",
+                    Snapshot = parsed.GetValue(snapshot) ?? "",
+                    Overwrite = parsed.GetValue(overwrite),
+                    Skip = parsed.GetValue(skip),
+                };
+                if (request.Skip && (request.Overwrite || request.Snapshot.Length > 0))
+                    throw new CliException("--skip takes neither --overwrite nor --snapshot");
+                var status = await cluster.AskBackupsAsync(client =>
+                    client.RestoreMountAsync(request, cancellationToken: token)
+                );
+                return Show(await FollowAsync(cluster, status, token));
+            }
+        );
+    }
 
     static Command Schedule(SharedOptions shared)
     {
@@ -59,6 +136,10 @@ static class ClusterBackupCommands
             Description = "the longest time for which a volume's pods are frozen, in seconds",
             DefaultValueFactory = _ => VolumeBackupSpec.DefaultMaxPauseSeconds,
         };
+        Option<string[]> exclude = new("--exclude-path")
+        {
+            Description = "leave out Compose's bind mounts at or below this absolute path; repeatable",
+        };
         var detach = Detach();
         var keep = ((string[])["last", "hourly", "daily", "weekly", "monthly", "yearly"]).ToDictionary(
             rule => rule,
@@ -76,6 +157,7 @@ static class ClusterBackupCommands
             schedule,
             verify,
             pause,
+            exclude,
             detach,
         };
         foreach (var option in keep.Values)
@@ -94,10 +176,15 @@ static class ClusterBackupCommands
                 Keep = { given.Count > 0 ? given : DefaultKeep },
                 VerifyDays = parsed.GetValue(verify),
                 MaxPauseSeconds = parsed.GetValue(pause),
+                ExcludedPaths = { (parsed.GetValue(exclude) ?? []).Select(each => each.TrimEnd('/')) },
             };
             var status = await cluster.AskBackupsAsync(client =>
                 client.ScheduleAsync(request, cancellationToken: token)
             );
+            if (status.ExcludedPaths.Count < request.ExcludedPaths.Count)
+                await Console.Error.WriteLineAsync(
+                    "warning: the server is too old to store --exclude-path; schedule again after its upgrade"
+                );
             await Console.Error.WriteLineAsync(
                 $"Keep the recovery key {keys.Path} outside the cluster. Nothing can be restored without it, and with the backups it gives full access. To restore:\n"
                     + $"  orchd server restore {status.Target} --key-file {Path.GetFileName(keys.Path)}"
@@ -181,7 +268,7 @@ static class ClusterBackupCommands
                 }
                 catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
                 {
-                    throw new CliException("the server can't schedule cluster backups; upgrade the cluster");
+                    throw new CliException("the server is too old for this command; upgrade the cluster");
                 }
             }
         );
@@ -208,11 +295,15 @@ static class ClusterBackupCommands
 
     static int Show(ClusterBackupStatus status)
     {
+        if (status.IsCopy)
+            Console.WriteLine(CopyNotice.Text);
         if (status.Target.Length > 0)
             Console.WriteLine($"Target:   {status.Target}\nSchedule: {status.Schedule}");
         string[] lines =
         [
             $"Backups:  {BackupHealth.Summary(status)}",
+            .. status.BindMounts.Select(each => $"Saved:    {each}"),
+            .. status.ExcludedPaths.Select(each => $"Excluded: {each}"),
             .. status.Excluded.Select(each => $"Not backed up: {each}"),
             .. status.Problems.Select(each => $"Problem:  {each}"),
         ];

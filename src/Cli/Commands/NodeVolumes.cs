@@ -39,8 +39,16 @@ static class NodeVolumes
             token
         );
         var volumes = all.Cast<PersistentVolume>().Where(volume => volume.NodeName() == node).ToList();
-        if (volumes.Count == 0)
-            return false;
+        if (volumes.Count > 0)
+            await ListAsync(volumes, node);
+        var hints = (await BackupHealth.ReadAsync(cluster, token, node))?.RestoreHints ?? [];
+        foreach (var hint in hints)
+            await Console.Error.WriteLineAsync(TerminalText.Line(hint));
+        return volumes.Count + hints.Count > 0;
+    }
+
+    static async Task ListAsync(List<PersistentVolume> volumes, string node)
+    {
         await Console.Error.WriteLineAsync($"warning: these volumes exist only on node {node} and are lost with it:");
         foreach (var volume in volumes)
         {
@@ -54,8 +62,7 @@ static class NodeVolumes
         }
 
         await Console.Error.WriteLineAsync(
-            $"Their files are not deleted. Their pods wait until a node named {node} joins with them, or their claims are deleted."
+            $"Their files are not deleted. Their pods wait until a node named {node} joins with them, or their claims are restored or deleted."
         );
-        return true;
     }
 }

@@ -31,7 +31,12 @@ static class RiskReport
         string.Join('\n', Lines(reply, limit).Select(line => TerminalText.Line(line)));
 
     public static JsonObject ToJson(RisksReply reply) =>
-        new() { ["machines"] = new JsonArray([.. reply.Machines.Select(ToJson)]), ["hidden"] = Texts(reply.Hidden) };
+        new()
+        {
+            ["machines"] = new JsonArray([.. reply.Machines.Select(ToJson)]),
+            ["notBackedUp"] = new JsonArray([.. reply.NotBackedUp.Select(ToJson)]),
+            ["hidden"] = Texts(reply.Hidden),
+        };
 
     static IEnumerable<string> Lines(RisksReply reply, int limit)
     {
@@ -54,6 +59,12 @@ static class RiskReport
                 .GroupBy(each => each.Down, each => each.Name)
         )
             yield return $"{(others.Key ? "Down already" : "No risk found")}: {string.Join(", ", others)}";
+        if (reply.NotBackedUp.Count > 0)
+            yield return "Not in cluster backups:";
+        foreach (var risk in reply.NotBackedUp.Take(limit))
+            yield return $"  {risk.Summary}; fix: {risk.Fix}";
+        if (reply.NotBackedUp.Count > limit)
+            yield return $"  {reply.NotBackedUp.Count - limit} more: orch status --risks --all";
         foreach (var line in reply.Machines.SelectMany(ExposureLines))
             yield return line;
         if (reply.Hidden.Count > 0)

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Backups;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Nodes;
@@ -52,7 +53,8 @@ static class StatusCommand
                 var health = ServerHealth.ReadAsync(cluster, token);
                 var (scope, found) = await LoadAsync(cluster, given, shared.Namespace(parsed), health, token);
                 var (servers, serverProblems) = await health;
-                var backups = scope.Length == 0 ? await BackupHealth.ReadAsync(cluster, token) : null;
+                var ofCluster = await BackupHealth.ReadAsync(cluster, token);
+                var backups = scope.Length == 0 ? ofCluster : null;
                 var undo = await UndoReach.ReadAsync(cluster, scope, token);
                 List<Finding> findings =
                 [
@@ -72,6 +74,7 @@ static class StatusCommand
                         {
                             ["findings"] = new JsonArray([.. findings.Select(each => each.ToJson())]),
                             ["backups"] = backups is null ? null : BackupHealth.ToJson(backups),
+                            ["copy"] = ofCluster?.IsCopy,
                             ["undo"] = undo.ToJson(),
                             ["warnings"] = new JsonArray([.. warnings.Select(each => each.ToJson())]),
                             ["unknown"] = new JsonArray([.. found.Diagnoser.Unknown.Select(each => each.ToJson())]),
@@ -79,6 +82,8 @@ static class StatusCommand
                     );
                 else
                 {
+                    if (ofCluster is { IsCopy: true })
+                        Console.WriteLine($"{CopyNotice.Text}\n");
                     Show(scope, servers, backups, undo, found.Diagnoser, findings, parsed.GetValue(all));
                     ShowWarnings(warnings, parsed.GetValue(all));
                 }

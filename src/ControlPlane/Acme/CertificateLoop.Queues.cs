@@ -1,5 +1,6 @@
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Certificates;
+using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.ServerCore.Leading;
 
@@ -12,6 +13,8 @@ sealed partial class CertificateLoop
     {
         var leftovers = store.Current.All<Challenge>(Challenge.KindName).Where(each => each.IsOurs());
         await ForgetAsync([.. leftovers.Select(each => each.Key)], writer, token); // of an earlier leader
+        for (var state = store.Current; state.IsCopy(); state = store.Current)
+            await store.ChangeAsync(state.Revision, change => change.Key == ClusterCopy.Key, LongestLook, clock, token);
         using var running = CancellationTokenSource.CreateLinkedTokenSource(token);
         Dictionary<string, Task> queues = [];
         var changed = Task.CompletedTask;

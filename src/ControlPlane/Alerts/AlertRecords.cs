@@ -1,6 +1,7 @@
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
 
@@ -14,7 +15,7 @@ static class AlertRecords
         AlertPrefix = "alert-state-";
 
     public static bool InUse(ClusterState state) =>
-        state.Records(ReceiverPrefix).Any() || state.Records(AlertPrefix).Any();
+        !state.IsCopy() && (state.Records(ReceiverPrefix).Any() || state.Records(AlertPrefix).Any());
 
     /// <summary>Waits without a timer, and without loading the diagnosis.</summary>
     public static async Task UntilInUseAsync(ClusterStore store, CancellationToken token)
@@ -24,7 +25,10 @@ static class AlertRecords
                 state.Revision,
                 static change =>
                     change.Key.Kind == Record.KindName
-                    && change.Key.Name.StartsWith(ReceiverPrefix, StringComparison.Ordinal),
+                    && (
+                        change.Key == ClusterCopy.Key
+                        || change.Key.Name.StartsWith(ReceiverPrefix, StringComparison.Ordinal)
+                    ),
                 token
             );
     }

@@ -3,6 +3,7 @@ using System.Text;
 using Orchestrator.Contracts.Dialing;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Routes;
 
 namespace Orchestrator.ControlPlane.Alerts;
@@ -26,6 +27,8 @@ static class AlertSender
         CancellationToken token
     )
     {
+        if (state.IsCopy())
+            return new(ClusterCopy.Reason);
         if (ReceiverSecret.UrlOf(state, receiver) is not { } url)
             return new(ReceiverSecret.Invalid(receiver));
         var dialer = DialerOf(state);

@@ -21,10 +21,13 @@ sealed class DataRisks
     readonly BackupSettings? _settings;
     readonly BackupProgress? _progress;
     readonly Dictionary<ResourceKey, SavedVolume> _saved = [];
+    readonly List<BindMount> _mounts;
+    readonly List<SavedMount> _savedMounts;
 
     public DataRisks(ClusterState state, DateTimeOffset now)
     {
         (_state, _now, _settings) = (state, now, BackupSettings.Of(state));
+        (_mounts, _savedMounts) = (BindMount.Covered(state), SavedMount.All(state));
         if (_settings is null)
             return;
         _progress = BackupProgress.Of(state, _settings);
@@ -56,14 +59,48 @@ sealed class DataRisks
             );
         var hostPaths =
             from pod in _state.PodsOn(node)
-            from path in SavedVolume.WritableHostPaths(pod)
-            select ObjectRisk.Of(
+            from mount in UncoveredData.WritableHostPaths(pod)
+            select OfHostPath(PodOutcomes.WorkloadOf(_state, pod), mount);
+        return volumes.Select(OfVolume).OfType<Risk>().Concat(hostPaths.Distinct());
+    }
+
+    /// <summary>Wherever it is stored.</summary>
+    public IEnumerable<Risk> NotBackedUp()
+    {
+        if (_settings is null or { Suspended: true })
+            yield return new()
+            {
+                Category = Category.Data,
+                Summary =
+                    "the cluster's objects, images, volumes and bind mounts, because no cluster backup is scheduled",
+                Fix = BackupFix,
+            };
+        var uncovered =
+            from data in UncoveredData.All(_state)
+            let subject = _state.Find(data.Subject) is Pod pod ? PodOutcomes.WorkloadOf(_state, pod) : data.Subject
+            select ObjectRisk.Of(Category.Data, subject, data.Text, data.Fix);
+        foreach (var risk in uncovered.Distinct())
+            yield return risk;
+    }
+
+    Risk OfHostPath(ResourceKey workload, BindMount mount)
+    {
+        if (!_mounts.Exists(each => each.Contains(mount)))
+            return ObjectRisk.Of(
                 Category.Data,
-                PodOutcomes.WorkloadOf(_state, pod),
-                $"what it wrote to the host path {path} is lost: backups do not cover it",
+                workload,
+                $"what it wrote to the host path {mount.Path} is lost: backups do not cover it",
                 "keep the data in a claim"
             );
-        return volumes.Select(OfVolume).OfType<Risk>().Concat(hostPaths.Distinct());
+        var saved = _savedMounts.Find(each => each.Mount.Contains(mount));
+        var verified = saved?.FirstRunStarted <= _progress?.Verified ? _progress?.Verified : null;
+        var taken = verified is not null && verified == _progress?.Started ? verified : saved?.Taken;
+        return ObjectRisk.Of(
+            Category.Data,
+            workload,
+            $"bind mount {mount.Path}: {Loss(verified, taken, _settings?.Root)}",
+            BackupFix
+        );
     }
 
     PersistentVolumeClaim? ClaimOf(PersistentVolume volume) =>

@@ -34,6 +34,7 @@ sealed class RisksService(
             RisksReply reply = new()
             {
                 Machines = { new RiskAssessment(state, voters, ingresses, clock.GetUtcNow(), token).OfEachMachine() },
+                NotBackedUp = { new DataRisks(state, clock.GetUtcNow()).NotBackedUp() },
             };
             Exposure exposure = new(state, await reported);
             foreach (var machine in reply.Machines)
@@ -51,6 +52,7 @@ sealed class RisksService(
             Filter(machine.Exposed, port => (port.Kind, port.Namespace));
         }
 
+        Filter(reply.NotBackedUp, risk => (risk.Kind, risk.Namespace));
         reply.Hidden.AddRange(hidden);
 
         void Filter<T>(RepeatedField<T> items, Func<T, (string Kind, string Namespace)> subjectOf)

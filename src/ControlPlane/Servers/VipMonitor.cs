@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Security;
@@ -62,13 +63,19 @@ public sealed partial class VipMonitor(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using PeriodicTimer timer = new(Interval, clock);
+        var isHeld = credentials.ReadSecret(ClusterCopy.VipHoldFile) is not null;
         do
         {
+            // A server that joins has no state at first.
+            var state = store.Current;
+            if (isHeld && !state.IsCopy() && state.Records(Model.Meta.ServerFeatures.RecordPrefix).Any())
+                isHeld = !TryRelease();
             var health = Health;
             var status = await report((int)health, stoppingToken);
             _holder = status?.Holder ?? "";
             _problemsSince = VipProblems
                 .Of(store.Current, options.ServerName, _vip, store.Leader?.Raft.ToString(), status)
+                .Where(_ => !state.IsCopy())
                 .ToDictionary(
                     problem => problem,
                     problem => _problemsSince.GetValueOrDefault(problem, clock.GetTimestamp())
@@ -76,6 +83,19 @@ public sealed partial class VipMonitor(
             if (health == VipHealth.Leaving && status is not { MayStop: false })
                 _left.TrySetResult();
         } while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    bool TryRelease()
+    {
+        try
+        {
+            credentials.ForgetSecret(ClusterCopy.VipHoldFile);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false; // retried; the edge process reports the file meanwhile
+        }
     }
 
     [LoggerMessage(7902, LogLevel.Warning, "The handover of the virtual IP {Address} timed out; stopping anyway")]

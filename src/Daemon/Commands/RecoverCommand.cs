@@ -61,7 +61,7 @@ static class RecoverCommand
             Console.WriteLine($"\nWith --yes this server continues alone, as a new cluster. Before that:\n"
                 + $"  - make sure that the others never start again with their old data: they would form a second cluster\n"
                 + $"  - if another server survived, recover the one whose last entry has the highest term, then index\n"
-                + $"  - afterwards run `orchd reset --keep-volumes` on the others, and join them with `orch token create --role server`");
+                + $"  - afterwards `orch cluster remove` the others, run `orchd reset --keep-volumes` on them, and join them with `orch token create --role server`");
             return 1;
         }
 

@@ -47,9 +47,10 @@ sealed class RestoreCommand
         Description =
             $"seconds that nodes get to return with their volumes, before those are restored from the target (default {DefaultWaitSeconds})",
     };
-    readonly Option<bool> _force = new("--force")
+    readonly Option<bool> _copy = new("--copy", "--force")
     {
-        Description = "restore although a server of the backup still responds, with scheduled backups suspended",
+        Description =
+            "for a drill, also while the original responds: no backups, alerts, certificates, addresses or CronJobs until `orch cluster activate`",
     };
 
     public static Command Create(SharedOptions shared) => new RestoreCommand().Build(shared);
@@ -70,7 +71,7 @@ sealed class RestoreCommand
             _list,
             _snapshot,
             _wait,
-            _force,
+            _copy,
         };
         shared.AddTo(command, joins: false);
         command.SetAction(
@@ -99,6 +100,7 @@ sealed class RestoreCommand
         var (target, snapshots) = isTarget ? await OpenAsync(source, keys, token) : (null, []);
         if (parsed.GetValue(_list))
         {
+            await Console.Error.WriteLineAsync("SNAPSHOT  TIME                  INCARNATION         SIZE");
             Console.WriteLine(string.Join('\n', snapshots.Select(ClusterRestore.Describe)));
             return;
         }
@@ -115,7 +117,7 @@ sealed class RestoreCommand
         )
         {
             KeepsIdentity = isTarget ? !parsed.GetValue(_newCa) : parsed.GetValue(_keepIdentity),
-            Force = parsed.GetValue(_force),
+            AsCopy = parsed.GetValue(_copy),
             Target = target,
             WaitSeconds = parsed.GetValue(_wait) ?? DefaultWaitSeconds,
             CertificateLife = settings.CertificateLife,
@@ -129,12 +131,7 @@ sealed class RestoreCommand
         try
         {
             if (target is not null)
-                await DownloadAsync(
-                    target,
-                    ClusterRestore.Pick(snapshots, parsed.GetValue(_snapshot)),
-                    work.Path,
-                    token
-                );
+                await DownloadAsync(target, Choose(snapshots, parsed.GetValue(_snapshot)), work.Path, token);
             restored = await ReportAsync(source, restore.RunAsync(isTarget ? work.Path : source, decryption, token));
         }
         catch (Exception) when (!work.HasWritten && !token.IsCancellationRequested)
@@ -198,6 +195,16 @@ sealed class RestoreCommand
         {
             scratch.Delete(recursive: true);
         }
+    }
+
+    static BackupSnapshot Choose(IReadOnlyList<BackupSnapshot> snapshots, string? id)
+    {
+        var chosen = ClusterRestore.Pick(snapshots, id);
+        if (id is null && ClusterRestore.OtherIncarnation(snapshots, chosen) is { } other)
+            Console.Error.WriteLine(
+                $"Warning: the newest snapshot is of incarnation {chosen.Schedule}, which began with a restore. --snapshot chooses the last one before it: {ClusterRestore.Describe(other)}"
+            );
+        return chosen;
     }
 
     static Task DownloadAsync(

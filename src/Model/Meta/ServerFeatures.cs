@@ -60,6 +60,9 @@ public static class ServerFeatures
     /// <summary>Has a default election timeout of more than a second, so a leader may send fewer heartbeats.</summary>
     public const string SlowHeartbeats = "slow-heartbeats";
 
+    /// <summary>Acts on nothing outside the cluster while that is a restored copy, and restores bind mounts.</summary>
+    public const string ClusterCopies = "cluster-copies";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -76,6 +79,7 @@ public static class ServerFeatures
         DiscordAlerts,
         NetworkMembers,
         SlowHeartbeats,
+        ClusterCopies,
     ];
 
     // Every write asks, and the records seldom change.

@@ -19,7 +19,7 @@ namespace Orchestrator.NodeAgent.Session;
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
 sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
-    VolumeCalls volumes, BuildService builds, ImageVerification verification, KubeletApi kubelet, ILogger log)
+    VolumeCalls volumes, Volumes.Backups.BindMountBackups mounts, BuildService builds, ImageVerification verification, KubeletApi kubelet, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -91,6 +91,10 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
         Call.RequestOneofCase.Volume => volumes.ServeAsync(
             call.Volume,
+            new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
+            cancel),
+        Call.RequestOneofCase.BindMount => mounts.ServeAsync(
+            call.BindMount,
             new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
             cancel),
         Call.RequestOneofCase.Kubelet => KubeletAsync(asker, call.Kubelet, cancel),

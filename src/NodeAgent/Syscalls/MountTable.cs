@@ -52,7 +52,7 @@ static class MountTable
     }
 
     // The table has no path that leads over a link, as to a data directory on another disk.
-    static string RealPath(string directory)
+    public static string RealPath(string directory)
     {
         using SafeFileHandle opened = new(
             SyscallException.Check(Libc.Open(directory, Libc.OPath | Libc.OCloexec, 0), "open", directory),

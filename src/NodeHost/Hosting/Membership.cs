@@ -57,6 +57,7 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         if (settings.Join.Count > 0)
         {
             files.WriteSecret(JoinedMark, "");
+            if (settings.Server) files.WriteSecret(NodeAgent.Networking.Vip.VipOptions.HoldFile, "");
             await Joining.JoinAsync(settings, authority, files, servers, clock, log, token);
             Remember(settings, files);
             return new Membership(files, servers, Founded: false);

@@ -35,7 +35,7 @@ public static class CronJobReconciler
             operations.Add(new Delete(job.Key, job.Metadata.Uid));
 
         var times = new CronTimes(cron);
-        var isStopped = cron.Spec.Suspend || cron.Metadata.DeletionTimestamp is not null;
+        var isStopped = cron.Spec.Suspend || cron.Metadata.DeletionTimestamp is not null || state.IsCopy();
         if (!isStopped && times.LastDue(now) is { } due)
         {
             var late = cron.Spec.StartingDeadlineSeconds is { } deadline && due.AddSeconds(deadline) < now;

@@ -13,9 +13,11 @@ public sealed record VirtualIp(string Address, string Api, bool HasIngress)
     public const string Field = "Vip";
 
     /// <summary>One for each server that has one.</summary>
+    /// <remarks>A copy has none: the address would lead its users to the original.</remarks>
     public static IEnumerable<VirtualIp> All(ClusterState state) =>
         from record in state.Records(ServerFeatures.RecordPrefix)
         let vip = JsonNode.Parse(record.Data)?[Field]
         where vip is not null
+        where !state.IsCopy()
         select new VirtualIp($"{vip[nameof(Address)]}", $"{vip[nameof(Api)]}", (bool?)vip[nameof(HasIngress)] == true);
 }

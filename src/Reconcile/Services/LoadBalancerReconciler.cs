@@ -38,7 +38,7 @@ public static class LoadBalancerReconciler
             var status = service.Status with
             {
                 LoadBalancer = new LoadBalancerStatus { Ingress = [.. addresses.Select(address => new LoadBalancerIngress { Ip = address })] },
-                AnnouncedBy = addresses.Count == 0 ? null : announcing.For(service, addresses),
+                AnnouncedBy = addresses.Count == 0 || state.IsCopy() ? null : announcing.For(service, addresses),
             };
             if (!ModelJson.Same(status, service.Status)) operations.Add(new UpdateStatus(service with { Status = status }));
         }

@@ -105,6 +105,7 @@ sealed partial class BackupRun(VolumeCluster cluster, StateBackups states, Backu
                 token
             );
             await volumes.VerifyAsync(SavedVolume.All(saved, settings), token);
+            await volumes.VerifyAsync(SavedMount.All(saved), token);
         }
         catch (Exception failure) when (IsFinal(failure, token))
         {

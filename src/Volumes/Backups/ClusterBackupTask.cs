@@ -4,6 +4,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
@@ -37,6 +38,20 @@ sealed class ClusterBackupTask(
             nodes,
             clock
         );
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(token);
+        Task[] loops =
+        [
+            BackUpAndRecoverAsync(cluster, running.Token),
+            new MountRecovery(cluster, trust.Open).RunAsync(running.Token),
+        ];
+        var ended = await Task.WhenAny(loops);
+        await running.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended;
+    }
+
+    async Task BackUpAndRecoverAsync(VolumeCluster cluster, CancellationToken token)
+    {
         while (true)
         {
             // A volume that can't be restored must not stop the backups of all others.
@@ -53,6 +68,7 @@ sealed class ClusterBackupTask(
             var state = store.Current;
             if (
                 recovery?.Activity is null
+                && !state.IsCopy()
                 && BackupSettings.Of(state) is { } settings
                 && BackupProgress.Of(state, settings).NextRun(settings) - clock.GetUtcNow() is { } left
             )

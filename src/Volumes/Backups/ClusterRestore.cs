@@ -8,6 +8,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
+using Orchestrator.Reconcile;
 using Orchestrator.Registry;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.ServerCore.Peering;
@@ -37,8 +38,8 @@ public sealed class ClusterRestore(
 
     public bool KeepsIdentity { get; init; }
 
-    /// <summary>Also while a server of the backup responds.</summary>
-    public bool Force { get; init; }
+    /// <summary>Restores a <see cref="ClusterCopy"/>, also while a server of the backup responds.</summary>
+    public bool AsCopy { get; init; }
 
     /// <summary>Where the volumes are; null for a backup in a file, which has none.</summary>
     public BackupRepository? Target { get; init; }
@@ -59,6 +60,13 @@ public sealed class ClusterRestore(
                 ? only
                 : throw new IOException($"no single snapshot begins with {id}; --list shows them");
         var newest = oldestFirst[^1];
+        if (
+            newest.Schedule.Contains(CopyOrigin.SeriesMark, StringComparison.Ordinal)
+            && OtherIncarnation(oldestFirst, newest) is { } other
+        )
+            throw new IOException(
+                $"the newest snapshot is of a copy that was activated; choose it or the original's with --snapshot:\n{Describe(other)}\n{Describe(newest)}"
+            );
         return oldestFirst
             .SkipWhile(each => each.Schedule != newest.Schedule)
             .All(each => each.Schedule == newest.Schedule)
@@ -67,6 +75,10 @@ public sealed class ClusterRestore(
                 "two copies of the cluster have written to this target in turn; choose a snapshot with --list and --snapshot"
             );
     }
+
+    /// <summary>The last snapshot that another incarnation of the cluster wrote. Every restore starts a new series.</summary>
+    public static BackupSnapshot? OtherIncarnation(IReadOnlyList<BackupSnapshot> oldestFirst, BackupSnapshot chosen) =>
+        oldestFirst.LastOrDefault(each => each.Schedule != chosen.Schedule);
 
     public static string Describe(BackupSnapshot snapshot) =>
         $"{snapshot.Id[..ResticRepository.ShortIdLength]}  {DateTimeOffset.FromUnixTimeSeconds(snapshot.UnixSeconds):u}  {snapshot.Schedule}  {ByteSize.Text(snapshot.Bytes)}";
@@ -94,6 +106,12 @@ public sealed class ClusterRestore(
                 credentials,
                 CertificateLife
             );
+        if (restored.Content.State.IsCopy())
+        {
+            credentials.WriteSecret(ClusterCopy.VipHoldFile, "");
+            output.WriteLine(CopyNotice.Text);
+        }
+
         return restored;
     }
 
@@ -117,11 +135,16 @@ public sealed class ClusterRestore(
                     )
                 )
             );
+        if (AsCopy)
+            state = CopyOrigin.Mark(state).Aggregate(state, (next, operation) => next.Offline(operation, now));
         if (!KeepsIdentity && Target is null)
             return state;
 
-        if (!Force)
-            await RequireServersDownAsync(state, token);
+        if (!AsCopy && await FindLiveServerAsync(CopyOrigin.ServersOf(state), token) is { } alive)
+            throw new IOException(
+                $"nothing was restored, because {alive}. Its state is newer: "
+                    + "`orchd server recover` there keeps it. Otherwise stop it first, or pass --copy to run a second copy of every workload"
+            );
         if (KeepsIdentity)
         {
             _clusterKey = ClusterIdentity.KeyOf(state, decryption.AllKeys(), ClusterIdentity.KeyIn(credentials));
@@ -170,12 +193,17 @@ public sealed class ClusterRestore(
                     ? $"claim {claim.Namespace}/{claim.Name}: {ByteSize.Text(volume.Bytes)} of {volume.Taken:u}, unless a node still has its data"
                     : $"Not in this backup: claim {claim.Namespace}/{claim.Name}"
             );
+        foreach (var mount in SavedMount.All(state))
+            output.WriteLine(
+                $"{mount.Mount}: {ByteSize.Text(mount.Bytes)} of {mount.Taken:u}, once a machine of that name joins without it"
+            );
+        foreach (var mount in BindMount.Covered(state).Except(SavedMount.All(state).Select(each => each.Mount)))
+            output.WriteLine($"Not in this backup: {mount}");
         foreach (var excluded in SavedVolume.Excluded(state))
             output.WriteLine($"Not in this backup: {excluded}");
 
-        // A compromised cluster knew the recovery key, and one that still runs owns the target.
-        var isSuspended = !KeepsIdentity || Force;
-        if (isSuspended)
+        // A compromised cluster knew the recovery key.
+        if (!KeepsIdentity)
             output.WriteLine(
                 "Scheduled backups are suspended. Once the volumes are back, schedule them with a new key and target."
             );
@@ -190,7 +218,8 @@ public sealed class ClusterRestore(
                     Id = BackupSettings.NewId(),
                     Since = now,
                     Requested = 0,
-                    Suspended = settings.Suspended || isSuspended,
+                    Suspended = settings.Suspended || !KeepsIdentity,
+                    ResumesOnActivation = settings.ResumesOnActivation && KeepsIdentity,
                 }
             ),
             state.Put(
@@ -208,16 +237,20 @@ public sealed class ClusterRestore(
         return operations.Aggregate(state, (next, operation) => next.Offline(operation, now));
     }
 
-    static async Task RequireServersDownAsync(ClusterState state, CancellationToken token)
+    /// <param name="servers">Names and Raft endpoints.</param>
+    /// <returns>Which of them responds, as a clause; null if none does.</returns>
+    internal static async Task<string?> FindLiveServerAsync(
+        IEnumerable<KeyValuePair<string, string>> servers,
+        CancellationToken token
+    )
     {
-        var servers = ServerInfo.All(state);
         var outcomes = await Task.WhenAll(
-            servers.Select(server => Knock.AtAsync(IPEndPoint.Parse(server.Raft), ConnectTimeout, token))
+            servers.Select(async server =>
+                await Knock.AtAsync(IPEndPoint.Parse(server.Value), ConnectTimeout, token) == SocketError.Success
+                    ? $"server {server.Key} still responds at {server.Value}"
+                    : null
+            )
         );
-        if (Array.IndexOf(outcomes, SocketError.Success) is >= 0 and var alive)
-            throw new IOException(
-                $"nothing was restored, because server {servers[alive].Name} still responds at {servers[alive].Raft}. Its state is newer: "
-                    + "`orchd server recover` there keeps it. Otherwise stop it first, or pass --force to run a second copy of every workload"
-            );
+        return outcomes.FirstOrDefault(each => each is not null);
     }
 }

@@ -39,33 +39,8 @@ sealed record SavedVolume(
         where volume is not null && volume.IsBuiltIn()
         select (claim, volume);
 
-    public static IEnumerable<string> Excluded(ClusterState state) => ExcludedVolumes(state).Union(HostPaths(state));
-
-    /// <summary>Such as Compose's bind mounts. Those of a DaemonSet are the node's own files.</summary>
-    public static IEnumerable<string?> WritableHostPaths(Pod pod) =>
-        from volume in pod.Spec.Volumes
-        where pod.Spec.NodeName is not null && pod.Metadata.Controller()?.Kind != Model.Workloads.DaemonSet.KindName
-        where
-            volume.HostPath is not null
-            && pod.Spec.Containers.SelectMany(each => each.VolumeMounts)
-                .Any(mount => mount.Name == volume.Name && !mount.ReadOnly)
-        select volume.HostPath?.Path;
-
-    static IEnumerable<string> HostPaths(ClusterState state) =>
-        from pod in state.All<Pod>(Pod.KindName)
-        from path in WritableHostPaths(pod)
-        select $"host path {path} on node {pod.Spec.NodeName}, which pods of {pod.Namespace} can write";
-
-    static IEnumerable<string> ExcludedVolumes(ClusterState state) =>
-        from volume in state.All<PersistentVolume>(PersistentVolume.KindName)
-        where
-            volume.IsBuiltIn()
-                ? volume
-                    is { Status.Phase: not VolumePhase.Bound, Spec.PersistentVolumeReclaimPolicy: ReclaimPolicy.Retain }
-                : volume.Status.Phase == VolumePhase.Bound
-        select volume.IsBuiltIn()
-            ? $"volume {volume.Name}, which has no claim"
-            : $"claim {volume.Spec.ClaimRef?.Namespace}/{volume.Spec.ClaimRef?.Name}, whose volume is not built-in";
+    public static IEnumerable<string> Excluded(ClusterState state) =>
+        UncoveredData.All(state).Select(each => each.Text).Distinct();
 
     public string RecordName() => $"{Prefix}{Namespace}/{Claim}";
 

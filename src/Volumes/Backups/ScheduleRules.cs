@@ -11,7 +11,8 @@ namespace Orchestrator.Volumes.Backups;
 /// <summary>A cluster's schedule follows the rules of a VolumeBackupSchedule and a BackupLocation.</summary>
 static class ScheduleRules
 {
-    const int MaxVerifyDays = 365;
+    const int MaxVerifyDays = 365,
+        MaxExcludedPaths = 100;
 
     public static IEnumerable<string> Problems(ScheduleBackupsRequest request, DateTimeOffset now)
     {
@@ -48,6 +49,8 @@ static class ScheduleRules
             problems.Add("keep: needs counts of at least 1 for last, hourly, daily, weekly, monthly or yearly");
         if (request.VerifyDays is < 0 or > MaxVerifyDays)
             problems.Add($"verify-days: must be from 0 to {MaxVerifyDays}");
+        if (request.ExcludedPaths.Count > MaxExcludedPaths || !request.ExcludedPaths.All(BindMount.IsCanonical))
+            problems.Add($"exclude-path: takes up to {MaxExcludedPaths} absolute paths without . or ..");
         return problems;
     }
 

@@ -71,7 +71,13 @@ sealed class StateBackups(
             Schedule = settings.Series(backup.State),
             UnixSeconds = now.ToUnixTimeSeconds(),
             Bytes = backup.Content.Length + await images.CollectAsync(backup, token),
-            Runs = { SavedVolume.All(backup.State, settings).Select(each => each.Run).Distinct() },
+            Runs =
+            {
+                SavedVolume
+                    .All(backup.State, settings)
+                    .Select(each => each.Run)
+                    .Union(SavedMount.All(backup.State).Select(each => each.Run)),
+            },
         };
         files.RequireRoom(backup.Content.Length);
         try

@@ -14,7 +14,7 @@ namespace Orchestrator.Volumes.Backups;
 /// <summary>The volumes of one whole-cluster backup: an ordinary VolumeBackup of each claim.</summary>
 /// <param name="open">Opens a repository on this server.</param>
 /// <param name="report">Gets what it is doing.</param>
-sealed class VolumeRun(
+sealed partial class VolumeRun(
     VolumeCluster cluster,
     BackupSettings settings,
     BackupRepository target,
@@ -81,6 +81,7 @@ sealed class VolumeRun(
                 failures.Add($"claim {claim.Namespace}/{claim.Name} was not backed up: {failure}");
         }
 
+        failures.AddRange(await BackUpMountsAsync(token));
         await CleanUpAsync(token);
         return failures;
     }
@@ -92,7 +93,8 @@ sealed class VolumeRun(
         foreach (var (index, saved) in volumes.Index())
         {
             await report($"verifying volume {index + 1} of {volumes.Count}");
-            if (await TryRestoreAsync(saved, token) is { } failure)
+            var own = (cluster.Current().Find(saved.ClaimKey()) as PersistentVolumeClaim)?.NodeName();
+            if (await TryRestoreAsync(saved.Namespace, saved.ToSnapshot(), own, token) is { } failure)
                 throw new IOException($"claim {saved.Namespace}/{saved.Claim}: {failure}");
         }
     }
@@ -103,6 +105,9 @@ sealed class VolumeRun(
         foreach (
             var (@namespace, snapshots) in _snapshots.Where(each =>
                 !BackupSteps.IsRestoring(cluster.Current(), each.Key)
+                && !SavedMount
+                    .All(cluster.Current())
+                    .Exists(saved => saved.Mount.Namespace == each.Key && saved.Requested is not null)
             )
         )
         {
@@ -167,23 +172,28 @@ sealed class VolumeRun(
     }
 
     // A snapshot counts only if this server sees it too: the node's directory may be another than ours.
+    async Task<BackupSnapshot> FindAsync(string @namespace, string id, string? node, CancellationToken token)
+    {
+        if (!_snapshots.TryGetValue(@namespace, out var all))
+            _snapshots[@namespace] = all = await open(target.ForVolumes(@namespace)).ListAsync(token);
+        return all.FirstOrDefault(each => each.Id.StartsWith(id, StringComparison.Ordinal))
+            ?? throw new IOException(
+                $"the leader does not see the snapshot that node {node} wrote; {target.Root} must be shared by all machines"
+            );
+    }
+
     async Task<string?> RecordAsync(PersistentVolumeClaim claim, string id, CancellationToken token)
     {
+        BackupSnapshot snapshot;
         try
         {
-            if (!_snapshots.ContainsKey(claim.Namespace))
-                _snapshots[claim.Namespace] = await open(target.ForVolumes(claim.Namespace)).ListAsync(token);
+            snapshot = await FindAsync(claim.Namespace, id, claim.NodeName(), token);
         }
         catch (IOException failure)
         {
             return failure.Message;
         }
 
-        if (
-            _snapshots[claim.Namespace].FirstOrDefault(each => each.Id.StartsWith(id, StringComparison.Ordinal))
-            is not { } snapshot
-        )
-            return $"the leader does not see the snapshot that node {claim.NodeName()} wrote; {target.Root} must be shared by all machines";
         SavedVolume saved = new(
             settings.Repository,
             claim.Namespace,
@@ -216,13 +226,17 @@ sealed class VolumeRun(
             await cluster.WriteAsync([new Delete(old.Key, old.Metadata.Uid)], token); // it may be gone already
     }
 
-    async Task<string?> TryRestoreAsync(SavedVolume saved, CancellationToken token)
+    async Task<string?> TryRestoreAsync(
+        string @namespace,
+        BackupSnapshot snapshot,
+        string? own,
+        CancellationToken token
+    )
     {
         var state = cluster.Current();
-        var own = (state.Find(saved.ClaimKey()) as PersistentVolumeClaim)?.NodeName();
         VolumeCall call = new()
         {
-            Verify = new() { Repository = target.ForVolumes(saved.Namespace), Snapshot = saved.ToSnapshot() },
+            Verify = new() { Repository = target.ForVolumes(@namespace), Snapshot = snapshot },
         };
         string? first = null;
         foreach (

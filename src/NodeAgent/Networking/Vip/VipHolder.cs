@@ -5,6 +5,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeAgent.Networking.Netlink;
+using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Networking.Vip;
@@ -45,6 +46,7 @@ public sealed partial class VipHolder
     volatile VipElection _election;
     volatile Timed<VipHealth> _reported = new(VipHealth.NoApi, default);
     volatile Timed<string>? _failure;
+    volatile string? _holdFile;
     bool _hasLink = true;
     int? _interface;
     TimeSpan _quietUntil;
@@ -64,6 +66,7 @@ public sealed partial class VipHolder
         (_address, _own) = (IPAddress.Parse(options.Address), IPEndPoint.Parse(options.Endpoint).Address);
         (_channel, _announced) = (new(options, socket), new(_own, log));
         (_traffic, _outcomes, _clock, _log) = (traffic, outcomes, clock, log);
+        _holdFile = Path.Combine(options.CredentialDirectory, ClusterCopy.VipHoldFile);
         var (http, https) = traffic?.PortsAt(_own) ?? default;
         _ports = new(IPEndPoint.Parse(options.Endpoint).Port, http, https);
         using NetlinkSocket netlink = new();
@@ -87,7 +90,7 @@ public sealed partial class VipHolder
     TimeSpan Now => _clock.GetElapsedTime(_started);
 
     VipHealth Health =>
-        Now - _failure?.At < RetryInterval ? VipHealth.Unable
+        _holdFile is not null || Now - _failure?.At < RetryInterval ? VipHealth.Unable
         : _exit.Task.IsCompleted || _reported.Value == VipHealth.Leaving ? VipHealth.Leaving
         : Now - _reported.At < ReportLifetime ? _reported.Value
         : VipHealth.NoApi;
@@ -101,7 +104,12 @@ public sealed partial class VipHolder
         {
             Holder = election.Self.Holder,
             Peers = { election.Peers.Keys },
-            Failure = _failure?.Value ?? (election.IsDisplaced ? "it receives no heartbeats; check its firewall" : ""),
+            Failure = _failure?.Value
+                ?? (
+                    _holdFile is { } hold ? $"it has not yet removed {hold}"
+                    : election.IsDisplaced ? "it receives no heartbeats; check its firewall"
+                    : ""
+                ),
             Unreachable =
             {
                 election.Reachability.Unreachable.Select(each => Describe(election, each.Key, each.Value)),
@@ -142,6 +150,8 @@ public sealed partial class VipHolder
                     Math.Clamp((due - Now).TotalMilliseconds, 1, prober.MaxWait.TotalMilliseconds)
                 )
             );
+            if (_holdFile is not null && !File.Exists(_holdFile))
+                _holdFile = null;
             var health = Health;
             if (_exit.Task.IsCompleted && TryExit(_exit.Task.Result))
                 return;

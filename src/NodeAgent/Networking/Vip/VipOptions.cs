@@ -13,7 +13,11 @@ public sealed record VipOptions(
     string CredentialDirectory,
     TimeSpan Timeout,
     TimeSpan Grace
-);
+)
+{
+    /// <inheritdoc cref="Reconcile.ClusterCopy.VipHoldFile"/>
+    public const string HoldFile = Reconcile.ClusterCopy.VipHoldFile;
+}
 
 /// <summary>The ingress's connections at the virtual IP.</summary>
 public interface IVipTraffic

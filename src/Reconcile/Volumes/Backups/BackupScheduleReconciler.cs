@@ -20,6 +20,8 @@ public static class BackupScheduleReconciler
     {
         if (schedule.Metadata.DeletionTimestamp is not null)
             return Plan.Nothing;
+        if (state.IsCopy())
+            schedule = schedule with { Spec = schedule.Spec with { Suspend = true } }; // only its status is written
         var since = schedule.Status.LastScheduleTime ?? schedule.Metadata.CreationTimestamp;
         var lastRun = StoredTimes.IsFuture(since, now)
             ? StoredTimes.Repair(since, now)
