@@ -1,10 +1,12 @@
+using System.Net;
+using System.Net.Sockets;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
 
 /// <summary>A whole cluster comes back from SeaweedFS and its recovery key.</summary>
-public sealed class DisasterRecoveryTests
+public sealed partial class DisasterRecoveryTests
 {
     TestCluster _cluster = null!; // until the test has started it
 
@@ -20,18 +22,21 @@ public sealed class DisasterRecoveryTests
         var (first, server, agent) = (cluster.Hosts[0], cluster.Hosts[3], cluster.Hosts[4]);
         await InstallAsync();
         var token = await cluster.TokenAsync("agent");
-        await RunAsync(
-            cluster.OrchCommand([
-                "cluster",
-                "backups",
-                "schedule",
-                S3Server.Target,
-                "--key-file",
-                Key,
-                "--max-pause",
-                "120",
-            ])
+        await using HttpRecorder watchdog = new(
+            await cluster.Lan.Outer.NewSocketAsync(AddressFamily.InterNetwork, SocketType.Stream),
+            IPAddress.Parse(Lan.OuterAddress)
         );
+        await cluster.OrchAsync(
+            "alert",
+            "add",
+            "watchdog",
+            "--format",
+            "heartbeat",
+            "--url",
+            $"http://{watchdog.Address}/"
+        );
+        var schedule = Manual("Backing up the cluster", Key).Steps("export", "orch")[1];
+        await RunAsync(cluster.OrchCommand([.. schedule, "--max-pause", "120"]));
         Assert.Matches(@"Backups: +last \w+ ago, last verified \w+ ago", (await cluster.TryOrchAsync("status")).Output);
         var version = (
             await EditorAsync(
@@ -46,8 +51,12 @@ public sealed class DisasterRecoveryTests
         ).Output;
         await cluster.OrchAsync("user", "revoke", "deploy");
 
-        foreach (var host in cluster.Hosts.Take(3))
-            await DestroyAsync(host);
+        await LoseDatabaseNodeAsync();
+        await DrillAsync(server, watchdog, loseOriginal: async () =>
+        {
+            foreach (var host in cluster.Hosts.Take(3).Where(each => each.Runs))
+                await DestroyAsync(host);
+        });
 
         await File.WriteAllTextAsync($"{Files}/wrong.key", Convert.ToBase64String(new byte[32]));
         Assert.Contains("is not the recovery key", await RunAsync(Restore(server, $"{Files}/wrong.key"), exitCode: 1));
@@ -95,7 +104,7 @@ public sealed class DisasterRecoveryTests
         await RunAsync(Restore(first, Key));
         await StartServerAsync(first);
         agent.Start("agent", "--name", agent.Name, "--advertise", agent.Address, "--join", first.Address);
-        await RunAsync(cluster.OrchCommand(["cluster", "backups", "status", "--wait"]));
+        await RunAsync(cluster.OrchCommand(Manual("Restoring the cluster", Key).Inline("orch cluster backups status")));
         await SqlAsync("select count(*) from orders", "1001");
 
         await StartServerAsync(
@@ -151,22 +160,27 @@ public sealed class DisasterRecoveryTests
         Assert.Contains("did not finish", (await host.OrchdAsync("server", "--advertise", host.Address)).Error);
     }
 
+    static Runbook Manual(string heading, string key, params (string, string)[] more) =>
+        new(
+            "backups.md",
+            heading,
+            [("s3:https://s3.example.com/backups/prod", S3Server.Target), ("recovery.key", key), .. more]
+        );
+
     static IReadOnlyList<string> Restore(LanHost host, string key) =>
-        host.Namespace.Enter([
-            Programs.Orchd,
-            "server",
-            "restore",
-            S3Server.Target,
-            "--key-file",
-            key,
-            "--wait-for-nodes",
-            "0",
-            "--name",
-            host.Name,
-            "--advertise",
-            host.Address,
-            .. host.Places,
-        ]);
+        Orchd(
+            host,
+            [
+                .. Manual("Restoring the cluster", key, ("s1", host.Name), ("10.0.1.1", host.Address)).Steps("orchd")[
+                    0
+                ],
+                "--wait-for-nodes",
+                "0",
+            ]
+        );
+
+    static IReadOnlyList<string> Orchd(LanHost host, string[] arguments) =>
+        host.Namespace.Enter([Programs.Orchd, .. arguments, .. host.Places]);
 
     // With the administrator's certificate from before the disaster.
     Task StartServerAsync(LanHost host, params string[] more)

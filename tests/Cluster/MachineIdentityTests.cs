@@ -6,6 +6,7 @@ namespace Orchestrator.Cluster;
 /// <summary>A server, an agent and a spare machine that are cloned, wiped, rebooted and given other addresses.</summary>
 public sealed class MachineIdentityTests
 {
+    const string LastAddress = "10.88.0.78";
     const string NewAddress = "10.88.0.77";
 
     [CondaFact("kubectl")]
@@ -76,11 +77,17 @@ public sealed class MachineIdentityTests
         await SetAddressAsync(server, spare.Address);
         await server.Namespace.RunAsync("ip", "address", "add", $"{server.Address}/24", "dev", "eth0"); // refuses orch at once
         await cluster.Lan.Outer.RunAsync("ip", "neighbour", "flush", "all");
-        (
-            await server.OrchdAsync("server", "recover", "--name", server.Name, "--advertise", spare.Address, "--yes")
-        ).Succeeded();
-        server.Start(["server", "--name", server.Name, "--advertise", spare.Address]);
-        node.Start([.. agent, "--join", spare.Address]);
+        var steps = new Runbook(
+            "cluster.md",
+            "All addresses changed",
+            ("10.0.5.1", spare.Address),
+            ("n4", node.Name),
+            ("10.0.5.4", LastAddress)
+        ).Steps("orchd", "orchd", "orch", "orch", "orchd", "orchd", "orchd");
+        await SetAddressAsync(node, LastAddress);
+        (await server.OrchdAsync(steps[0])).Succeeded();
+        server.Start(steps[1]);
+        node.Start(steps[6]);
         await cluster.HoldsAsync(
             async () => (await cluster.TryOrchAtAsync(spare, "logs", "app")).ExitCode == 0,
             "a session"
@@ -91,7 +98,7 @@ public sealed class MachineIdentityTests
         Assert.Equal(0, await node.StopAsync());
         Assert.Empty(node.Containers());
         (await node.OrchdAsync("reset", "--keep-data")).Succeeded();
-        node.Start(agent);
+        node.Start("agent", "--name", node.Name, "--advertise", LastAddress);
         await cluster.HoldsAsync(
             async () =>
                 node.Containers().Count > 0

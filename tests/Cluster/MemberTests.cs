@@ -38,13 +38,16 @@ public sealed class MemberTests
         await HoldsAsync(lan, () => Task.FromResult(!dead.Runs), "the removed server stops");
 
         var backup = Path.Combine(lan.Directory, "backup");
-        Assert.Matches(@"revision \d+, \d+ objects, sha256 [0-9a-f]{64}", (await OrchAsync(lan, "cluster", "backup", backup)).Succeeded().Output);
+        var inFile = new Runbook("secrets.md", "Backups", ("monday", backup)).Steps("orch", "orchd", "orch", "orchd");
+        Assert.Matches(@"revision \d+, \d+ objects, sha256 [0-9a-f]{64}", (await OrchAsync(lan, inFile[0])).Succeeded().Output);
         Assert.Contains("already exists", (await OrchAsync(lan, "cluster", "backup", backup)).Error, StringComparison.Ordinal);
         foreach (var host in lan.Hosts.Skip(1)) await host.KillAsync();
 
+        await ChangeAllAddressesAsync(lan, lan.Hosts[1], lan.Hosts[2]);
+
         // A survivor continues alone, after it was told twice.
         var survivor = lan.Hosts[1];
-        string[] recover = ["server", "recover", "--name", survivor.Name, "--advertise", survivor.Address];
+        string[] recover = [.. new Runbook("cluster.md", "Backup and disaster", ("10.0.0.2", survivor.Address)).Inline("orchd server recover"), "--name", survivor.Name];
         var looked = await survivor.OrchdAsync(recover);
         Assert.Equal(1, looked.ExitCode);
         Assert.Contains("With --yes this server continues alone", looked.Output, StringComparison.Ordinal);
@@ -56,7 +59,7 @@ public sealed class MemberTests
 
         // And a new cluster comes from the backup.
         var target = lan.Hosts[2];
-        string[] restore = ["server", "restore", backup, "--name", target.Name, "--advertise", target.Address];
+        string[] restore = [.. inFile[1], "--name", target.Name, "--advertise", target.Address];
         Assert.Contains("already contains data", (await target.OrchdAsync(restore)).Error, StringComparison.Ordinal);
         Directory.Delete(target.DataDirectory, recursive: true);
         File.Move(backup + ".key", backup + ".away");
@@ -68,6 +71,23 @@ public sealed class MemberTests
         await HoldsAsync(lan, async () => (await OrchAsync(lan, "get", "service", "kept", "-o", "name")).ExitCode == 0, "the restored server serves the backup");
         Assert.Contains("k: dmFsdWU=", (await OrchAsync(lan, "get", "secret", "kept", "-o", "yaml")).Output, StringComparison.Ordinal);
         await target.KillAsync();
+    }
+
+    // MachineIdentityTests runs the agent's step.
+    static async Task ChangeAllAddressesAsync(Lan lan, LanHost first, LanHost second)
+    {
+        foreach (var host in lan.Hosts) await lan.MoveToSecondSubnetAsync(host);
+        var steps = new Runbook("cluster.md", "All addresses changed", ("s1", first.Name), ("10.0.5.1", first.Address), ("s2", second.Name), ("10.0.5.2", second.Address))
+            .Steps("orchd", "orchd", "orch", "orch", "orchd", "orchd", "orchd");
+        (await first.OrchdAsync(steps[0])).Succeeded();
+        first.Start(steps[1]);
+        await HoldsAsync(lan, async () => (await OrchAsync(lan, steps[2])).ExitCode == 0, "the old server to be removed");
+        var token = (await OrchAsync(lan, steps[3])).Succeeded().Output.Trim();
+        (await second.OrchdAsync(steps[4])).Succeeded();
+        second.Start([.. steps[5].Select(word => word == "orch1.…" ? token : word)]);
+        await HoldsAsync(lan, async () => await OrchAsync(lan, "cluster", "status") is { ExitCode: 0 } status && status.Output.Contains("2 of 2 servers", StringComparison.Ordinal), "two servers at their new addresses");
+        await first.KillAsync();
+        await second.KillAsync();
     }
 
     static void Start(LanHost host, Joined joined, params string[] options) =>

@@ -44,8 +44,10 @@ public sealed class ReleasedDataTests
 
         // Right after a recording, the programs are still the release's own.
         var released = recorded.Single(each => $"{each?["kind"]}" == "Node");
-        if (VersionOf(released) != VersionOf(Assert.Single(await cluster.ListAsync("nodes"))))
-            Assert.Single(Directory.GetFiles($"{cluster.Hosts[0].DataDirectory}/snapshots", "upgrade-*"));
+        var snapshot =
+            VersionOf(released) == VersionOf(Assert.Single(await cluster.ListAsync("nodes")))
+                ? null
+                : Assert.Single(Directory.GetFiles($"{cluster.Hosts[0].DataDirectory}/snapshots", "upgrade-*"));
 
         await HelmAsync(cluster, "rollback", "greeter", "1", "--no-hooks");
         Assert.Contains(
@@ -69,6 +71,29 @@ public sealed class ReleasedDataTests
         }
 
         await AssertMarkersAsync(cluster, release);
+        if (snapshot is not null)
+            await GoBackAsync(cluster, snapshot);
+    }
+
+    static async Task GoBackAsync(TestCluster cluster, string snapshot)
+    {
+        var host = cluster.Hosts[0];
+        Runbook manual = new(
+            "backups.md",
+            "Local snapshots",
+            ("/var/lib/orchd/snapshots/periodic-20270104T030000Z-81234", snapshot)
+        );
+        await host.StopAsync();
+        Directory.Move($"{host.DataDirectory}/store", $"{cluster.Lan.Directory}/old-store");
+        (
+            await host.OrchdAsync([.. manual.Steps("orchd")[0], "--name", host.Name, "--advertise", host.Address])
+        ).Succeeded();
+        host.Start("server", "--name", host.Name, "--advertise", host.Address);
+        var location = await cluster.GetAsync(
+            async () => (await cluster.ListAsync("backuplocations")).SingleOrDefault(),
+            "the restored state"
+        );
+        Assert.DoesNotContain(cluster.Lan.Directory, $"{location}");
     }
 
     static string Identity(JsonNode? resource) => $"{resource?["metadata"]?["name"]} {resource?["metadata"]?["uid"]}";

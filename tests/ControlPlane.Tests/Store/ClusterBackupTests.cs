@@ -7,6 +7,7 @@ using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile;
 using Orchestrator.Registry;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.ServerCore.Peering;
@@ -167,6 +168,8 @@ public sealed class ClusterBackupTests : IAsyncLifetime, IDisposable
 
         Assert.NotNull(state.Find(Password.Key));
         Assert.Null(state.Find(OfflineStore.Attachment));
+        Assert.True(state.IsCopy());
+        Assert.NotNull(restored.ReadSecret(ClusterCopy.VipHoldFile));
         Assert.Empty(await SecretScanner.FindAsync(Value, _temp["new"]));
         Gate gate = new(restored, NullLoggerFactory.Instance);
         Assert.Equal("n1", gate.Judge(agent.Current.Certificate, "API")?.Name);
@@ -255,6 +258,13 @@ public sealed class ClusterBackupTests : IAsyncLifetime, IDisposable
         Assert.Equal("2", ClusterRestore.Pick(Series("aab"), null).Id);
         Assert.Throws<IOException>(() => ClusterRestore.Pick(Series("aba"), null));
         Assert.Equal("b", ClusterRestore.Pick(Series("aba"), "1").Schedule);
+        Assert.Equal("1", ClusterRestore.OtherIncarnation(Series("aab"), new() { Schedule = "b" })?.Id);
+        BackupSnapshot[] afterDrill =
+        [
+            new() { Id = "00000000", Schedule = "cluster-a.0" },
+            new() { Id = "11111111", Schedule = "cluster-copy-b.1" },
+        ];
+        Assert.Contains("00000000", Assert.Throws<IOException>(() => ClusterRestore.Pick(afterDrill, null)).Message);
 
         static BackupSnapshot[] Series(string letters) =>
             [.. letters.Select((each, index) => new BackupSnapshot { Id = $"{index}", Schedule = $"{each}" })];
@@ -272,7 +282,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime, IDisposable
         )
         {
             KeepsIdentity = true,
-            Force = force,
+            AsCopy = force,
             CertificateLife = Life,
         };
         return ((await restore.RunAsync(_temp["backup"], new([]) { Keys = [_key] }, default)).Content.State, files);
