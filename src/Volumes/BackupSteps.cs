@@ -37,11 +37,14 @@ sealed class BackupSteps(OperationRun run)
             Snapshot = new BackupSnapshot
             {
                 Claim = claim.Name,
+                Incarnation = SnapshotChoice.IncarnationOf(state),
                 Schedule = clusterRun ?? schedule?.Name ?? "",
                 RequestedBytes = Math.Max(claim.RequestedBytes(), volume.LimitBytes()),
                 StorageClass = volume.IsBuiltIn() ? claim.Spec.StorageClassName ?? "" : "",
                 AccessModes = { claim.Spec.AccessModes.Select(mode => mode.ToString()) },
             },
+            Method = BackupMethods.Of(claim)
+                ?? throw new VolumeOperationException($"claim {claim.Name}: {BackupMethods.Invalid}"),
             MaxPauseSeconds = backup.Spec.MaxPauseSeconds ?? VolumeBackupSpec.DefaultMaxPauseSeconds,
             HookContainer = hooks?.Container ?? "",
             PreHook = { hooks?.Pre ?? [] },
@@ -71,6 +74,11 @@ sealed class BackupSteps(OperationRun run)
                 status with
                 {
                     Snapshot = result.Snapshot,
+                    Method = result.Method is "" ? BackupMethods.Copy : result.Method,
+                    Warning =
+                        result.Method is "" && request.Method == BackupMethods.Live
+                            ? $"node {node} makes a copy until it is upgraded"
+                            : null,
                     TotalBytes = result.TotalBytes,
                     PauseMilliseconds = result.PauseMilliseconds,
                     Message = result.Warning is "" ? null : result.Warning,
@@ -95,7 +103,16 @@ sealed class BackupSteps(OperationRun run)
         var reader = BackupRepositories.Reader(state, claim.Key, restore.Spec.Node);
         if (restore.Spec.Node is not null && VolumeTargets.Problem(state, [claim], reader) is { } unfit)
             throw new VolumeOperationException(unfit);
-        var snapshot = Pick(await _cluster.Nodes.ListAsync(reader, repository.OnNode(state, reader), token), restore);
+        SnapshotChoice choice = new(
+            state,
+            claim.Key with
+            {
+                Name = restore.Spec.SourceClaimName ?? claim.Name,
+            },
+            await _cluster.Nodes.ListAsync(reader, repository.OnNode(state, reader), token)
+        );
+        // A retry takes the snapshot that was shown, also if a newer one has come.
+        var snapshot = choice.Pick(restore.Spec.Snapshot ?? restore.Status.Snapshot);
 
         // The node is filled in below.
         var like =
@@ -116,6 +133,7 @@ sealed class BackupSteps(OperationRun run)
                     SourceNode = claim.NodeName(),
                     Node = node,
                     Snapshot = snapshot.Id[..ResticRepository.ShortIdLength],
+                    Warning = choice.WarningFor(snapshot),
                     TotalBytes = snapshot.Bytes,
                     Volumes =
                     [
@@ -171,24 +189,6 @@ sealed class BackupSteps(OperationRun run)
                 restore.Spec.Force
             );
         return problem is null ? (claim, old) : throw new VolumeOperationException(problem);
-    }
-
-    static BackupSnapshot Pick(IReadOnlyList<BackupSnapshot> snapshots, VolumeRestore restore)
-    {
-        var source = restore.Spec.SourceClaimName ?? restore.Spec.ClaimName;
-        // A retry takes the snapshot that was shown, also if a newer one has come.
-        var id = restore.Spec.Snapshot ?? restore.Status.Snapshot;
-        var matches = snapshots
-            .Where(each => each.Claim == source && each.Id.StartsWith(id ?? "", StringComparison.Ordinal))
-            .ToList();
-        return matches switch
-        {
-            [] => throw new VolumeOperationException(
-                $"claim {source} has no {(id is null ? "backup" : $"snapshot {id}")} in this location; see `orch volume backups`"
-            ),
-            [_, _, ..] when id is not null => throw new VolumeOperationException($"several snapshots begin with {id}"),
-            _ => matches[^1],
-        };
     }
 
     // The claim stays where it is, or joins the other claims of its pods, if such a node is available.

@@ -36,10 +36,17 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterT
                     .GetOrAdd(repository.Root, _ => new(MaxAtOnce))
                     .AcquireAsync(request.Namespace, token);
                 var all = await nodes.ListAsync(node, repository.OnNode(state, node), token);
-                return new BackupSnapshots
+                BackupSnapshots reply = new()
                 {
                     Snapshots = { all.Where(each => request.Claim is "" || each.Claim == request.Claim) },
+                    Incarnation = SnapshotChoice.IncarnationOf(state),
                 };
+                SnapshotChoice choice = new(state, ClaimKey(request.Namespace, request.Claim), all);
+                if (choice.Default() is { } chosen)
+                    reply.DefaultSnapshot = chosen.Id;
+                else if (request.Claim is not "" && reply.Snapshots.Count > 0)
+                    reply.NoDefaultReason = choice.NoDefaultReason();
+                return reply;
             }
         );
 

@@ -80,44 +80,82 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
         CancellationToken cancel
     )
     {
-        string? id = null;
-        long done = 0;
+        BackupOutput output = new(snapshot.Bytes);
+        string[] format = snapshot.Live ? [] : ["--json"]; // restic 0.14's JSON omits the cause of some errors
         try
         {
             // --force: the copy has new inodes, and equal times and sizes do not prove equal content.
             await WithLockAsync(
-                ["backup", "--json", "--force", "--host", snapshot.Claim, "--tag", TagsOf(snapshot), .. names],
+                ["backup", .. format, "--force", "--host", snapshot.Claim, "--tag", TagsOf(snapshot), .. names],
                 cancel,
-                line =>
-                {
-                    var message = line.StartsWith('{') ? JsonNode.Parse(line) : null;
-                    id ??= (string?)message?["snapshot_id"];
-                    done = (long?)message?["bytes_done"] ?? done;
-                },
+                snapshot.Live ? output.ReadText : output.Read,
                 parent,
-                (_, retrying) => onProgress(done, retrying)
+                (_, retrying) => onProgress(output.BytesDone, retrying),
+                output.ReadError
             );
-            return id?[..ShortIdLength] ?? throw new IOException("restic backup did not name its snapshot");
         }
-        catch (ResticException) when (id is not null)
+        catch (ResticException) when (snapshot.Live && output.LacksOnlyDeletedFiles)
+        {
+            // That is normal in a volume that is in use.
+        }
+        catch (ResticException) when (output.SnapshotId is { } id && (!snapshot.Live || output.IsIncomplete))
         {
             // restic also saves a snapshot that lacks the files it could not read.
-            await WithLockAsync(["forget", id], cancel);
+            await WithLockAsync(["forget", "--", id], cancel);
             throw;
         }
+
+        return output.SnapshotId?[..ShortIdLength] ?? throw new IOException("restic backup did not name its snapshot");
     }
 
-    /// <summary>The snapshots of this host and schedule that the retention does not keep. None is the last of its lineage.</summary>
+    /// <summary>Reads a directory of a snapshot and stores nothing. restic checks each blob against its hash.</summary>
+    public async Task VerifyAsync(
+        BackupSnapshot snapshot,
+        string path,
+        ResticProgress onProgress,
+        CancellationToken cancel
+    )
+    {
+        try
+        {
+            await DumpAsync("tar");
+        }
+        catch (ResticException failure) when (failure.Message.Contains("archive/tar", StringComparison.Ordinal))
+        {
+            await DumpAsync("zip"); // slower, but tar can't hold every extended attribute
+        }
+
+        Task DumpAsync(string format) =>
+            _restic.RunAsync(
+                ["dump", "--no-lock", "--archive", format, "--", snapshot.Id, path],
+                cancel,
+                onTick: (bytes, retrying) => onProgress(Math.Min(bytes, snapshot.Bytes), retrying),
+                onOutput: (archive, token) => archive.CopyToAsync(Stream.Null, token)
+            );
+    }
+
+    /// <summary>
+    /// The snapshots of this host and schedule that the retention does not keep. None is the last of its lineage, or
+    /// another incarnation's.
+    /// </summary>
     public async Task<IReadOnlyList<BackupSnapshot>> ExpiredAsync(
         BackupSnapshot like,
         IEnumerable<KeyValuePair<string, int>> keep,
         CancellationToken cancel
     )
     {
+        var tags = $"{OwnTag},schedule={like.Schedule}";
+        var (all, expired) = await ApplyRetentionAsync(like, tags, keep, 0, cancel);
+        if (all.Exists(each => each.Incarnation is not "" && each.Incarnation != like.Incarnation))
+        {
+            // Those without an incarnation could be either one's, so they stay too.
+            tags += $",incarnation={like.Incarnation}";
+            (all, expired) = await ApplyRetentionAsync(like, tags, keep, 0, cancel);
+        }
+
         // Either clock may be the wrong one, so snapshots dated after this one stay, and take no other's place.
-        var (all, expired) = await ApplyRetentionAsync(like, keep, 0, cancel);
         if (all.Count(each => IsFuture(each, like.UnixSeconds)) is > 0 and var future)
-            (all, expired) = await ApplyRetentionAsync(like, keep, future, cancel);
+            (all, expired) = await ApplyRetentionAsync(like, tags, keep, future, cancel);
         return [.. Superseded(all.Where(each => !IsFuture(each, like.UnixSeconds))).Intersect(expired)];
     }
 
@@ -126,6 +164,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
 
     async Task<(List<BackupSnapshot> All, List<BackupSnapshot> Expired)> ApplyRetentionAsync(
         BackupSnapshot like,
+        string tags,
         IEnumerable<KeyValuePair<string, int>> keep,
         long extra,
         CancellationToken cancel
@@ -139,7 +178,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
                 "--json",
                 "--group-by=host",
                 $"--host={like.Claim}",
-                $"--tag={OwnTag},schedule={like.Schedule}",
+                $"--tag={tags}",
                 .. keep.Select(rule => $"--keep-{rule.Key}={rule.Value + (rule.Value > 0 ? extra : 0)}"),
             ],
             cancel
@@ -227,14 +266,16 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
         CancellationToken cancel,
         Action<string>? onLine = null,
         string? directory = null,
-        ResticProgress? onTick = null
+        ResticProgress? onTick = null,
+        Action<string>? onError = null
     )
     {
+        Restic restic = new(repository, scratch) { OnError = onError };
         for (var attempt = 0; ; attempt++)
         {
             try
             {
-                await _restic.RunAsync(arguments, cancel, onLine, directory, onTick);
+                await restic.RunAsync(arguments, cancel, onLine, directory, onTick);
                 return;
             }
             catch (ResticException failure) when (failure.IsLocked)
@@ -265,7 +306,9 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
                 + $"apparent={snapshot.ApparentBytes},request={snapshot.RequestedBytes},"
                 + $"lineage={Uri.EscapeDataString(snapshot.Lineage)},{string.Concat(snapshot.Runs.Select(run => $"run={run},"))}"
                 + $"class={Uri.EscapeDataString(snapshot.StorageClass)},modes={string.Join('+', snapshot.AccessModes)}"
-        );
+        )
+        + (snapshot.Incarnation is "" ? "" : $",incarnation={snapshot.Incarnation}")
+        + (snapshot.Live ? ",live" : "");
 
     static IEnumerable<JsonNode> Items(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
 
@@ -290,6 +333,8 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
             RequestedBytes = Number("request"),
             Schedule = Text("schedule"),
             Lineage = Uri.UnescapeDataString(Text("lineage")),
+            Incarnation = Text("incarnation"),
+            Live = tags.Contains("live"),
             Runs = { tags["run"] },
             StorageClass = Uri.UnescapeDataString(Text("class")),
             AccessModes = { Text("modes").Split('+', StringSplitOptions.RemoveEmptyEntries) },

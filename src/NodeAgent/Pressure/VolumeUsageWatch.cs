@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.NodeAgent.Volumes.Sized;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Pressure;
@@ -48,6 +49,7 @@ sealed partial class VolumeUsageWatch(
         {
             _resting.Remove(gone);
             _latest.TryRemove(gone, out _);
+            directories.Staging.Forget(gone);
         }
 
         foreach (var name in names)
@@ -73,11 +75,12 @@ sealed partial class VolumeUsageWatch(
         if (localPath is null && directories.ImageOf(name) is { } image)
         {
             await image.MountAsync();
+            await TryAsync(name, () => directories.Staging.DeleteAbandonedAsync(image));
             usage.LimitBytes = image.Bytes;
             usage.AvailableBytes = Supplies.Read(image.MountPoint)[Signal.Disk].Available;
             usage.UsedBytes = usage.LimitBytes - usage.AvailableBytes; // with the filesystem's own
             usage.InodePercent = InodePercent(image.MountPoint);
-            return usage;
+            return WithBackupSpace(usage, image.Data, image);
         }
 
         var path = localPath ?? directories.PathOf(name);
@@ -85,6 +88,16 @@ sealed partial class VolumeUsageWatch(
         usage.AvailableBytes = Supplies.Read(path)[Signal.Disk].Available;
         if (localPath is not null)
             (usage.Filesystem, usage.InodePercent) = (FilesystemSpace.Fullest(path), InodePercent(path));
+        return WithBackupSpace(usage, path, null);
+    }
+
+    VolumeMetrics WithBackupSpace(VolumeMetrics usage, string path, SizedImage? image)
+    {
+        var space = directories.Staging.SpaceOf(usage.Volume, path, image, usage.UsedBytes);
+        var last = _latest.GetValueOrDefault(usage.Volume, usage);
+        (usage.BackupSpacePercent, usage.CopySpacePercent) = directories.Staging.IsInUse
+            ? (last.BackupSpacePercent, last.CopySpacePercent)
+            : (space.BestPercent, space.CopyPercent);
         return usage;
     }
 

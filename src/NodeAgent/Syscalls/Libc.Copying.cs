@@ -9,6 +9,11 @@ static partial class Libc
     public const int ORdwr = 2;
     public const int SeekData = 3;
     public const int SeekHole = 4;
+    public const int AtStatxDontSync = 0x4000;
+    public const nuint Ficlone = 0x40049409;
+
+    /// <summary>Read-only, without devices, and without following symbolic links.</summary>
+    public const ulong MountAttrUntrusted = 0x200005;
 
     /// <summary>FALLOC_FL_PUNCH_HOLE with FALLOC_FL_KEEP_SIZE.</summary>
     public const int PunchHole = 3;
@@ -66,4 +71,16 @@ static partial class Libc
 
     [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     public static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    public static partial int Ioctl(SafeFileHandle file, nuint request, SafeFileHandle other);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    public static partial int Ioctl(SafeFileHandle file, nuint request, Span<byte> argument);
+
+    [LibraryImport("libc", EntryPoint = "inotify_init1")]
+    public static partial int InotifyInit(int flags);
+
+    [LibraryImport("libc", EntryPoint = "inotify_add_watch", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int InotifyAddWatch(SafeFileHandle events, string path, uint mask);
 }

@@ -34,6 +34,19 @@ static class Mounts
         Check(Libc.MoveMount(Libc.SysMoveMount, tree, "", Libc.AtFdCwd, target, Libc.MoveMountFromEmptyPath), "move_mount", target);
     }
 
+    /// <summary>Mounts a directory a second time, read-only from the start, so that no path through it follows a link.</summary>
+    public static void BindUntrusted(string source, string target)
+    {
+        var descriptor = Libc.OpenTree(Libc.SysOpenTree, Libc.AtFdCwd, source, Libc.OpenTreeClone | Libc.OCloexec);
+        using SafeFileHandle tree = new((nint)Check(descriptor, "open_tree", source), ownsHandle: true);
+        Libc.MountAttributes attributes = new() { Set = Libc.MountAttrUntrusted, Propagation = Libc.MsPrivate };
+        var size = (nuint)Marshal.SizeOf<Libc.MountAttributes>();
+        var result = Libc.MountSetattr(Libc.SysMountSetattr, tree, "", Libc.AtEmptyPath, attributes, size);
+        Check(result, "mount_setattr", $"{source} with nosymfollow, which needs Linux 5.14");
+        result = Libc.MoveMount(Libc.SysMoveMount, tree, "", Libc.AtFdCwd, target, Libc.MoveMountFromEmptyPath);
+        Check(result, "move_mount", target);
+    }
+
     static long Check(long result, string call, string target) => SyscallException.Check((int)result, call, target);
 
     /// <summary>Takes off everything mounted at a path. Not mounted, or not there, is fine.</summary>

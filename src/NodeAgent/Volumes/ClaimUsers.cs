@@ -8,7 +8,7 @@ using Orchestrator.Reconcile.Pods;
 namespace Orchestrator.NodeAgent.Volumes;
 
 /// <summary>A container that mounts a claim, in its latest instance.</summary>
-sealed record ClaimContainer(string Pod, string Name, string Id, ContainerStage Stage);
+sealed record ClaimContainer(string Pod, string PodUid, string Name, string Id, ContainerStage Stage);
 
 /// <summary>Who uses a claim on this node. That includes pods which the cluster has given up, or deleted by force.</summary>
 sealed class ClaimUsers(Func<IEnumerable<(Pod Pod, PodFacts Facts)>> pods, TimeProvider clock)
@@ -39,8 +39,9 @@ sealed class ClaimUsers(Func<IEnumerable<(Pod Pod, PodFacts Facts)>> pods, TimeP
             from container in user.Pod.Spec.AllContainers()
             let facts = user.Facts.Of(container.Name)
             where facts.Instances > 0 && Mounts(user.Pod, container, volume.Claim)
-            let id = PodPlaces.IdOf(user.Pod.Metadata.Uid!, container.Name, facts.Instances - 1) // accepted with a uid
-            select new ClaimContainer(user.Pod.Name, container.Name, id, facts.Stage),
+            let uid = user.Pod.Metadata.Uid! // accepted with one
+            let id = PodPlaces.IdOf(uid, container.Name, facts.Instances - 1)
+            select new ClaimContainer(user.Pod.Name, uid, container.Name, id, facts.Stage),
         ];
 
     IEnumerable<(Pod Pod, PodFacts Facts)> PodsOf(NodeVolume volume)

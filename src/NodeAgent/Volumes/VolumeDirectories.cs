@@ -3,6 +3,7 @@ using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Sized;
 using Orchestrator.Reconcile.Nodes;
 
@@ -31,6 +32,18 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
     public string Root => _claims;
 
     public VolumeTrash Trash { get; } = new(claims);
+
+    public BackupStaging Staging => LazyInitializer.EnsureInitialized(ref field, () => new(this));
+
+    /// <summary>On their disk, above the eviction threshold.</summary>
+    public long FreeBytes()
+    {
+        var disk = Supplies.Read(_claims)[Signal.Disk];
+        return disk.Available - _thresholds.Where(each => each.Signal == Signal.Disk).Sum(each => each.Of(disk));
+    }
+
+    /// <summary>The next agent deletes what is there.</summary>
+    public string PartialPathOf(string volume) => Plain(volume) + PartialSuffix;
 
     /// <summary>Whether their disk, which need not be the agent's, is below an eviction threshold.</summary>
     public bool IsShort() =>
@@ -154,7 +167,7 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
         foreach (var suffix in Directory.Exists(claims) ? (string[])[SizedSuffix, PartialSuffix] : [])
         {
             foreach (var path in Directory.GetDirectories(claims, PersistentVolume.ProvisionedPrefix + "*" + suffix))
-                new SizedImage(path).Unmount();
+                Unmount(path);
         }
     }
 
@@ -183,8 +196,15 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
 
     public static void Remove(string directory)
     {
-        new SizedImage(directory).Unmount();
+        Unmount(directory);
         Tree.Delete(directory, DeleteTimeout);
+    }
+
+    static void Unmount(string directory)
+    {
+        new SizedImage(directory).Unmount();
+        if (directory.EndsWith(PartialSuffix, StringComparison.Ordinal))
+            Mounts.Detach(Path.Combine(directory, DataName)); // of a live backup
     }
 
     string Plain(string volume) => Path.Combine(_claims, Checked(volume));

@@ -1,9 +1,11 @@
 using System.IO.MemoryMappedFiles;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Moves;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
@@ -60,8 +62,10 @@ public sealed class TreeCopyTests : IDisposable
         Assert.InRange(TreeDigest.Of(Copy, default).Bytes, 1, 1 << 20);
     }
 
-    [Fact]
-    public async Task Later_passes_follow_any_change()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Later_passes_follow_any_change(bool isTracked)
     {
         Random random = new(Cases.Seed);
         string[] changes =
@@ -84,7 +88,8 @@ public sealed class TreeCopyTests : IDisposable
         ];
         string[] names = ["a", "b", "c", "a/a", "a/b", "b/a"];
         // With a real clock, since these changes follow each other within a tick of the timestamps.
-        TreeSender sender = new(Source, 0, TimeProvider.System);
+        using ChangeTracker tracker = new(Source, TimeProvider.System);
+        TreeSender sender = new(Source, 0, TimeProvider.System) { Tracker = isTracked ? tracker : null };
         for (var round = 0; round < Cases.Or(15, 300); round++)
         {
             var script = Enumerable
@@ -95,11 +100,63 @@ public sealed class TreeCopyTests : IDisposable
                         .Replace("A", random.GetItems(names, 1)[0])
                         .Replace("B", random.GetItems(names, 1)[0])
                 );
-            await InSourceAsync($"({string.Join("; ", script.Select(each => $"{each} || :"))}) 2>/dev/null");
-
-            sender.Pass(_receiver.Apply, _ => { }, default);
+            var text = string.Join("; ", script.Select(each => $"{each} || :"));
+            // The tracker follows a hard link once a pass has seen it.
+            foreach (var part in isTracked ? Regex.Split(text, @"(?<=ln [^-][^;]*); ") : [text])
+            {
+                await InSourceAsync($"({part}) 2>/dev/null");
+                sender.Pass(_receiver.Apply, _ => { }, default);
+            }
 
             await AssertEqualAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_tracked_pass_visits_only_changed_and_mapped_files_and_a_missed_write_is_found()
+    {
+        // No timestamp is trusted on a tmpfs, so each file that is visited is opened.
+        await Shell.RunAsync("mount", "-t", "tmpfs", "tmpfs", Source);
+        try
+        {
+            await InSourceAsync(
+                "mkdir a b; touch -d 2001-02-03 a/1 a/2 b/3; ln b/3 b/4; head -c 4096 /dev/zero >mapped"
+            );
+            using var file = MemoryMappedFile.CreateFromFile($"{Source}/mapped");
+            using var view = file.CreateViewAccessor();
+            file.Dispose(); // only the mapping keeps it open
+            using ChangeTracker tracker = new(Source, new FakeTimeProvider());
+            TreeSender sender = new(Source, 0, TimeProvider.System) { Tracker = tracker };
+            Visit();
+
+            await InSourceAsync("echo changed >a/1");
+            view.Write(0, 42);
+            tracker.MarkChanged(OpenFiles.OfProcess($"/proc/{Environment.ProcessId}").ToHashSet());
+
+            Assert.Equal(["1", "a", "mapped"], Visit().Order());
+            await AssertEqualAsync();
+            Assert.False(sender.HasMissedWrite(DateTimeOffset.MaxValue, default));
+
+            await InSourceAsync("ln a/2 brief; echo unseen >brief; rm brief");
+            Assert.Empty(Visit());
+            Assert.True(sender.HasMissedWrite(DateTimeOffset.MaxValue, default));
+
+            // This overflows the kernel's queue, which the stopped clock never reads.
+            await InSourceAsync("for i in $(seq $(cat /proc/sys/fs/inotify/max_queued_events)); do echo >a/1; done");
+            Assert.Contains("2", Visit());
+            await AssertEqualAsync();
+
+            List<string> Visit()
+            {
+                List<CopyChange> changes = [];
+                sender.Pass(changes.Add, _ => { }, default);
+                changes.ForEach(_receiver.Apply);
+                return [.. changes.Where(each => each.Open is not null).Select(each => each.Open.Name.ToStringUtf8())];
+            }
+        }
+        finally
+        {
+            Mounts.Detach(Source);
         }
     }
 

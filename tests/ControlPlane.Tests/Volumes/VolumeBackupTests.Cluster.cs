@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Contracts.Backups;
@@ -6,6 +7,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.ServerCore.Leading;
+using Orchestrator.Testing.Clusters;
 using Orchestrator.Volumes;
 using Orchestrator.Volumes.Backups;
 
@@ -49,6 +51,8 @@ public sealed partial class VolumeBackupTests
         var controller = new VolumeController(cluster, NullLogger.Instance).RunAsync(stop.Token);
         try
         {
+            await File.WriteAllBytesAsync($"{world.PathOf("data")}/table", RandomNumberGenerator.GetBytes(1 << 20));
+            await Shell.RunAsync("setfattr", "-n", "trusted.tar=rejects", "-v", "1", $"{world.PathOf("wal")}/rows");
             Assert.Empty(await Run("a-1", volumes).BackUpAsync(stop.Token));
             Assert.Contains(
                 "only whole-cluster backups",
@@ -77,8 +81,9 @@ public sealed partial class VolumeBackupTests
             );
 
             await last.VerifyAsync(saved, stop.Token);
-            foreach (var pack in Directory.GetFiles($"{volumes}/shop/data", "*", SearchOption.AllDirectories))
-                await File.WriteAllBytesAsync(pack, new byte[new FileInfo(pack).Length]);
+            var packs = new DirectoryInfo($"{volumes}/shop/data").GetFiles("*", SearchOption.AllDirectories);
+            using (var content = File.OpenHandle(packs.MaxBy(each => each.Length)!.FullName, access: FileAccess.Write))
+                await RandomAccess.WriteAsync(content, new byte[16], 1000);
             Assert.StartsWith(
                 "claim shop/data",
                 (await Assert.ThrowsAsync<IOException>(() => last.VerifyAsync(saved, stop.Token))).Message

@@ -59,6 +59,18 @@ public sealed class LanHost
         _hasOwnDisk = true;
     }
 
+    /// <summary>The same with ext4 in a file, for a disk that is too large for memory.</summary>
+    public async Task MountExt4Async(int mebibytes)
+    {
+        var image = $"{Directory.CreateDirectory(DataDirectory).FullName}.ext4";
+        await Shell.RunAsync("mkfs.ext4", "-q", "-m", "0", image, $"{mebibytes}M");
+        await Shell.RunAsync("mount", "-o", "loop", image, DataDirectory);
+        _hasOwnDisk = true;
+        File.Delete(image);
+        Directory.Delete($"{DataDirectory}/lost+found");
+        await Shell.RunAsync("chmod", "700", DataDirectory);
+    }
+
     public void Start(params IReadOnlyList<string> arguments)
     {
         if (Runs) throw new InvalidOperationException($"{Name} runs already");

@@ -34,7 +34,7 @@ static class BackupsCommand
             {
                 using var cluster = shared.Connect(parsed);
                 var (@namespace, name) = (shared.Namespace(parsed), VolumeCommand.ClaimName(parsed.GetValue(claim)));
-                var snapshots = await ListAsync(
+                var listing = await ListAsync(
                     cluster,
                     @namespace,
                     parsed.GetValue(location),
@@ -42,15 +42,16 @@ static class BackupsCommand
                     parsed.GetValue(node),
                     token
                 );
+                var (snapshots, own) = (listing.Snapshots, listing.Incarnation);
                 if (parsed.GetValue(output) is not null)
-                    Console.WriteLine(Printer.Indent(new JsonArray([.. snapshots.Select(Json)])));
+                    Console.WriteLine(Printer.Indent(new JsonArray([.. snapshots.Select(each => Json(each, own))])));
                 else if (snapshots.Count == 0)
                     await Console.Error.WriteLineAsync($"No backups found in {@namespace} namespace.");
                 else
                     Console.Write(
                         TextTable.Text(
-                            ["SNAPSHOT", "CLAIM", "TIME", "SIZE", "SCHEDULE"],
-                            [.. snapshots.Select(Row)],
+                            ["SNAPSHOT", "CLAIM", "TIME", "SIZE", "SCHEDULE", "INCARNATION", "LIVE"],
+                            [.. snapshots.Select(each => Row(each, own))],
                             true
                         )
                     );
@@ -60,7 +61,7 @@ static class BackupsCommand
         return command;
     }
 
-    public static async Task<IReadOnlyList<BackupSnapshot>> ListAsync(
+    public static async Task<BackupSnapshots> ListAsync(
         ClusterConnection cluster,
         string @namespace,
         string? location,
@@ -76,21 +77,23 @@ static class BackupsCommand
             Claim = claim,
             Node = node ?? "",
         };
-        return (
-            await cluster.AskVolumesAsync(client => client.ListBackupsAsync(request, cancellationToken: token))
-        ).Snapshots;
+        return await cluster.AskVolumesAsync(client => client.ListBackupsAsync(request, cancellationToken: token));
     }
 
-    static IReadOnlyList<string> Row(BackupSnapshot snapshot) =>
+    static IReadOnlyList<string> Row(BackupSnapshot snapshot, string ownIncarnation) =>
         [
             string.Concat(snapshot.Id.Take(ShortIdLength)),
             snapshot.Claim,
             Times.Text(snapshot.UnixSeconds * 1000),
             ByteSize.Text(snapshot.Bytes),
             snapshot.Schedule is "" ? "<none>" : snapshot.Schedule,
+            snapshot.Incarnation is ""
+                ? "<unknown>"
+                : $"{snapshot.Incarnation} ({(snapshot.Incarnation == ownIncarnation ? "this" : "other")})",
+            snapshot.Live ? "yes" : "no",
         ];
 
-    static JsonNode Json(BackupSnapshot snapshot) =>
+    static JsonNode Json(BackupSnapshot snapshot, string ownIncarnation) =>
         new JsonObject
         {
             ["id"] = snapshot.Id,
@@ -98,5 +101,8 @@ static class BackupsCommand
             ["time"] = FormattableString.Invariant($"{DateTimeOffset.FromUnixTimeSeconds(snapshot.UnixSeconds):s}Z"),
             ["bytes"] = snapshot.Bytes,
             ["schedule"] = snapshot.Schedule,
+            ["incarnation"] = snapshot.Incarnation,
+            ["otherIncarnation"] = snapshot.Incarnation is not "" && snapshot.Incarnation != ownIncarnation,
+            ["live"] = snapshot.Live,
         };
 }

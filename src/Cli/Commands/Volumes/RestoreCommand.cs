@@ -19,7 +19,7 @@ static class RestoreCommand
         var (location, force, detach) = (VolumeCommand.Location(), VolumeCommand.Force(), VolumeCommand.Detach());
         var snapshot = new Option<string>("--snapshot")
         {
-            Description = "an id from `orch volume backups`; by default the newest",
+            Description = "an id from `orch volume backups`; by default this cluster's newest",
         };
         var from = new Option<string>("--from") { Description = "the claim that was backed up, if it is another one" };
         var node = new Option<string>("--node")
@@ -82,6 +82,8 @@ static class RestoreCommand
         Console.WriteLine($"persistentvolumeclaim/{name} restored from snapshot {status.Snapshot} on {status.Node}");
         if (status.Message is { } kept)
             Console.WriteLine(kept);
+        if (status.Warning is { } warning)
+            await Console.Error.WriteLineAsync($"Warning: {warning}");
     }
 
     static async Task<PersistentVolumeClaim?> FindAsync(
@@ -108,7 +110,11 @@ static class RestoreCommand
     {
         var (spec, source) = (restore.Spec, restore.Spec.SourceClaimName ?? restore.Spec.ClaimName);
         var all = await BackupsCommand.ListAsync(cluster, restore.Namespace, spec.Location, source, spec.Node, token);
-        return all.LastOrDefault(each => each.Id.StartsWith(spec.Snapshot ?? "", StringComparison.Ordinal))
+        if (spec.Snapshot is null && all.NoDefaultReason is not "")
+            throw new CliException(all.NoDefaultReason);
+        return all.Snapshots.LastOrDefault(each =>
+            each.Id.StartsWith(spec.Snapshot ?? all.DefaultSnapshot, StringComparison.Ordinal)
+        )
             ?? throw new CliException(
                 $"claim {source} has no {(spec.Snapshot is null ? "backup" : $"snapshot {spec.Snapshot}")}; "
                     + "see `orch volume backups`, and name another claim's backup with --from"

@@ -103,10 +103,14 @@ static class VolumeBackupCommand
         VolumeBackup backup = new() { Metadata = OperationClient.Named(@namespace, spec.ClaimName), Spec = spec };
         if (await OperationClient.RunAsync(cluster, backup, detach, token) is not { } status)
             return;
-        var pause = status.PauseMilliseconds is > 0 and var frozen
-            ? $"; the pods were paused for {OperationClient.Seconds(frozen)}"
+        var pause =
+            status.PauseMilliseconds is > 0 and var frozen
+                ? $"; the pods were paused for {OperationClient.Seconds(frozen)}"
+            : status.Method == BackupMethods.Live ? "; it is a live backup, so its files are not of one instant"
             : "";
         Console.WriteLine($"snapshot {status.Snapshot} saved: {ByteSize.Text(status.TotalBytes ?? 0)}{pause}");
+        if (status.Warning is { } warning)
+            await Console.Error.WriteLineAsync($"Warning: {warning}");
     }
 
     static async Task ScheduleAsync(

@@ -65,6 +65,12 @@ public sealed record VolumeOperationStatus : Extensible
     /// <summary>The restic snapshot that was written or read.</summary>
     public string? Snapshot { get; init; }
 
+    /// <summary>How a backup read the volume: reflink, copy or live.</summary>
+    public string? Method { get; init; }
+
+    /// <summary>What the user should know although it succeeds, such as that another cluster wrote the snapshot.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>How long the pods were paused for a backup, or from their stop until the switch.</summary>
     public long? PauseMilliseconds { get; init; }
 

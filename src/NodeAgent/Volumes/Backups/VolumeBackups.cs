@@ -1,18 +1,12 @@
-using Google.Protobuf.Collections;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
-using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;
-using Orchestrator.NodeAgent.Volumes.Moves;
-using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.NodeAgent.Volumes.Backups;
 
-/// <summary>
-/// Backs up and restores volumes. restic reads a local copy, of which only the last changes are made while the pods are
-/// frozen: so the pause does not depend on the network.
-/// </summary>
+/// <summary>Backs up, verifies and restores volumes.</summary>
 /// <param name="scratch">A directory for root alone.</param>
 sealed class VolumeBackups(
     VolumeDirectories directories,
@@ -22,12 +16,6 @@ sealed class VolumeBackups(
     TimeProvider clock
 )
 {
-    const string ForCopy = " for the backup's temporary copy";
-    const int MaxHookOutput = 300;
-
-    /// <summary>The second pass takes what changed during the first, which may have been long.</summary>
-    const int LivePasses = 2;
-
     public async Task<IReadOnlyList<BackupSnapshot>> ListAsync(BackupRepository repository, CancellationToken cancel)
     {
         var snapshots = await new ResticRepository(repository, scratch, clock).ListAsync(cancel);
@@ -50,25 +38,11 @@ sealed class VolumeBackups(
         var snapshot = request.Snapshot.Clone();
         snapshot.Lineage = BackupLineage.Of(path) ?? volume.Name;
         VolumeReport report = new() { Lineage = snapshot.Lineage, MountPoint = mount };
-        var copy = await directories.BeginAsync(TemporaryName(), 0);
-        try
-        {
-            (var tree, var instant, var pause) = await CopyAsync(volume, path, copy.Data, request, cancel);
-            (snapshot.Bytes, snapshot.ApparentBytes) = (tree.Bytes, tree.ApparentBytes);
-            snapshot.UnixSeconds = instant.ToUnixTimeSeconds();
-            (report.TotalBytes, report.PauseMilliseconds) = (tree.Bytes, (long)pause.TotalMilliseconds);
-            report.Snapshot = await repository.BackUpAsync(
-                copy.Root,
-                [VolumeDirectories.DataName],
-                snapshot,
-                ProgressTo(progress, tree.Bytes),
-                cancel
-            );
-        }
-        finally
-        {
-            await DiskWork.RunAsync(copy.Dispose);
-        }
+        using BackupPods pods = new(volume, request, users, runtime, clock);
+        var image = volume.Path.Length > 0 ? null : directories.ImageOf(volume.Name);
+        BackupSource source = new(directories, path, image, pods, UploadAsync, clock);
+        await source.UploadAsync(volume.Name, request.Method, cancel);
+        report.PauseMilliseconds = (long)pods.LongestPause.TotalMilliseconds;
 
         BackupDirectory.EndAcceptance(request.Repository);
         try
@@ -86,6 +60,21 @@ sealed class VolumeBackups(
         }
 
         return report;
+
+        async Task UploadAsync(StagedVolume staged, CancellationToken token)
+        {
+            (snapshot.Bytes, snapshot.ApparentBytes) = (staged.Tree.Bytes, staged.Tree.ApparentBytes);
+            snapshot.UnixSeconds = staged.Instant.ToUnixTimeSeconds();
+            snapshot.Live = staged.Method == BackupMethods.Live;
+            (report.TotalBytes, report.Method) = (snapshot.Bytes, staged.Method);
+            report.Snapshot = await repository.BackUpAsync(
+                staged.Root,
+                [VolumeDirectories.DataName],
+                snapshot,
+                ProgressTo(progress, snapshot.Bytes),
+                token
+            );
+        }
     }
 
     public async Task RestoreAsync(
@@ -97,20 +86,22 @@ sealed class VolumeBackups(
     {
         try
         {
-            await ExtractAsync(volume, request, keep: true, progress, cancel);
+            await ExtractAsync(volume, request, progress, cancel);
         }
         catch (ResticException)
         {
             // A restore takes no lock, so a prune may have repacked its data. The second run reads the new index.
-            await ExtractAsync(volume, request, keep: true, progress, cancel);
+            await ExtractAsync(volume, request, progress, cancel);
         }
     }
 
-    /// <summary>A trial restore, which leaves nothing behind.</summary>
     public Task VerifyAsync(RestoreVolume request, VolumeChannel progress, CancellationToken cancel) =>
-        ExtractAsync(new() { Name = TemporaryName() }, request, keep: false, progress, cancel);
-
-    static string TemporaryName() => $"{PersistentVolume.ProvisionedPrefix}backup-{Guid.NewGuid():N}";
+        new ResticRepository(request.Repository, scratch, clock).VerifyAsync(
+            request.Snapshot,
+            $"/{VolumeDirectories.DataName}",
+            ProgressTo(progress, request.Snapshot.Bytes),
+            cancel
+        );
 
     static ResticProgress ProgressTo(VolumeChannel channel, long totalBytes) =>
         (bytes, retrying) =>
@@ -123,13 +114,7 @@ sealed class VolumeBackups(
                 }
             );
 
-    async Task ExtractAsync(
-        NodeVolume volume,
-        RestoreVolume request,
-        bool keep,
-        VolumeChannel progress,
-        CancellationToken cancel
-    )
+    async Task ExtractAsync(NodeVolume volume, RestoreVolume request, VolumeChannel progress, CancellationToken cancel)
     {
         ResticRepository repository = new(request.Repository, scratch, clock);
         var sparse = await repository.RestoresHolesAsync(cancel);
@@ -151,103 +136,11 @@ sealed class VolumeBackups(
             if (new DirectoryInfo(restored.Data) is not { Exists: true, LinkTarget: null })
                 throw new IOException($"snapshot {request.Snapshot.Id} holds no volume");
             BackupLineage.Begin(restored.Data);
-            if (keep)
-                await DiskWork.RunAsync(restored.Commit);
+            await DiskWork.RunAsync(restored.Commit);
         }
         finally
         {
             await DiskWork.RunAsync(restored.Dispose);
         }
     }
-
-    async Task<(TreeDigest Tree, DateTimeOffset Instant, TimeSpan Pause)> CopyAsync(
-        NodeVolume volume,
-        string path,
-        string copy,
-        BackupVolume request,
-        CancellationToken cancel
-    )
-    {
-        var bytes = await DiskWork.RunAsync(() => TreeDigest.Of(path, cancel).Bytes);
-        directories.RequireSpace(bytes, ForCopy);
-        TreeSender sender = new(path, bytes, clock);
-        using TreeReceiver receiver = new(copy, () => directories.RequireSpace(0, ForCopy));
-        for (var pass = 0; pass < LivePasses; pass++)
-            await DiskWork.RunAsync(() => sender.Pass(receiver.Apply, _ => { }, cancel));
-
-        TreeDigest source;
-        DateTimeOffset instant;
-        TimeSpan pause;
-        try
-        {
-            await HookAsync("pre", request.PreHook, volume, request, cancel);
-            var containers = users.ContainersOf(volume);
-            List<string> running = [.. containers.Where(IsRunning).Select(each => each.Id)];
-            (instant, var paused) = (clock.GetUtcNow(), clock.GetTimestamp());
-            source = await ContainerPause.DuringAsync(
-                runtime,
-                running,
-                request.MaxPauseSeconds,
-                limit =>
-                    DiskWork.RunAsync(() =>
-                    {
-                        sender.Pass(receiver.Apply, _ => { }, limit);
-                        return TreeDigest.Of(path, limit);
-                    }),
-                cancel
-            );
-            pause = running.Count > 0 ? clock.GetElapsedTime(paused) : TimeSpan.Zero;
-            if (
-                users.ContainersOf(volume).Except(containers).FirstOrDefault(each => !running.Contains(each.Id)) is
-                { } late
-            )
-                throw new IOException($"container {late.Name} of pod {late.Pod} started during the backup; try again");
-        }
-        finally
-        {
-            // Also if the backup is cancelled: it undoes the first hook.
-            await HookAsync("post", request.PostHook, volume, request, CancellationToken.None);
-        }
-
-        var copied = await DiskWork.RunAsync(() => TreeDigest.Of(copy, cancel));
-        return copied.Hash == source.Hash
-            ? (copied, instant, pause)
-            : throw new IOException("the volume changed while its pods were paused: something else writes to it");
-    }
-
-    // A volume that no container has open needs no hook.
-    async Task HookAsync(
-        string name,
-        RepeatedField<string> command,
-        NodeVolume volume,
-        BackupVolume request,
-        CancellationToken cancel
-    )
-    {
-        List<ClaimContainer> running = [.. users.ContainersOf(volume).Where(IsRunning)];
-        if (command.Count == 0 || running.Count == 0)
-            return;
-        var container = running.Find(each => request.HookContainer.Length == 0 || each.Name == request.HookContainer)
-            ?? throw new IOException($"no running container named {request.HookContainer} mounts the claim");
-        try
-        {
-            var timeout = TimeSpan.FromSeconds(request.HookTimeoutSeconds);
-            var result = await runtime.ExecAsync(container.Id, command, timeout, cancel);
-            if (result.ExitCode != 0)
-                throw new IOException(
-                    $"the {name} hook in pod {container.Pod} exited with {result.ExitCode}: "
-                        + string.Concat(
-                            result.Output.Take(MaxHookOutput).Select(each => char.IsControl(each) ? ' ' : each)
-                        )
-                );
-        }
-        catch (TimeoutException)
-        {
-            throw new IOException(
-                $"the {name} hook in pod {container.Pod} timed out after {request.HookTimeoutSeconds} s"
-            );
-        }
-    }
-
-    static bool IsRunning(ClaimContainer container) => container.Stage == ContainerStage.Running;
 }

@@ -64,6 +64,20 @@ sealed class TreeReceiver : IDisposable
         }
     }
 
+    /// <summary>Makes the current file share the blocks of a file on this node (ioctl_ficlone(2)).</summary>
+    /// <returns>False if the filesystem can't, as btrfs between files with and without checksums. The file is then a hole.</returns>
+    public bool TryReflink(TreeEntry source)
+    {
+        using var file = source.Open(Libc.ORdonly);
+        RandomAccess.SetLength(CurrentFile, 0);
+        if (Libc.Ioctl(CurrentFile, Libc.Ficlone, file) == 0)
+            return true;
+        if (Marshal.GetLastPInvokeError() is not (Errno.Einval or Errno.Enotsup))
+            source.Check(-1, "reflink");
+        RandomAccess.SetLength(CurrentFile, source.Status.Size);
+        return false;
+    }
+
     public void Dispose()
     {
         _file?.Dispose();

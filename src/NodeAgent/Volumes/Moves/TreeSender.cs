@@ -14,6 +14,9 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
     /// <summary>Timestamps are coarse: a file that changed this recently can change again without a new ctime.</summary>
     const int SettleSeconds = 2;
 
+    /// <summary>Two ticks of the kernel's coarse clock.</summary>
+    static readonly TimeSpan TimestampLag = TimeSpan.FromMilliseconds(20);
+
     readonly Sent _root = new(TreeEntry.DirectoryType);
     readonly FileDelta _delta = new(expectedBytes);
 
@@ -21,29 +24,89 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
     readonly bool _trustsTimes =
         new DriveInfo(MountTable.Containing(directory)).DriveFormat is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs";
 
+    /// <summary>With one, a pass visits only what has changed.</summary>
+    public ChangeTracker? Tracker { get; init; }
+
+    /// <summary>Fills the receiver's current file without sending its blocks.</summary>
+    public Func<TreeEntry, bool>? TryReflink { get; init; }
+
     /// <param name="scanned">Told of file data that was read or is known to be unchanged.</param>
     public void Pass(Action<CopyChange> send, Action<long> scanned, CancellationToken cancel)
     {
-        Dictionary<(ulong, ulong), ByteString[]> firstNames = [];
-        using var root = TreeEntry.Root(directory);
-        SendDirectory(root, _root);
+        var changed = Tracker?.TakeChanges();
+        if (!TryPass(_root.Watch == ChangeTracker.NoWatch ? null : changed, send, scanned, cancel))
+            TryPass(null, send, scanned, cancel);
+    }
 
-        void SendDirectory(TreeEntry entry, Sent sent)
+    /// <summary>
+    /// Whether a file was written before an instant, and after it was last sent. The tracker misses a write through a
+    /// hard link that no pass has seen.
+    /// </summary>
+    public bool HasMissedWrite(DateTimeOffset instant, CancellationToken cancel)
+    {
+        var limit = (instant - TimestampLag).ToUnixTimeMilliseconds();
+        using var root = TreeEntry.Root(directory);
+        return IsMissed(root, _root);
+
+        bool IsMissed(TreeEntry? entry, Sent sent)
         {
-            var names = entry.List();
-            LinkRenamed(entry, sent, names);
+            cancel.ThrowIfCancellationRequested();
+            if (entry?.Type != sent.Type)
+                return false;
+            if (sent.Type == TreeEntry.DirectoryType)
+                return sent.Children.Any(each =>
+                {
+                    using var child = entry.Child(each.Key);
+                    return IsMissed(child, each.Value);
+                });
+            var status = entry.Status;
+            return status.Inode == sent.Inode
+                && (status.ModifiedSeconds, status.ModifiedNanoseconds) != sent.Modified
+                && (status.ChangedSeconds * 1000) + (status.ChangedNanoseconds / 1_000_000) < limit;
+        }
+    }
+
+    /// <param name="changed">The names to visit; null for all.</param>
+    /// <returns>False if a change concerns a hard link, whose other names only a full pass finds.</returns>
+    bool TryPass(
+        ILookup<int, ByteString>? changed,
+        Action<CopyChange> send,
+        Action<long> scanned,
+        CancellationToken cancel
+    )
+    {
+        Dictionary<(ulong, ulong), ByteString[]> firstNames = [];
+        var isComplete = true;
+        using var root = TreeEntry.Root(directory);
+        SendDirectory(root, _root, ChangeTracker.NoWatch);
+        return isComplete;
+
+        void SendDirectory(TreeEntry entry, Sent sent, int parentWatch)
+        {
+            var watch = Tracker?.Watch(entry, parentWatch) ?? ChangeTracker.NoWatch;
+            var visited = watch == sent.Watch && watch != ChangeTracker.NoWatch ? changed?[watch] : null;
+            sent.Watch = watch;
+            var names = visited?.Where(name => Exists(entry, name)).ToList() ?? entry.List();
+            List<ByteString> removed =
+            [
+                .. (visited?.Where(sent.Children.ContainsKey) ?? sent.Children.Keys).Except(names),
+            ];
+            LinkRenamed(entry, sent, names, removed);
             // First, so that a volume that is nearly full fits its copy.
-            foreach (var gone in sent.Children.Keys.Except(names).ToList())
+            foreach (var gone in removed)
                 Remove(sent, gone);
             foreach (var name in names)
             {
                 cancel.ThrowIfCancellationRequested();
                 var now = clock.GetUtcNow().ToUnixTimeSeconds();
                 using var child = entry.Child(name);
+                var before = sent.Children.GetValueOrDefault(name);
                 if (child is null)
                     Remove(sent, name);
+                else if (changed is not null && ConcernsHardLink(child, before))
+                    isComplete = false;
                 else
-                    sent.Children[name] = SendEntry(child, sent.Children.GetValueOrDefault(name), now);
+                    sent.Children[name] = SendEntry(child, before, now, watch);
             }
 
             send(new CopyChange { Close = EntryAttributes.Read(entry) });
@@ -51,10 +114,9 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
 
         // Databases recycle their log files by renaming them, PostgreSQL up to a gigabyte as it shuts down. The inode is
         // only a hint: the content is compared as usual.
-        void LinkRenamed(TreeEntry entry, Sent sent, List<ByteString> names)
+        void LinkRenamed(TreeEntry entry, Sent sent, List<ByteString> names, List<ByteString> removed)
         {
-            var gone = sent
-                .Children.Keys.Except(names)
+            var gone = removed
                 .Where(name => sent.Children[name].Type == TreeEntry.FileType)
                 .DistinctBy(name => sent.Children[name].Inode)
                 .ToDictionary(name => sent.Children[name].Inode);
@@ -69,8 +131,10 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
             }
         }
 
-        Sent SendEntry(TreeEntry entry, Sent? before, long now)
+        Sent SendEntry(TreeEntry entry, Sent? before, long now, int parentWatch)
         {
+            if (entry.Type == TreeEntry.FileType)
+                Tracker?.Locate(entry, parentWatch);
             if (entry.SharedInode is { } inode && !firstNames.TryAdd(inode, [.. entry.Names]))
             {
                 send(
@@ -99,16 +163,18 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
             var isPatched = before?.Type == entry.Type && (isDirectory || entry.Type == TreeEntry.FileType);
             var sent = isPatched ? before! : new Sent(entry.Type); // it has a type
             sent.Inode = status.Inode;
+            sent.IsHardLinked = entry.SharedInode is not null;
+            sent.Modified = (status.ModifiedSeconds, status.ModifiedNanoseconds);
             var open = entry.Describe();
             open.Replace = !isPatched;
             send(new CopyChange { Open = open });
             if (isDirectory)
             {
-                SendDirectory(entry, sent);
+                SendDirectory(entry, sent, parentWatch);
                 return sent;
             }
 
-            if (entry.Type == TreeEntry.FileType)
+            if (entry.Type == TreeEntry.FileType && (sent.Blocks.Length > 0 || TryReflink?.Invoke(entry) != true))
                 (sent.Blocks, sent.DataBytes) = _delta.Send(entry, sent.Blocks, send, scanned, cancel);
             sent.Version = _trustsTimes && status.ChangedSeconds + SettleSeconds < now ? version : null;
             send(new CopyChange { Close = EntryAttributes.Read(entry) });
@@ -117,20 +183,41 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
 
         void Remove(Sent parent, ByteString name)
         {
-            if (parent.Children.Remove(name))
-                send(new CopyChange { Remove = name });
+            if (!parent.Children.Remove(name, out var gone))
+                return;
+            isComplete &= changed is null || !gone.HasHardLinks();
+            send(new CopyChange { Remove = name });
         }
     }
+
+    static bool Exists(TreeEntry directory, ByteString name)
+    {
+        using var child = directory.Child(name);
+        return child is not null;
+    }
+
+    static bool ConcernsHardLink(TreeEntry entry, Sent? before) =>
+        entry.SharedInode is not null
+        || (
+            (entry.Type, before?.Type) is not (TreeEntry.DirectoryType, TreeEntry.DirectoryType)
+            && before?.HasHardLinks() == true
+        );
 
     /// <summary>What the receiver has under one name.</summary>
     sealed class Sent(uint type)
     {
         /// <summary>Its content is another name's, so it is never patched.</summary>
-        public static Sent HardLink { get; } = new(0);
+        public static Sent HardLink { get; } = new(0) { IsHardLinked = true };
 
         public uint Type => type;
 
         public ulong Inode { get; set; }
+
+        public bool IsHardLinked { get; set; }
+
+        public int Watch { get; set; } = ChangeTracker.NoWatch;
+
+        public (long, uint) Modified { get; set; }
 
         /// <summary>Null if it must be read again whatever its status says.</summary>
         public (ulong, ulong, long, long, uint)? Version { get; set; }
@@ -140,5 +227,8 @@ sealed class TreeSender(string directory, long expectedBytes, TimeProvider clock
         public long DataBytes { get; set; }
 
         public Dictionary<ByteString, Sent> Children => field ??= [];
+
+        public bool HasHardLinks() =>
+            IsHardLinked || (type == TreeEntry.DirectoryType && Children.Values.Any(each => each.HasHardLinks()));
     }
 }
