@@ -31,7 +31,7 @@ public sealed class LargeVolumeBackupTests
         );
         await cluster.HoldsAsync(
             async () =>
-                (await cluster.TryOrchAsync("status")).Output.Contains(
+                (await cluster.TryOrchAsync("status", "-o", "json")).Output.Contains(
                     "raise its storage request, or annotate",
                     StringComparison.Ordinal
                 ),
@@ -50,7 +50,7 @@ public sealed class LargeVolumeBackupTests
             $"""
             busybox dd if=/dev/{(Files > 1000 ? "urandom" : "zero")} of=table bs=1M count={TableMebibytes}
             for i in $(busybox seq {Files / 1000}); do
-              busybox mkdir $i; busybox dd if=/dev/urandom bs=4096 count=1000 2>/dev/null | busybox split -a 3 -b 4096 - $i/
+              busybox mkdir $i; for j in $(busybox seq 1000); do printf %4096s $i/$j >$i/$j; done
             done
             busybox sync -f .
             """

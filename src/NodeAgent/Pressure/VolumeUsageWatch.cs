@@ -62,7 +62,9 @@ sealed partial class VolumeUsageWatch(
             );
             _resting[name] = (
                 time.GetTimestamp(),
-                isMeasured ? time.GetElapsedTime(started) * RestFactor : RestAfterFailure
+                !isMeasured ? RestAfterFailure
+                : _latest[name].LimitBytes > 0 ? TimeSpan.Zero // nothing was walked
+                : time.GetElapsedTime(started) * RestFactor
             );
             if (!isMeasured)
                 _latest.TryRemove(name, out _);

@@ -52,6 +52,23 @@ public sealed partial class VolumeBackupTests
         await InAsync(image.Data, "dd if=/dev/zero of=table bs=1M count=200 conv=notrunc,fsync");
     }
 
+    [Theory]
+    [InlineData(3000, 20_000, 0, true)]
+    [InlineData(3000, 20_000, 1000, false)]
+    [InlineData(1000, 20_000, 0, false)]
+    [InlineData(1000, 5000, 1000, true)]
+    [InlineData(400, 5000, 0, false)]
+    public void A_full_copy_that_fits_is_preferred_to_reflinks_in_a_tight_volume(
+        long free,
+        long nodeFree,
+        long waste,
+        bool reflinks
+    ) =>
+        Assert.Equal(
+            reflinks,
+            new BackupSpace(10_000L << 20, 0, nodeFree << 20, free << 20) { Waste = waste << 20 }.PrefersReflinks
+        );
+
     [Fact]
     public async Task Neither_a_killed_agent_nor_a_power_cut_leaves_a_copy_or_deletes_the_volume()
     {

@@ -15,21 +15,27 @@ sealed record BackupSpace(long Data, long Metadata, long NodeFree, long ReflinkF
     /// <summary>The headroom is at least 5 % of the data.</summary>
     const int HeadroomDivisor = 20;
 
+    /// <summary>Reflinks are avoided once they have wasted a quarter as much as is free.</summary>
+    const int WasteDivisor = 4;
+
+    /// <summary>Used in a sized volume, but by no file. btrfs keeps extents that were partly overwritten while shared.</summary>
+    public long Waste { get; init; }
+
     public long ReflinkNeeds => Metadata + Math.Max(MinHeadroom, Data / HeadroomDivisor);
 
     /// <summary>The free space at which the reflinks are dropped.</summary>
     public long Floor => Headroom / 2;
 
-    /// <summary>With little headroom a full copy is safer for the application, if it fits.</summary>
-    public bool PrefersReflinks =>
-        ReflinkFree >= ReflinkNeeds
-        && (Headroom >= Math.Min(AmpleHeadroom, (2 * Data) + MinHeadroom) || NodeFree < Data + Metadata);
+    /// <summary>Without ample room a full copy is safer for the application, if it fits.</summary>
+    public bool PrefersReflinks => ReflinkFree >= ReflinkNeeds && (IsAmple || NodeFree < Data + Metadata);
 
     /// <summary>How much of the free space a full copy takes.</summary>
     public int CopyPercent => Percent(Data, NodeFree);
 
     /// <summary>The same for the method that fits best.</summary>
     public int BestPercent => Math.Min(CopyPercent, Percent(ReflinkNeeds, ReflinkFree));
+
+    bool IsAmple => Headroom >= Math.Min(AmpleHeadroom, (2 * Data) + MinHeadroom) && Waste < Headroom / WasteDivisor;
 
     long Headroom => ReflinkFree - Metadata;
 

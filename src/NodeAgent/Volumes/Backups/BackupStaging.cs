@@ -26,12 +26,12 @@ sealed class BackupStaging(VolumeDirectories directories)
         var hasReflinks =
             image is not null
             || (HasReflinks() && MountTable.Containing(path) == MountTable.Containing(directories.Root));
-        return new(
-            bytes,
-            _metadataBytes.GetValueOrDefault(volume),
-            directories.FreeBytes(),
-            hasReflinks ? FreeSpaceOf(image)() : 0
-        );
+        var metadata = _metadataBytes.GetValueOrDefault(volume);
+        var filesystem = image is null ? null : new DriveInfo(image.MountPoint);
+        return new(bytes, metadata, directories.FreeBytes(), hasReflinks ? FreeSpaceOf(image)() : 0)
+        {
+            Waste = filesystem is null ? 0 : filesystem.TotalSize - filesystem.TotalFreeSpace - bytes - metadata,
+        };
     }
 
     /// <summary>While a copy takes space, the free space says nothing about the next backup.</summary>

@@ -19,13 +19,16 @@ sealed class FreeSpace(string mountPoint)
     /// <summary>With less room for metadata, writes may fail however much is free for data.</summary>
     const long MinMetadataBytes = 32L << 20;
 
+    /// <summary>The same for XFS, which limits the share of inodes.</summary>
+    const ulong MinInodes = 10_000;
+
     readonly string? _counters = CountersOf(mountPoint);
 
     public long Read()
     {
         SyscallException.Check(Libc.StatVfs(mountPoint, out var disk), "statvfs", mountPoint);
         if (_counters is null)
-            return (long)(disk.BlocksAvailable * disk.FragmentBytes);
+            return disk.FilesAvailable < MinInodes ? 0 : (long)(disk.BlocksAvailable * disk.FragmentBytes);
         if (!Directory.Exists(_counters))
             return 0; // without sysfs nothing can be promised
         var size = (long)(disk.Blocks * disk.FragmentBytes) - Counter("system/disk_total");
