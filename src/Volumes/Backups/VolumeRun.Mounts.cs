@@ -57,6 +57,7 @@ sealed partial class VolumeRun
                 {
                     Claim = mount.Name(),
                     Schedule = run,
+                    Incarnation = SnapshotChoice.IncarnationOf(state),
                     RequestedBytes = NominalRequestBytes,
                     AccessModes = { nameof(AccessMode.ReadWriteOnce) },
                 },
