@@ -170,12 +170,12 @@ sealed class BindMountBackups(
             await DiskWork.RunAsync(() => PartialVolume.FlushFilesystem(staging));
             RequireStopped(volume);
             if (call.Overwrite && Path.Exists(path))
-                Directory.Move(
+                DurableFile.Rename(
                     path,
-                    FormattableString.Invariant($"{path}.before-restore-{clock.GetUtcNow():yyyyMMdd-HHmmss}")
+                    FormattableString.Invariant($"{path}.before-restore-{clock.GetUtcNow():yyyyMMdd-HHmmss}"),
+                    overwrite: false
                 );
-            Directory.Move(data, path); // also moves a file, and replaces nothing
-            DirectoryFlush.Flush(parent);
+            DurableFile.Rename(data, path, overwrite: false);
             return new() { Snapshot = snapshot.Id, Lineage = LineageOf(path) };
         }
         finally
