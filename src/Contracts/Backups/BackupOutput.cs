@@ -34,6 +34,8 @@ sealed class BackupOutput(long totalBytes)
     public void ReadText(string line)
     {
         var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (words is [])
+            return;
         SnapshotId = words is ["snapshot", { Length: ResticRepository.ShortIdLength } id, "saved"] ? id : null;
         if (
             words is [['[', ..], [.. var number, '%'], ..]

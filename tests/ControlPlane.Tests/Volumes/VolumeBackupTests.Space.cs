@@ -11,7 +11,6 @@ using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Sized;
-using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
@@ -119,7 +118,7 @@ public sealed partial class VolumeBackupTests
         await using var churn = RunningProgram.Start(
             "sh",
             "-c",
-            $"cd {path} && while :; do touch $(seq 200); rm $(seq 200); done"
+            $"cd {path} && while :; do names=$(seq -f $((round += 1))-%g 200); touch $names; rm $names; done"
         );
 
         await UploadAsync(node.Directories, path, null, BackupMethods.Live, async (staged, cancel) =>

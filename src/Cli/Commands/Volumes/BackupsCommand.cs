@@ -93,8 +93,8 @@ static class BackupsCommand
             snapshot.Live ? "yes" : "no",
         ];
 
-    static JsonNode Json(BackupSnapshot snapshot, string ownIncarnation) =>
-        new JsonObject
+    static JsonObject Json(BackupSnapshot snapshot, string ownIncarnation) =>
+        new()
         {
             ["id"] = snapshot.Id,
             ["claim"] = snapshot.Claim,
