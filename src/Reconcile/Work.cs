@@ -126,6 +126,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                     or Controller.Quotas or Controller.Budgets)) yield return each;
                 foreach (var each in (Work[])[Ingresses, Gateways, Balanced]) yield return each; // or have another virtual IP
                 break;
+            case Record when change.Key == ClusterCopy.Key:
+                foreach (var each in Each(state, CronJob.KindName, Controller.CronJobs).Concat([Ingresses, Gateways, Balanced])) yield return each;
+                break;
             case Record when change.Key == Nodes.NetworkMember.RecordKey:
                 yield return Cidrs;
                 break;

@@ -33,6 +33,7 @@ static class ServerChecks
         Disks(state, usage, servers)
             .Concat(Certificates(state, servers, now))
             .Concat(VolumeBackupFindings.Of(state, BackupSettings.Location))
+            .Concat(BackupForecast.Of(state, usage))
             .Concat(
                 AlertRecords
                     .Settings(state)

@@ -32,13 +32,18 @@ sealed class ClaimUsers(Func<IEnumerable<(Pod Pod, PodFacts Facts)>> pods, TimeP
             throw new IOException($"pod {pod.Name} still uses the volume");
     }
 
+    /// <param name="volume">Without a claim it is a bind mount.</param>
     public IReadOnlyList<ClaimContainer> ContainersOf(NodeVolume volume) =>
         [
             .. from user in PodsOf(volume)
             orderby user.Pod.Name
             from container in user.Pod.Spec.AllContainers()
             let facts = user.Facts.Of(container.Name)
-            where facts.Instances > 0 && Mounts(user.Pod, container, volume.Claim)
+            where facts.Instances > 0
+            where
+                volume.Claim is ""
+                    ? HostPathUsers.Writes(user.Pod, container, volume.Path)
+                    : Mounts(user.Pod, container, volume.Claim)
             let uid = user.Pod.Metadata.Uid! // accepted with one
             let id = PodPlaces.IdOf(uid, container.Name, facts.Instances - 1)
             select new ClaimContainer(user.Pod.Name, uid, container.Name, id, facts.Stage),
@@ -47,7 +52,7 @@ sealed class ClaimUsers(Func<IEnumerable<(Pod Pod, PodFacts Facts)>> pods, TimeP
     IEnumerable<(Pod Pod, PodFacts Facts)> PodsOf(NodeVolume volume)
     {
         ResourceKey claim = new(PersistentVolumeClaim.KindName, volume.Namespace, volume.Claim);
-        return pods().Where(each => MayWrite(each.Facts) && each.Pod.Claims().Contains(claim));
+        return pods().Where(each => MayWrite(each.Facts) && (volume.Claim is "" || each.Pod.Claims().Contains(claim)));
     }
 
     static bool MayWrite(PodFacts facts) =>

@@ -42,7 +42,7 @@ static class GrpcRules
                 Users,
                 RequestAttributes.Everything
             ),
-            ("ClusterBackups", "Schedule" or "Start" or "Suspend" or "List") => new(
+            ("ClusterBackups", "Schedule" or "Start" or "Suspend" or "List" or "Activate" or "RestoreMount") => new(
                 Users,
                 RequestAttributes.Everything
             ),

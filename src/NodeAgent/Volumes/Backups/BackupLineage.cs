@@ -21,11 +21,11 @@ static class BackupLineage
     }
 
     /// <inheritdoc cref="Of"/>
-    public static string? Begin(string directory)
-    {
-        var value = Guid.NewGuid().ToByteArray();
-        return Libc.Setxattr(directory, Attribute, value, (nuint)value.Length, 0) == 0
+    public static string? Begin(string directory) => Set(directory, Guid.NewGuid().ToByteArray());
+
+    /// <inheritdoc cref="Of"/>
+    public static string? Set(string directory, byte[] value) =>
+        Libc.Setxattr(directory, Attribute, value, (nuint)value.Length, 0) == 0
             ? Convert.ToHexStringLower(value)
             : null;
-    }
 }
