@@ -119,7 +119,7 @@ static class RolledOutImages
             _ => WorkloadTraits.TemplateOf(resource),
         };
 
-    static Resource WithSpec(Resource resource, PodSpec spec)
+    public static Resource WithSpec(Resource resource, PodSpec spec)
     {
         var template = (TemplateOf(resource) ?? new()) with { Spec = spec };
         return resource switch

@@ -24,6 +24,7 @@ public sealed class DoorTests(JoiningServer cluster)
         ["ImageRegistry"] = ([User], "List"),
         ["Alerting"] = ([User], "List"),
         ["ClusterBackups"] = ([User], "GetStatus"),
+        ["BackupContents"] = ([User], "Compare"),
         ["VolumeData"] = ([User], "PlanMove"),
         ["VolumeInventory"] = ([User], "List"),
         ["Maintenance"] = ([User, Server], "Status"),

@@ -13,6 +13,10 @@ namespace Orchestrator.ApiServer.Admission;
 /// </summary>
 public sealed class VolumeOperationPlugin : IAdmissionPlugin
 {
+    /// <summary>Who may exec in a namespace can read its volumes, and so may read their backups.</summary>
+    public static RequestAttributes ReadData(string @namespace) =>
+        new("create", "", "pods", @namespace, Subresource: "exec");
+
     public WriteStep Mutate(Draft draft, WriteStep write) =>
         write.Operation is Create { Resource: IVolumeOperation and Resource created }
             ? write with
@@ -36,6 +40,11 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
 
         if (!ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeOperations))
             Reject(draft, write, "kind", $"a {resource.Kind} needs all servers to be upgraded");
+        if (
+            resource is VolumeRestore { Spec.SourceNamespace: not null }
+            && !ServerFeatures.AllHave(draft.State, ServerFeatures.RestoreAcrossNamespaces)
+        )
+            Reject(draft, write, "spec.sourceNamespace", "needs all servers to be upgraded");
         foreach (var (path, right) in RightsFor(resource))
         {
             if (!Authorization.Allows(draft.State, draft.Caller, right))
@@ -62,6 +71,8 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
             yield return ("spec", RequestAttributes.Everything);
         if (resource is VolumeBackup { Spec.Hooks: not null } or VolumeBackupSchedule { Spec.Hooks: not null })
             yield return ("spec.hooks", new("create", "", "pods", resource.Namespace, Subresource: "exec"));
+        if (resource is VolumeRestore { Spec.SourceNamespace: { } source })
+            yield return ("spec.sourceNamespace", ReadData(source));
         if (resource is VolumeMove or VolumeRestore)
         {
             yield return ("spec.claimName", new("update", "", "persistentvolumeclaims", resource.Namespace));

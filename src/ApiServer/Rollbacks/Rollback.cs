@@ -109,7 +109,7 @@ public static class Rollback
                 return;
             }
 
-            var restored = old with { Metadata = old.Metadata with { Uid = live.Metadata.Uid, ResourceVersion = live.Metadata.ResourceVersion, OwnerReferences = live.Metadata.OwnerReferences, Finalizers = live.Metadata.Finalizers } };
+            var restored = InPlaceOf(live, old);
             if (!Apply.Fixed(restored, live).Any())
             {
                 steps.Add(new Step(Action.Configured, live, restored));
@@ -126,8 +126,12 @@ public static class Rollback
         }
     }
 
+    /// <summary>An earlier version as an update of the live object.</summary>
+    public static Resource InPlaceOf(Resource live, Resource old) =>
+        old with { Metadata = old.Metadata with { Uid = live.Metadata.Uid, ResourceVersion = live.Metadata.ResourceVersion, OwnerReferences = live.Metadata.OwnerReferences, Finalizers = live.Metadata.Finalizers } };
+
     /// <summary>The object as a user would apply it for the first time. With an owner that is gone it would be taken away again at once.</summary>
-    static Resource Anew(Resource old, string uid, DateTimeOffset time)
+    public static Resource Anew(Resource old, string uid, DateTimeOffset time)
     {
         var anew = old.WithoutStatus();
         if (anew is Namespace @namespace) anew = @namespace with { Status = ((Namespace)old).Status };

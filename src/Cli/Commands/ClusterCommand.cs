@@ -20,7 +20,7 @@ static class ClusterCommand
         Status(shared), Checking.CheckCommand.Create(shared), Members(shared), Add(shared),
         Change(shared, "promote", "Promote a learner to a voting member, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
         Change(shared, "remove", "Remove a server from the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
-        BackupCommand.Create(shared), ClusterBackupCommands.Create(shared), Restore(), Recover(),
+        BackupCommand.Create(shared), PartialRestore.BackupContentCommands.AddTo(ClusterBackupCommands.Create(shared), shared), Restore(), Recover(),
         EncryptionCommands.Status(shared), EncryptionCommands.RotateKey(shared), EncryptionCommands.PurgeSecret(shared),
     };
 

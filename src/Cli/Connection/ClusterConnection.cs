@@ -61,6 +61,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <summary>The same of whole-cluster backups.</summary>
     public Task<T> AskBackupsAsync<T>(Func<ClusterBackups.ClusterBackupsClient, AsyncUnaryCall<T>> ask) => FirstAsync(server => ask(new ClusterBackups.ClusterBackupsClient(At(server))).ResponseAsync);
 
+    public Task<T> AskBackupContentsAsync<T>(Func<BackupContents.BackupContentsClient, Task<T>> ask) =>
+        FirstAsync(server => ask(new BackupContents.BackupContentsClient(At(server))));
+
     public Task<T> AskAlertingAsync<T>(Func<Alerting.AlertingClient, AsyncUnaryCall<T>> ask) =>
         FirstAsync(server => ask(new Alerting.AlertingClient(At(server))).ResponseAsync);
 

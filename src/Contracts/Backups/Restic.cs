@@ -73,13 +73,15 @@ sealed class Restic(BackupRepository repository, string scratch)
 
     /// <param name="onLine">Gets each line of its output.</param>
     /// <param name="onTick">Gets the bytes that the process has written, every second.</param>
+    /// <param name="onOutput">Reads its output as bytes, instead of lines.</param>
     /// <exception cref="ResticException">It failed.</exception>
     public async Task RunAsync(
         IReadOnlyList<string> arguments,
         CancellationToken cancel,
         Action<string>? onLine = null,
         string? directory = null,
-        ResticProgress? onTick = null
+        ResticProgress? onTick = null,
+        Func<Stream, CancellationToken, Task>? onOutput = null
     )
     {
         var authority = Path.Combine(DurableFile.CreatePrivateDirectory(scratch), $"{Guid.NewGuid():N}.crt");
@@ -104,7 +106,7 @@ sealed class Restic(BackupRepository repository, string scratch)
             });
             try
             {
-                var working = ReadAsync(process, onLine, stop.Token);
+                var working = ReadAsync(process, onLine, onOutput, stop.Token);
                 while (
                     onTick is not null
                     && await Task.WhenAny(working, Task.Delay(ProgressInterval, CancellationToken.None)) != working
@@ -139,8 +141,15 @@ sealed class Restic(BackupRepository repository, string scratch)
         }
     }
 
-    static async Task ReadAsync(Process process, Action<string>? onLine, CancellationToken cancel)
+    static async Task ReadAsync(
+        Process process,
+        Action<string>? onLine,
+        Func<Stream, CancellationToken, Task>? onOutput,
+        CancellationToken cancel
+    )
     {
+        if (onOutput is not null)
+            await onOutput(process.StandardOutput.BaseStream, cancel);
         while (await process.StandardOutput.ReadLineAsync(cancel) is { } line)
             onLine?.Invoke(line);
         await process.WaitForExitAsync(cancel);

@@ -28,6 +28,8 @@ static partial class VolumeOperationValidation
             case VolumeRestore { Spec: var spec }:
                 Optional(findings, "spec.location", spec.Location);
                 Optional(findings, "spec.sourceClaimName", spec.SourceClaimName);
+                if (spec.SourceNamespace is { } source)
+                    Names.Label(findings, "spec.sourceNamespace", source);
                 Optional(findings, "spec.node", spec.Node);
                 findings.Require(
                     spec.Snapshot is null || SnapshotId().IsMatch(spec.Snapshot),

@@ -27,6 +27,8 @@ using Orchestrator.ServerCore.Peering;
 using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orchestrator.Testing;
+using Orchestrator.Volumes.Backups;
+using Orchestrator.Volumes.PartialRestore;
 
 namespace Orchestrator.ControlPlane.Tests.Registry;
 
@@ -169,6 +171,8 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
             .AddSingleton<IClusterMetrics>(this)
             .AddSingleton<ApiServer.Rest.FlowControl>()
             .AddSingleton<GrpcAuthorization>()
+            .AddSingleton<StateBackups>()
+            .AddPartialRestore()
             .AddRegistry()
             .Remove(services.Last(service => service.ServiceType == typeof(IHostedService)));
         var app = builder.Build();
@@ -177,6 +181,7 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         app.MapGrpcService<ClusterService>().Add(authorization.Protect);
         app.MapGrpcService<ImageRegistryService>().Add(authorization.Protect);
         app.MapGrpcService<Builds.BuildsService>().Add(authorization.Protect);
+        app.MapGrpcService<BackupContentsService>().Add(authorization.Protect);
         await app.StartAsync();
         var info = new ServerInfo(name, $"{store.Self}", app.Urls.Single(), "") { Features = ServerFeatures.Own };
         _servers.Add(new(app, store, info, storage.Directory));

@@ -105,7 +105,8 @@ static class OperationClient
 
     public static string Seconds(long milliseconds) => FormattableString.Invariant($"{milliseconds / 1000.0:0.0#} s");
 
-    static async Task<VolumeOperationStatus?> FollowAsync(
+    /// <returns>Its final status; null if it was deleted.</returns>
+    public static async Task<VolumeOperationStatus?> FollowAsync(
         ClusterConnection cluster,
         IVolumeOperation operation,
         CancellationToken token

@@ -32,9 +32,13 @@ public sealed record VolumeRestoreSpec : Extensible
     [Immutable]
     public string? Snapshot { get; init; }
 
-    /// <summary>The claim of this namespace that was backed up; null for the one that is restored.</summary>
+    /// <summary>The claim that was backed up; null for the one that is restored.</summary>
     [Immutable]
     public string? SourceClaimName { get; init; }
+
+    /// <summary>The namespace of that claim in a cluster backup; null for this one.</summary>
+    [Immutable]
+    public string? SourceNamespace { get; init; }
 
     /// <summary>Null prefers the claim's present node.</summary>
     [Immutable]

@@ -1,0 +1,154 @@
+using Grpc.Core;
+using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.Contracts;
+using Orchestrator.Model;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Registry;
+using Orchestrator.Store;
+using static Orchestrator.Contracts.BackupItem.Types;
+
+namespace Orchestrator.Volumes.PartialRestore;
+
+/// <summary>Carries out a partial restore as its caller: a dry run of all objects, then the images, then the objects.</summary>
+sealed class RestoreRun(
+    ClusterStore store,
+    RequestPipeline pipeline,
+    BackupReader reader,
+    ImageRestore images,
+    ApiServerOptions options,
+    TimeProvider clock
+)
+{
+    /// <summary>Well within the limits of a transaction, also after mutating webhooks.</summary>
+    const int MaxBatchBytes = 4 << 20,
+        MaxBatchSteps = 2000;
+
+    /// <summary>An error travels in a header.</summary>
+    const int MaxProblems = 5;
+
+    public async Task<BackupReport> RunAsync(
+        OpenBackup backup,
+        PartialRestoreRequest request,
+        Caller caller,
+        CancellationToken token
+    )
+    {
+        var (view, plan) = await PlanAsync();
+        var missing = plan.Images;
+        var pushed = request.SkipImages ? [] : missing;
+        foreach (var image in pushed)
+            if (
+                !view.Allows(RegistryAccess.Pull(image.Repository))
+                || !view.Allows(RegistryAccess.Push(image.Repository))
+            )
+                throw new RpcException(
+                    new(
+                        StatusCode.PermissionDenied,
+                        $"forbidden: restoring image {image.Repository} needs the rights to pull and push it; --skip-images restores the rest"
+                    )
+                );
+        var warnings = await WriteAsync(plan.Steps, caller, dryRun: true, token);
+        if (!request.DryRun)
+        {
+            foreach (var image in pushed)
+                await images.RunAsync(image, new(backup.State), reader.FilesOf(backup.Id), token);
+            if (pushed.Count > 0)
+                (view, plan) = await PlanAsync(); // that may have taken long
+            foreach (var batch in Batches(plan.Steps))
+                await WriteAsync(batch, caller, dryRun: false, token);
+        }
+
+        return new()
+        {
+            Backup = backup.Id,
+            Items =
+            {
+                missing.Select(image => image.Item(request.SkipImages ? Outcome.Skip : Outcome.Create)),
+                plan.Steps.Select(step => BackupComparison.Item(step.Outcome, step.Object, step.Note, step.Live)),
+            },
+            Warnings = { view.Warnings(), plan.Warnings, plan.Claims.Warnings, warnings },
+            Restores = { plan.Claims.Restores.Select(each => each.ToUserMessage()) },
+        };
+
+        async Task<(BackupView, RestorePlan)> PlanAsync()
+        {
+            BackupView current = new(
+                backup,
+                await store.ReadAsync(token),
+                pipeline.Registry,
+                caller,
+                request.Selection
+            );
+            RestorePlan decided = new(
+                current,
+                request,
+                options.Ipv6,
+                static () => $"{Guid.NewGuid()}",
+                clock.GetUtcNow()
+            );
+            return decided.Claims.Problems is [_, ..] problems ? throw Rejected(problems) : (current, decided);
+        }
+    }
+
+    static RpcException Rejected(IEnumerable<string> problems) =>
+        new(new(StatusCode.FailedPrecondition, $"cannot restore: {string.Join(". ", problems.Take(MaxProblems))}"));
+
+    static IEnumerable<List<RestoreStep>> Batches(IEnumerable<RestoreStep> steps)
+    {
+        (List<RestoreStep> batch, var bytes) = ([], 0);
+        foreach (var step in steps.Where(each => each.Operations.Count > 0))
+        {
+            if (bytes >= MaxBatchBytes || batch.Count == MaxBatchSteps)
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+
+            batch.Add(step);
+            bytes += ModelJson.Encode(step.Object).Length;
+        }
+
+        yield return batch;
+    }
+
+    /// <returns>The warnings of admission.</returns>
+    async Task<IEnumerable<string>> WriteAsync(
+        IReadOnlyList<RestoreStep> steps,
+        Caller caller,
+        bool dryRun,
+        CancellationToken token
+    )
+    {
+        var writes = steps
+            .SelectMany(step => step.Operations)
+            .Select(
+                (operation, index) =>
+                    new WriteStep(index, operation)
+                    {
+                        IsRestored = operation is not Create { Resource: VolumeRestore },
+                        RestoresFieldManagers = true,
+                    }
+            );
+        try
+        {
+            var outcome = await pipeline.WriteAsync(
+                new(caller, Origin.Orch, draft => draft.Steps.AddRange(writes)) { DryRun = dryRun },
+                token
+            );
+            return outcome.Decision.Steps.SelectMany(step => step.Warnings.Select(warning => $"{step.Key}: {warning}"));
+        }
+        catch (RejectedException rejected)
+        {
+            // The client sent no objects, so an index would tell it nothing.
+            throw Rejected(
+                rejected.Problems.Select(each =>
+                    $"{each.Key}: {(each.Path is "" ? "" : $"{each.Path}: ")}{each.Message}"
+                )
+            );
+        }
+    }
+}
