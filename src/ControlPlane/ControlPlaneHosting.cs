@@ -24,6 +24,7 @@ using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 using Orchestrator.Volumes;
 using Orchestrator.Volumes.Backups;
+using Orchestrator.Volumes.PartialRestore;
 
 namespace Orchestrator.ControlPlane;
 
@@ -62,6 +63,7 @@ public static class ControlPlaneHosting
             .AddSingleton<IClusterTrust, ClusterTrust>()
             .AddSingleton<GrpcAuthorization>()
             .AddRegistry()
+            .AddPartialRestore()
             .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
@@ -123,6 +125,7 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
             endpoints.MapGrpcService<ClusterBackupsService>(),
+            endpoints.MapGrpcService<BackupContentsService>(),
             endpoints.MapGrpcService<AlertingService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<NetworkMembersService>(),

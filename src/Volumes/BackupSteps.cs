@@ -93,13 +93,15 @@ sealed class BackupSteps(OperationRun run)
     }
 
     public static bool IsRestoring(ClusterState state, string @namespace) =>
-        state.In<VolumeRestore>(VolumeRestore.KindName, @namespace).Any(VolumeOperations.IsActive);
+        state
+            .All<VolumeRestore>(VolumeRestore.KindName)
+            .Any(each => each.IsActive() && (each.Spec.SourceNamespace ?? each.Namespace) == @namespace);
 
     public async Task RestoreAsync(VolumeRestore restore, CancellationToken token)
     {
         var state = _cluster.Current();
         var (claim, old) = Restorable(state, restore);
-        var repository = BackupRepositories.Of(state, restore.Namespace, restore.Spec.Location, _cluster.Unseal);
+        var repository = RestoreSource.Of(state, restore, _cluster.Unseal);
         var reader = BackupRepositories.Reader(state, claim.Key, restore.Spec.Node);
         if (restore.Spec.Node is not null && VolumeTargets.Problem(state, [claim], reader) is { } unfit)
             throw new VolumeOperationException(unfit);

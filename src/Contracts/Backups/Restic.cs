@@ -71,6 +71,9 @@ sealed class Restic(BackupRepository repository, string scratch)
         "SSL_CERT_DIR",
     ];
 
+    /// <summary>Gets each line of its error output, which may hold credentials.</summary>
+    public Action<string>? OnError { get; init; }
+
     /// <param name="onLine">Gets each line of its output.</param>
     /// <param name="onTick">Gets the bytes that the process has written, every second.</param>
     /// <param name="onOutput">Reads its output as bytes, instead of lines.</param>
@@ -236,6 +239,7 @@ sealed class Restic(BackupRepository repository, string scratch)
         Queue<string> lines = new();
         while (await errors.ReadLineAsync() is { } line)
         {
+            OnError?.Invoke(line);
             line = secrets
                 .Where(each => each.Length > 0)
                 .Aggregate(PlainText(line), (text, secret) => text.Replace(secret, "***"));

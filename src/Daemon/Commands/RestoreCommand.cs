@@ -47,6 +47,10 @@ sealed class RestoreCommand
         Description =
             $"seconds that nodes get to return with their volumes, before those are restored from the target (default {DefaultWaitSeconds})",
     };
+    readonly Option<string[]> _expect = new("--expect-node")
+    {
+        Description = "a node that joined after the backup: claims wait for its volumes; repeatable",
+    };
     readonly Option<bool> _copy = new("--copy", "--force")
     {
         Description =
@@ -71,6 +75,7 @@ sealed class RestoreCommand
             _list,
             _snapshot,
             _wait,
+            _expect,
             _copy,
         };
         shared.AddTo(command, joins: false);
@@ -118,6 +123,7 @@ sealed class RestoreCommand
         {
             KeepsIdentity = isTarget ? !parsed.GetValue(_newCa) : parsed.GetValue(_keepIdentity),
             AsCopy = parsed.GetValue(_copy),
+            LaterNodes = parsed.GetValue(_expect) ?? [],
             Target = target,
             WaitSeconds = parsed.GetValue(_wait) ?? DefaultWaitSeconds,
             CertificateLife = settings.CertificateLife,

@@ -42,6 +42,9 @@ public static class ServerFeatures
     /// <summary>Moves, backs up and restores volumes, and provisions those with an enforced size.</summary>
     public const string VolumeOperations = "volume-operations";
 
+    /// <summary>Authorizes and follows the sourceNamespace of a VolumeRestore.</summary>
+    public const string RestoreAcrossNamespaces = "restore-across-namespaces";
+
     /// <summary>Records what nodes hold, orders volumes by generation, and lets a claim adopt another volume.</summary>
     public const string VolumeInventory = "volume-inventory";
 
@@ -72,6 +75,7 @@ public static class ServerFeatures
         ImageRegistry,
         ExternalVolumes,
         VolumeOperations,
+        RestoreAcrossNamespaces,
         VolumeInventory,
         ClusterBackups,
         Alerts,

@@ -24,6 +24,7 @@ static class GrpcRules
             ("Cluster", "Logs" or "Exec" or "Forward" or "HeldPorts") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
             ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
+            ("BackupContents", "Compare" or "Restore" or "ReadVolume") => new(Users),
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
             ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune" or "Verify") => new(Users),

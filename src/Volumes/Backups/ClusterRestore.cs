@@ -9,6 +9,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Registry;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.ServerCore.Peering;
@@ -43,6 +44,9 @@ public sealed class ClusterRestore(
 
     /// <summary>Where the volumes are; null for a backup in a file, which has none.</summary>
     public BackupRepository? Target { get; init; }
+
+    /// <summary>Nodes that joined after the backup, and may hold volumes.</summary>
+    public IReadOnlyList<string> LaterNodes { get; init; } = [];
 
     public int WaitSeconds { get; init; }
 
@@ -106,6 +110,13 @@ public sealed class ClusterRestore(
                 credentials,
                 CertificateLife
             );
+        if (RestoreEpoch.AwaitedNodes(restored.Content.State).ToList() is [_, ..] awaited)
+            output.WriteLine(
+                $"No pod starts on a built-in volume until these nodes have rejoined or were removed with `orch node rm`: {string.Join(", ", awaited)}"
+            );
+        output.WriteLine(
+            "A node that joined after the backup may hold newer data. It is awaited only if a rejoining node has seen it, or --expect-node names it."
+        );
         if (restored.Content.State.IsCopy())
         {
             credentials.WriteSecret(ClusterCopy.VipHoldFile, "");
@@ -135,6 +146,11 @@ public sealed class ClusterRestore(
                     )
                 )
             );
+        if (LaterNodes.FirstOrDefault(name => !MemberRecord.IsName(name)) is { } invalid)
+            throw new IOException($"nothing was restored, because \"{invalid}\" is not a node name (--expect-node)");
+        state = ExpectedNodes
+            .Create(state, LaterNodes, "the restore named it", () => $"{Guid.NewGuid()}")
+            .Aggregate(state, (next, operation) => next.Offline(operation, now));
         if (AsCopy)
             state = CopyOrigin.Mark(state).Aggregate(state, (next, operation) => next.Offline(operation, now));
         if (!KeepsIdentity && Target is null)

@@ -181,20 +181,13 @@ sealed class RecoveryPlan(
     // A volume that no pod had mounted was empty, and is provisioned anew.
     bool StartEmpty(PendingVolume pending, PersistentVolumeClaim claim)
     {
-        if (VolumeSwitch.Find(state, pending.Volume) is not { Status.Usage: VolumeUsage.Unused } volume)
+        if (ClaimMachine.Apply(state, claim.Key, new ClaimEvent.Unbind()) is not { Refusal: null } unbinding)
             return Blocked(
                 pending,
                 "the backup has no snapshot of it; bring its node back, restore it from another location, or delete the claim to give up its data"
             );
         Transactions.Add(
-            IsBack(state, claim.NodeName())
-                ? [new Delete(JsonRecords.KeyOf(pending.RecordName()))]
-                :
-                [
-                    new Update(claim.On(null, null)),
-                    new UpdateStatus(claim with { Metadata = claim.Metadata.Unversioned(), Status = new() }),
-                    new Delete(volume.Key),
-                ]
+            IsBack(state, claim.NodeName()) ? [new Delete(JsonRecords.KeyOf(pending.RecordName()))] : unbinding.Writes
         );
         return true;
     }

@@ -50,7 +50,8 @@ sealed class ClaimPlan(BackupView view, PartialRestoreRequest request, Func<stri
 
         var created = ((PersistentVolumeClaim)Rollback.Anew(wanted, newUid(), default)).Unbound();
         var annotations = created.Metadata.Annotations.Where(each =>
-            !BindingPrefixes.Any(prefix => each.Key.StartsWith(prefix, StringComparison.Ordinal))
+            each.Key == BackupMethods.Annotation
+            || !BindingPrefixes.Any(prefix => each.Key.StartsWith(prefix, StringComparison.Ordinal))
         );
         created = created with { Metadata = created.Metadata with { Annotations = annotations.ToDictionary() } };
         var empty = created.On(null, null);
@@ -74,7 +75,7 @@ sealed class ClaimPlan(BackupView view, PartialRestoreRequest request, Func<stri
     // One that waited for a restore at that time had data too, in an earlier backup.
     bool HadData(PersistentVolumeClaim saved) =>
         saved.Spec.VolumeName is null
-            ? VolumeHold.Reason(view.Then, saved) is not null
+            ? ClaimState.Of(view.Then, saved) is not ClaimState.Pending
             : VolumeSwitch.Find(view.Then, saved.Spec.VolumeName) is not { Status.Usage: VolumeUsage.Unused } volume
                 || !volume.IsBuiltIn();
 

@@ -47,7 +47,9 @@ public sealed class PartialRestoreTests : PartialRestoreWorld
         await RestoreAsync(backup, request);
         Assert.Equal(2, (await RestoreAsync(backup, request)).Restores.Count);
         Assert.Equal(before + 1, State.Revision);
-        Assert.All(In<PersistentVolumeClaim>(), claim => Assert.NotNull(VolumeHold.Reason(State, claim)));
+        Assert.All(In<PersistentVolumeClaim>(), claim =>
+            Assert.IsType<ClaimState.Restoring>(ClaimState.Of(State, claim))
+        );
         Assert.Equal(["n2", "n2"], Running().Select(each => each.Spec.Node));
 
         await FailAndRetryAsync(1);

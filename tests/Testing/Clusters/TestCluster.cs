@@ -52,6 +52,14 @@ public sealed class TestCluster : IAsyncDisposable
         await cluster._joined.FollowAsync(cluster.Hosts[0]);
     });
 
+    /// <summary>One host with all roles, and one that runs nothing.</summary>
+    public static Task<TestCluster> StartWithSpareAsync() => StartAsync(hosts: 2, [], async cluster =>
+    {
+        cluster.Start(cluster.Hosts[0]);
+        await cluster._joined.FollowAsync(cluster.Hosts[0]);
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 1, "the node");
+    });
+
     /// <summary>Two hosts with this orchd: the first has all roles, the second is only an agent.</summary>
     public static Task<TestCluster> StartWithAgentAsync(string orchd, IReadOnlyList<string> options) => StartAsync(hosts: 2, options, async cluster =>
     {
