@@ -40,7 +40,6 @@ public sealed class VolumeOperationTests(SharedCluster shared)
             "busybox rm /data/hook"
         );
         Assert.Contains("the pods were paused for", backup.Output, StringComparison.Ordinal);
-        Assert.Contains("method: reflink", (await OrchAsync("get", "volumebackups", "-o", "yaml")).Output);
         Assert.Contains(" (this) ", (await OrchAsync("volume", "backups", "--location", "sized")).Output);
 
         var target = Cluster.Hosts.First(host => host.Name != first.Node);

@@ -25,6 +25,8 @@ sealed class BackupSource(
     public async Task UploadAsync(string volume, string method, CancellationToken cancel)
     {
         var tree = await DiskWork.RunAsync(() => TreeDigest.Of(path, cancel));
+        if (image is not null) // btrfs counts deleted files until its next commit
+            await DiskWork.RunAsync(() => PartialVolume.FlushFilesystem(path));
         var space = directories.Staging.SpaceOf(volume, path, image, tree.Bytes, tree.MetadataBytes);
         if (method == BackupMethods.Live)
             await StageAsync(null, view => LiveAsync(view, tree, cancel));
