@@ -39,6 +39,7 @@ spec:
         runAsUser: 999
         runAsGroup: 999
         fsGroup: 999
+        fsGroupChangePolicy: OnRootMismatch # or each new pod makes the data group-writable, which PostgreSQL rejects
       containers:
         - name: postgres
           image: postgres:15

@@ -99,8 +99,6 @@ public sealed class NamespaceRestoreTests
             "chart/templates/all.yaml",
             manifest
                 .Replace("\nmetadata:", "\nmetadata:\n  labels: {revision: '{{ .Release.Revision }}'}")
-                // Kubernetes' default makes the data group-writable for each new pod, which PostgreSQL rejects.
-                .Replace("fsGroup: 999", "fsGroup: 999\n        fsGroupChangePolicy: OnRootMismatch")
                 .Replace("      containers:", "      terminationGracePeriodSeconds: 2\n      containers:")
         );
     }
