@@ -6,6 +6,7 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Contracts.Time;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
@@ -85,7 +86,7 @@ public sealed partial class ClusterAuthority(
     internal string KeyText => credentials.ReadSecret(KeyFile) ?? throw new IOException($"the file {KeyFile} is missing beside this server's certificate");
 
     /// <summary>Null until the store has this cluster's: what it has from a restored backup is another's.</summary>
-    internal AuthorityRecord? Known => credentials.ReadSecret(NewFile) is null ? AuthorityRecord.Of(store.Current) : null;
+    internal AuthorityRecord? Known => credentials.ReadSecret(NewFile) is null ? OwnIn(store.Current) : null;
 
     internal AuthorityRecord Record => Known ?? throw new StoreNotReadyException("the cluster's CA is not in the store yet");
 
@@ -146,7 +147,7 @@ public sealed partial class ClusterAuthority(
             try
             {
                 var state = store.Current;
-                if (AuthorityRecord.Of(state)?.ToJson() is { } now && now != credentials.ReadSecret(CopyFile)) credentials.WriteSecret(CopyFile, now);
+                if (OwnIn(state)?.ToJson() is { } now && now != credentials.ReadSecret(CopyFile)) credentials.WriteSecret(CopyFile, now);
                 await store.ChangeAsync(state.Revision, static change => change.Key == AuthorityRecord.Key, stopping);
             }
             catch (OperationCanceledException)
@@ -158,6 +159,23 @@ public sealed partial class ClusterAuthority(
                 NotCopied(full.Message);
                 await Task.Delay(AfterFailure, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+        }
+    }
+
+    // A server that joins after a restore with a new CA first receives the backup's state, with the lost cluster's CA.
+    AuthorityRecord? OwnIn(ClusterState state)
+    {
+        var record = AuthorityRecord.Of(state);
+        if (record is null || !RestoreEpoch.IsBeforeRestore(state, state.Find(AuthorityRecord.Key)?.Metadata.Revision() ?? 0)
+            || credentials.ReadSecret(KeyFile) is not { } key) return record;
+        try
+        {
+            ClusterKey.Open(Convert.FromBase64String(key), record.Roots[^1].SealedKey);
+            return record;
+        }
+        catch (CryptographicException)
+        {
+            return null;
         }
     }
 
