@@ -3,6 +3,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Nodes;
@@ -66,6 +67,9 @@ public static class NodeHealth
         TimeRebase? rebase = null
     )
     {
+        // A placeholder has no lease, and would count as ready for the length of one.
+        if (node.Status.SessionEpoch == 0 && node.Annotation(VolumeAnnotations.Expected) is not null)
+            return Plan.Nothing;
         var staysReady = node.IsReady() && !HostReports.IsShuttingDown(node);
         if (lease is null || (!lease.Expired && (staysReady || lease.Epoch != node.Status.SessionEpoch)))
             return Plan.Nothing;

@@ -94,6 +94,7 @@ public sealed class RestoreTests : DataScenario
         Cluster.Nodes[..3].ForEach(Cluster.Rejoin);
         Cluster.InstallRelease();
         Assert.Contains("may have data on n4", Read(Uploads));
+        Assert.Empty(Cluster.State.Find<Model.Nodes.Node>("Node", "", late.Name)!.Status.Conditions);
 
         Cluster.Rejoin(late);
         Assert.Equal(("first", "later"), (Read(), Read(Uploads)));
