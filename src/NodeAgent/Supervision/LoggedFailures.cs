@@ -48,6 +48,8 @@ public static class LoggedFailures
         ("pod {Namespace}/{Pod}: the use of its volumes", Checks.StateFiles, Minutely),
         ("the status or logs of a removed pod", Checks.StateFiles, Minutely),
         ("volume inventory: failed", Checks.StateFiles, Often),
+        ("Failed to read or write {Path}; a rewind", Checks.StateFiles, HalfMinutely),
+        ("Failed to read the cluster key", Checks.StateFiles, HalfMinutely),
         ("The edge process has exited", Checks.EdgeProcess, Minutely),
         ("The edge process can't be restarted", Checks.EdgeProcess, HalfMinutely),
         ("Killing the edge process", Checks.EdgeProcess, Minutely),
