@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
@@ -24,7 +23,7 @@ public static class ClaimMachine
             return new([], $"claim {key.Name} was deleted");
 
         var (from, own) = (Of(state, claim), KnownVolume.BoundTo(state, key));
-        IEnumerable<Operation>? writes = @event switch
+        var writes = @event switch
         {
             ClaimEvent.Bind bind => CanBind(from, claim, bind.Volume) ? Bind(state, claim, bind) : null,
             ClaimEvent.Unbind => own is { Status.Usage: VolumeUsage.Unused } ? Unbind(claim, own) : null,

@@ -26,7 +26,7 @@ sealed partial class VolumeRun(
     /// <summary>The second round retries failures, and takes the claims that have come meanwhile.</summary>
     const int Rounds = 2;
 
-    /// <summary>A trial restore may fail for its node's sake: no space, or an earlier release.</summary>
+    /// <summary>A check may fail because of its node, as on an earlier release, which needs space for a copy.</summary>
     const int VerifyNodes = 2;
 
     /// <summary>One volume that hangs must not keep the state from being saved.</summary>
@@ -86,7 +86,7 @@ sealed partial class VolumeRun(
         return failures;
     }
 
-    /// <summary>Restores each snapshot into a temporary directory of a node.</summary>
+    /// <summary>Has a node read and check each snapshot.</summary>
     /// <exception cref="IOException">One can't be restored.</exception>
     public async Task VerifyAsync(IReadOnlyList<SavedVolume> volumes, CancellationToken token)
     {
