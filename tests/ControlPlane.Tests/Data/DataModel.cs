@@ -32,6 +32,9 @@ sealed class DataModel(DataCluster cluster)
 
     /// <summary>By name: all that its claims have had since a pod last wrote, or all nodes were last up.</summary>
     readonly Dictionary<string, List<Dataset>> _unacknowledged = [];
+
+    /// <summary>The names that had no data at some point of that time.</summary>
+    readonly HashSet<string> _wereEmpty = [];
     int _rows;
 
     public IEnumerable<string> Names => _given.Keys;
@@ -62,6 +65,7 @@ sealed class DataModel(DataCluster cluster)
         File.WriteAllText(file, data.Rows += $"{++_rows} ");
         _expected[claim.Metadata.Uid!] = [data];
         _unacknowledged[name] = [data];
+        _wereEmpty.Remove(name);
         Give(name, data);
     }
 
@@ -89,6 +93,9 @@ sealed class DataModel(DataCluster cluster)
             );
             var isIntact = past.TrueForAll(data => data is { IsDestroyed: false, Rows.Length: > 0 });
             Assert.False(isIntact && isSaidLost, $"the rollback misses the data of {claim.Name}");
+            // Rule 5: a claim that never had a volume has no data that its successor could continue.
+            if (claim.Spec.VolumeName is null && !_expected.ContainsKey(claim.Metadata.Uid!))
+                past = past.FindAll(data => data.Rows.Length > 0 || data.IsDestroyed);
             // Purged data leaves a bound claim as it is. Any other waits, unless it had no volume then.
             _expected[claim.Metadata.Uid!] =
                 isIntact ? past
@@ -134,6 +141,8 @@ sealed class DataModel(DataCluster cluster)
     /// <summary>Rule 6: a rollback or deletion that a node missed may be lost with the state.</summary>
     void AllowMissedChanges(string name, List<Dataset> inUse)
     {
+        if (_wereEmpty.Contains(name) && _survivors.TryGetValue(name, out var survivors))
+            _survivors[name] = [.. survivors, new()];
         if (_unacknowledged.GetValueOrDefault(name)?.Except(inUse).ToList() is not [_, ..] earlier)
             return;
         if (cluster.Claim(name) is { } claim)
@@ -149,6 +158,10 @@ sealed class DataModel(DataCluster cluster)
         {
             var earlier = cluster.Nodes.TrueForAll(node => node.IsUp) ? null : _unacknowledged.GetValueOrDefault(name);
             var present = cluster.Claim(name) is { } claim ? Of(claim) : _survivors.GetValueOrDefault(name);
+            if (present?.Exists(data => data.Rows.Length > 0) != true)
+                _wereEmpty.Add(name);
+            else if (earlier is null)
+                _wereEmpty.Remove(name);
             _unacknowledged[name] = [.. (earlier ?? []).Union(present ?? []).Where(data => data.Rows.Length > 0)];
         }
 

@@ -50,6 +50,8 @@ public sealed class DataModelTests
     [InlineData(911478, "rollback")] // to a claim that was still pending
     [InlineData(912631, "fail over")] // then a rollback to a volume on the dead node, and a restore
     [InlineData(916206, "restore cluster")] // two restores gave a pending claim its volume on different nodes
+    [InlineData(55501813, "rollback")] // twice to a claim that was deleted while pending
+    [InlineData(55511592, "restore cluster")] // after a rollback from the trash of a dead node
     public void Sequences_with_races_that_once_failed_pass(int seed, string step)
     {
         using DataSequence sequence = new(seed, races: true);
