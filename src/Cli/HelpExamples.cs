@@ -155,6 +155,8 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch volume backups data-postgres-0",
         "orch volume list -A",
         "orch volume move data-postgres-0 --to n2",
+        "orch volume replicate data-postgres-0",
+        "orch volume promote data-postgres-0 --machine-is-off",
         "orch volume purge --trash --dry-run",
         "orch volume restore data-postgres-0 --overwrite",
         "orch wait pod -l app=web --for condition=Ready --timeout 2m",

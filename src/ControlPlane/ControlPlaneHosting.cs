@@ -25,6 +25,7 @@ using Orchestrator.Store;
 using Orchestrator.Volumes;
 using Orchestrator.Volumes.Backups;
 using Orchestrator.Volumes.PartialRestore;
+using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.ControlPlane;
 
@@ -69,7 +70,10 @@ public static class ControlPlaneHosting
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, DnsEndpoints>()
             .AddSingleton<ILeaderTask, Mesh.MemberCleanup>()
+            .AddSingleton<ReplicationStatus>()
+            .AddSingleton<VolumeClusters>()
             .AddSingleton<ILeaderTask, VolumeTask>()
+            .AddSingleton<ILeaderTask, ReplicationTask>()
             .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()
             .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())

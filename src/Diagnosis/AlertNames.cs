@@ -23,6 +23,7 @@ public static class AlertNames
     public const string SelfTestFailing = nameof(SelfTestFailing);
     public const string DependencyFailing = nameof(DependencyFailing);
     public const string LimitNear = nameof(LimitNear);
+    public const string ReplicationFailing = nameof(ReplicationFailing);
 
     public static IReadOnlyList<string> All { get; } =
     [
@@ -42,6 +43,7 @@ public static class AlertNames
         SelfTestFailing,
         DependencyFailing,
         LimitNear,
+        ReplicationFailing,
     ];
 
     /// <summary>For a finding that names no alert, by its subject's topmost controller.</summary>

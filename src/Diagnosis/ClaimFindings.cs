@@ -57,6 +57,15 @@ public static class ClaimFindings
 
     const string Restore = "bring the node back, or restore a backup with `orch volume restore`";
 
+    static string Recover(ClusterView view, PersistentVolumeClaim claim) =>
+        view.In<PersistentVolume>(PersistentVolume.KindName, "")
+            .Any(volume =>
+                volume.IsStandby() && volume.Annotation(VolumeAnnotations.StandbyOf) == claim.Spec.VolumeName
+            )
+        || claim.Spec.StorageClassName == ReplicatedVolumes.ClassName
+            ? $"bring the node back, or run `orch volume promote {claim.Name} -n {claim.Namespace}`"
+            : Restore;
+
     static Finding? Diverged(ClusterView view, PersistentVolumeClaim claim) =>
         view.In<PersistentVolume>(PersistentVolume.KindName, "")
             .FirstOrDefault(volume =>
@@ -79,13 +88,16 @@ public static class ClaimFindings
     {
         Model.Meta.ResourceKey key = new(Node.KindName, "", name);
         if (diagnoser.View.IsMissing(key))
-            return new(claim.Key, $"its volume is on node {name}, which is not in the cluster") { Advice = Restore };
+            return new(claim.Key, $"its volume is on node {name}, which is not in the cluster")
+            {
+                Advice = Recover(diagnoser.View, claim),
+            };
         return diagnoser.View.Find(key) switch
         {
             Node node when !node.IsReady() => new(claim.Key, $"its volume is on node {name}, which is not ready")
             {
                 Causes = diagnoser.Causes([node]),
-                Advice = Restore,
+                Advice = Recover(diagnoser.View, claim),
             },
             Node { Spec.Unschedulable: true } => new(claim.Key, $"its volume is on node {name}, which is cordoned")
             {

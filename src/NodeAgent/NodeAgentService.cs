@@ -32,6 +32,7 @@ using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Csi;
 using Orchestrator.NodeAgent.Volumes.External;
 using Orchestrator.NodeAgent.Volumes.Moves;
+using Orchestrator.NodeAgent.Volumes.Replication;
 
 namespace Orchestrator.NodeAgent;
 
@@ -91,7 +92,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         {
             External = storage.Volumes.Records,
         };
-        VolumeLedger ledger = new(volumes.Directories, options.VolumeTrash, time, log) { MinTrashTime = options.MinVolumeTrash };
+        VolumeLedger ledger = new(volumes.Directories, options.VolumeTrash, time, log) { MinTrashTime = options.MinVolumeTrash, Replication = new ReplicaSupportProbe(volumes.Directories).Read };
         volumes.Directories.MakeRoom = ledger.MakeRoom;
         ledger.Rescan();
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log) { Ledger = ledger };
@@ -128,7 +129,8 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         var scratch = Path.Combine(options.RunDirectory, "restic");
         VolumeBackups backups = new(volumes.Directories, users, runtime, scratch, time);
-        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time), backups);
+        ReplicaCalls replicas = new(volumes.Directories, ledger, users, runtime, time);
+        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time), backups, replicas);
         ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => builds.With(pods.ImagesInUse()));
         CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
@@ -150,6 +152,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["peer probe"] = peerProbe.RunAsync,
             ["WireGuard"] = token => mesh.RunAsync(() => peerProbe.Unreachable.Select(peer => peer.Name), () => lease.Remaining > TimeSpan.Zero, network.MendAsync, token),
             ["volume usage"] = volumeUsage.RunAsync,
+            ["snapshot space"] = replicas.GuardSpaceAsync,
             ["build cleanup"] = builds.RunAsync,
             ["health check port"] = healthChecks.RunAsync,
             ["volume ledger"] = ledger.RunAsync,

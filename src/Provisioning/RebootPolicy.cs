@@ -16,6 +16,11 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
         cluster.FindNode(host.Name) is { Spec.Unschedulable: true } node
         && node.Metadata.Annotations.ContainsKey(CordonAnnotation);
 
+    public static bool HasStandbyElsewhere(ClusterFacts cluster, Host host) =>
+        cluster
+            .State.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+            .Any(claim => claim.NodeName() == host.Name && HasStandby(cluster, claim));
+
     public IEnumerable<Pod> Leaving(ClusterFacts cluster, Host host) =>
         PodsOn(cluster, host).Where(pod => WhyItStays(cluster, pod) is null);
 
@@ -41,7 +46,9 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
             : null;
 
     internal IEnumerable<string> Warnings(ClusterFacts cluster, Host host) =>
-        from same in PodsOn(cluster, host).GroupBy(pod => WhyItStays(cluster, pod))
+        from same in PodsOn(cluster, host)
+            .Where(pod => !FollowsStandby(cluster, pod))
+            .GroupBy(pod => WhyItStays(cluster, pod))
         where same.Key is not null
         select $"down while {host.Name} reboots ({same.Key}): {Names(same)}";
 
@@ -51,6 +58,18 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
         : HasLocalData(cluster, pod) ? "local volume"
         : !cluster.Nodes.Any(node => node.Name != pod.Spec.NodeName && Fits(cluster, pod, node)) ? "no other node fits"
         : null;
+
+    /// <summary>It is not evicted: the switch of its claims restarts it.</summary>
+    bool FollowsStandby(ClusterFacts cluster, Pod pod) =>
+        Drains
+        && pod.Metadata.Controller() is not null
+        && ClaimsOf(cluster, pod).Where(claim => claim.NodeName() is not null).ToList() is [_, ..] local
+        && local.TrueForAll(claim => HasStandby(cluster, claim));
+
+    static bool HasStandby(ClusterFacts cluster, PersistentVolumeClaim claim) =>
+        cluster
+            .State.All<PersistentVolume>(PersistentVolume.KindName)
+            .Any(each => each.IsStandby() && each.Annotation(VolumeAnnotations.StandbyOf) == claim.Spec.VolumeName);
 
     static IEnumerable<Pod> PodsOn(ClusterFacts cluster, Host host) =>
         cluster

@@ -17,7 +17,9 @@ public static class BuiltInObjects
             ? [NamespaceOf(Namespace.Default), .. SystemNamespaces.Select(NamespaceOf), IngressClass()]
             : [NamespaceOf(Namespace.Default)];
         if (ServerFeatures.AllHave(state, ServerFeatures.VolumeOperations))
-            wanted = [.. wanted, SizedClass()];
+            wanted = [.. wanted, SizedClass(SizedVolumes.ClassName, SizedVolumes.Provisioner)];
+        if (ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))
+            wanted = [.. wanted, SizedClass(ReplicatedVolumes.ClassName, ReplicatedVolumes.Provisioner)];
         if (Routes.GatewayClasses.IsWanted(state))
             wanted = [.. wanted, Routes.GatewayClasses.Own()];
         if (ServerFeatures.AllHave(state, ServerFeatures.AccessControl))
@@ -52,11 +54,11 @@ public static class BuiltInObjects
             Status = new NamespaceStatus { Phase = "Active" },
         };
 
-    static StorageClass SizedClass() =>
+    static StorageClass SizedClass(string name, string provisioner) =>
         new()
         {
-            Metadata = new ObjectMeta { Name = SizedVolumes.ClassName },
-            Provisioner = SizedVolumes.Provisioner,
+            Metadata = new ObjectMeta { Name = name },
+            Provisioner = provisioner,
             ReclaimPolicy = ReclaimPolicy.Retain,
             OtherFields = JsonFields.Build(json => json.WriteBoolean("allowVolumeExpansion", true)),
         };

@@ -6,12 +6,21 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
+using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Moves;
 
 namespace Orchestrator.Volumes;
 
 /// <param name="OnSource">With the bytes that it has.</param>
-sealed record MovedVolume(PersistentVolume Volume, NodeVolume OnSource);
+sealed record MovedVolume(PersistentVolume Volume, NodeVolume OnSource)
+{
+    /// <summary>The model for its copy, which differs from it in a conversion.</summary>
+    public PersistentVolume Like { get; init; } = Volume;
+
+    public NodeVolume OnTarget => new(OnSource) { LimitBytes = Like.LimitBytes(), Replicated = Like.IsReplicated() };
+}
 
 /// <summary>A move that has passed every check which can be made while its pods run.</summary>
 sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> Volumes, IReadOnlyList<Pod> Pods)
@@ -19,23 +28,26 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
     /// <summary>How many nodes are asked for space before it gives up.</summary>
     const int MaxCandidates = 5;
 
-    /// <returns>A plan without volumes if the claim is on that node already.</returns>
+    /// <returns>A plan without volumes if the claim is on that node, or replicated, already.</returns>
     /// <exception cref="VolumeOperationException">It can't be moved.</exception>
     public static async Task<MovePlan> MakeAsync(
         ClusterState state,
         INodeGateway nodes,
         ResourceKey claim,
-        string? wanted,
-        bool force,
+        VolumeMoveSpec spec,
         CancellationToken token
     )
     {
+        var (wanted, force) = (spec.Node, spec.Force);
         var claims = ClaimGroup.Of(state, claim);
         var (first, _) = Bound(state, claim);
         var source = first.NodeName()!; // it is bound to one
-        if (source == wanted)
+        var converts = spec.Replicate && !claims.All(each => Bound(state, each.Key).Volume.IsReplicated());
+        if (!converts && source == (wanted ?? (spec.Replicate ? source : null)))
             return new MovePlan(source, source, [], []);
-        var volumes = claims.Select(each => Movable(state, each, source)).ToList();
+        if (converts)
+            claims = [.. claims.Select(each => each.AsReplicated())];
+        var volumes = claims.Select(each => Movable(state, each, source, converts)).ToList();
         var pods = ClaimGroup.PodsOf(state, claim.Namespace, [.. claims.Select(each => each.Name)]);
         if (state.Find<Node>(Node.KindName, "", source)?.IsReady() != true)
             throw new VolumeOperationException(
@@ -48,15 +60,27 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
 
         List<NodeVolume> onSource = [.. volumes.Select(each => each.OnSource)];
         var measured = await nodes.AskAsync(source, new VolumeCall { Measure = new(), Volumes = { onSource } }, token);
-        foreach (var (volume, bytes) in onSource.Zip(measured.VolumeBytes))
-            volume.Bytes = bytes;
+        foreach (var (volume, size) in onSource.Zip(measured.VolumeBytes))
+            volume.Bytes = size;
+        List<NodeVolume> onTarget = [.. volumes.Select(each => each.OnTarget)];
+        if (converts && onTarget.Find(each => each.Bytes > each.LimitBytes) is { } large)
+            throw new VolumeOperationException(
+                $"claim {large.Claim} holds {ByteSize.Text(large.Bytes)}, more than it requests; raise its storage request first"
+            );
+        var bytes = onTarget.Sum(each => ReplicatedVolumes.ImageBytes(each.LimitBytes));
+        if (
+            converts
+            && VolumeTargets.Problem(state, claims, source) is null
+            && ReplicaSupport.Refusal(state, source, bytes) is null
+        )
+            wanted ??= source;
         var target = await ChooseAsync(
             state,
             nodes,
             claims,
             pods,
-            onSource,
-            node => (wanted ?? node) == node && node != source,
+            onTarget,
+            node => (wanted ?? node) == node && (converts || node != source),
             token
         );
         return new MovePlan(source, target, volumes, pods);
@@ -107,7 +131,7 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
             : (claim, volume);
     }
 
-    static MovedVolume Movable(ClusterState state, PersistentVolumeClaim claim, string source)
+    static MovedVolume Movable(ClusterState state, PersistentVolumeClaim claim, string source, bool converts)
     {
         var (_, volume) = Bound(state, claim.Key);
         var problem =
@@ -120,6 +144,24 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
             : null;
         return problem is null
             ? new MovedVolume(volume, volume.OnNode(claim))
+            {
+                Like = converts ? Converted(state, claim, volume) : volume,
+            }
             : throw new VolumeOperationException($"claim {claim.Name} {problem}");
+    }
+
+    static PersistentVolume Converted(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
+    {
+        var fresh = ClaimReconciler.VolumeOf(state, claim, "");
+        return volume.WithAnnotation(SizedVolumes.ProvisionedBy, ReplicatedVolumes.Provisioner) with
+        {
+            Spec =
+                fresh.Spec.Capacity[ResourceNames.Storage].Units > volume.LimitBytes()
+                    ? volume.Spec with
+                    {
+                        Capacity = fresh.Spec.Capacity,
+                    }
+                    : volume.Spec,
+        };
     }
 }

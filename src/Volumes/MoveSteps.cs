@@ -4,6 +4,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Volumes.Replication;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
 
 namespace Orchestrator.Volumes;
@@ -21,14 +22,13 @@ sealed class MoveSteps(OperationRun run)
 
     public async Task RunAsync(VolumeMove move, CancellationToken token)
     {
-        var plan = await MovePlan.MakeAsync(
-            _cluster.Current(),
-            _cluster.Nodes,
-            move.ClaimKey(),
-            move.Spec.Node,
-            move.Spec.Force,
-            token
-        );
+        if (PromotionPlan.Of(_cluster.Current(), move.ClaimKey(), move.Spec) is { } promotion)
+        {
+            await new PromotionSteps(run, move, promotion).RunAsync(token);
+            return;
+        }
+
+        var plan = await MovePlan.MakeAsync(_cluster.Current(), _cluster.Nodes, move.ClaimKey(), move.Spec, token);
         if (plan.Volumes.Count == 0)
         {
             await run.FinishAsync(status => status with { SourceNode = plan.Source, Node = plan.Target }, token);
@@ -37,7 +37,7 @@ sealed class MoveSteps(OperationRun run)
 
         var incoming = plan
             .Volumes.Select(each =>
-                VolumeSwitch.Incoming(each.Volume, move, each.OnSource.Claim, plan.Target, $"{Guid.NewGuid()}")
+                VolumeSwitch.Incoming(each.Like, move, each.OnSource.Claim, plan.Target, $"{Guid.NewGuid()}")
             )
             .ToList();
         await run.CommitAsync(
@@ -46,6 +46,7 @@ sealed class MoveSteps(OperationRun run)
                 {
                     Phase = Phase.Copying,
                     Message = null,
+                    Method = null,
                     SourceNode = plan.Source,
                     Node = plan.Target,
                     TotalBytes = plan.Volumes.Sum(each => each.OnSource.Bytes),
@@ -63,7 +64,7 @@ sealed class MoveSteps(OperationRun run)
         VolumeCall receive = new()
         {
             Receive = new(),
-            Volumes = { send.Volumes.Zip(incoming, (old, made) => new NodeVolume(old) { Name = made.Name }) },
+            Volumes = { plan.Volumes.Zip(incoming, (old, made) => new NodeVolume(old.OnTarget) { Name = made.Name }) },
         };
         await run.WhileReadyAsync(
             [plan.Source, plan.Target],

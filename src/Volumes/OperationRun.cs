@@ -162,8 +162,8 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
 
         // The lost cluster has probably finished it, and a second run would replace all that was written since.
         if (
-            Operation is VolumeRestore { Status.Attempts: > 0 } old
-            && RestoreEpoch.IsBeforeRestore(cluster.Current(), old.Metadata.Revision())
+            (Operation is VolumeRestore { Status.Attempts: > 0 } || Operation.MayLoseWrites())
+            && RestoreEpoch.IsBeforeRestore(cluster.Current(), Operation.Metadata.Revision())
         )
             throw new VolumeOperationException("it is not repeated after a cluster restore");
         if (Operation is VolumeBackup wanted && BackupRepositories.WhyNotWritable(cluster.Current(), wanted) is { } why)
@@ -254,9 +254,13 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             CompletionTime = cluster.Clock.GetUtcNow(),
         };
 
-    // A restore does not need the claim's old node, which is usually lost.
+    // A restore or promotion does not need the claim's old node, which is usually lost.
     IEnumerable<string> NodesOf(VolumeOperationStatus status) =>
-        new[] { key.Kind == VolumeRestore.KindName ? null : status.SourceNode, status.Node }.OfType<string>();
+        new[]
+        {
+            key.Kind == VolumeRestore.KindName || Operation.MayLoseWrites() ? null : status.SourceNode,
+            status.Node,
+        }.OfType<string>();
 
     async Task WaitForNodesAsync(Func<ClusterState, bool> condition, TimeSpan timeout, CancellationToken token)
     {
@@ -269,7 +273,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
         }
     }
 
-    static bool IsReady(ClusterState state, string node) =>
+    public static bool IsReady(ClusterState state, string node) =>
         state.Find<Node>(Node.KindName, "", node)?.IsReady() == true;
 
     bool IsActive(ClusterState state) =>

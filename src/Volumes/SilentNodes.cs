@@ -15,6 +15,8 @@ static class SilentNodes
     /// <summary>A node that the operation would use, and that is still within its grace; null if there is none.</summary>
     public static string? NeededBy(ClusterState state, IVolumeOperation operation, DateTimeOffset now)
     {
+        if (operation.MayLoseWrites())
+            return null;
         var source = (state.Find(operation.ClaimKey()) as PersistentVolumeClaim)?.NodeName();
         var target = (operation as VolumeMove)?.Spec.Node ?? (operation as VolumeRestore)?.Spec.Node;
         var nodes = state.All<Node>(Node.KindName).ToList();

@@ -4,7 +4,9 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
 
 namespace Orchestrator.Volumes;
@@ -114,7 +116,14 @@ sealed class SwitchSteps(OperationRun run)
                     }
                     : done,
             token,
-            (state, operation) => operation is VolumeMove move ? VolumeSwitch.DeleteOld(state, move) : []
+            (state, operation) =>
+                operation is VolumeMove move
+                    ?
+                    [
+                        .. VolumeSwitch.DeleteOld(state, move),
+                        .. StandbySet.AfterSwitch(state, move, () => $"{Guid.NewGuid()}"),
+                    ]
+                    : []
         );
     }
 
@@ -123,7 +132,7 @@ sealed class SwitchSteps(OperationRun run)
             ? $"what was written after that snapshot was only on node {node}, which has been removed"
             : KeptVolumes(status);
 
-    static IEnumerable<Operation> Stop(ClusterState state, IVolumeOperation operation, bool force)
+    internal static IEnumerable<Operation> Stop(ClusterState state, IVolumeOperation operation, bool force)
     {
         var alive = VolumeSwitch.Writers(state, operation).Where(pod => !pod.IsBeingDeleted()).ToList();
         if (
@@ -131,8 +140,24 @@ sealed class SwitchSteps(OperationRun run)
             { } problem
         )
             throw new VolumeOperationException(problem);
-        if (operation is VolumeMove && operation.Status.Phase != Phase.Stopping && !Budgets.Of(state).Allow(alive))
+        if (
+            operation is VolumeMove
+            && !operation.MayLoseWrites()
+            && operation.Status.Phase != Phase.Stopping
+            && !Budgets.Of(state).Allow(alive)
+        )
             throw new IOException("another eviction has used the disruption budget");
+        // The user's word holds only while the node stays away.
+        var host = state.Find<Node>(Node.KindName, "", operation.Status.SourceNode ?? "");
+        if (operation is VolumeMove { Spec.Promote.MachineIsOff: true } && (host is null || NodeHealth.IsSilent(host)))
+            return
+            [
+                .. VolumeSwitch.Hold(state, operation),
+                .. host is null ? [] : (Operation[])[new Expect(host.Key, host.Metadata.Revision())],
+                .. VolumeSwitch
+                    .Writers(state, operation)
+                    .Select(pod => new Delete(pod.Key, pod.Metadata.Uid, GraceSeconds: 0)),
+            ];
         return [.. VolumeSwitch.Hold(state, operation), .. alive.Select(pod => new Delete(pod.Key, pod.Metadata.Uid))];
     }
 
@@ -145,6 +170,7 @@ sealed class SwitchSteps(OperationRun run)
             ? null
         : state.Find<Node>(Node.KindName, "", lost.Spec.NodeName ?? "") is null
             ? $"waiting for the grace period of pod {lost.Name}, whose node has been removed"
+        : lost.Status.MovableVolumes && Fencing.RunsAtMostOnce(lost) ? $"waiting for the fence of pod {lost.Name}"
         : $"pod {lost.Name} may still run on node {lost.Spec.NodeName}, which is not ready; "
             + $"if that machine is off, run `orch node rm {lost.Spec.NodeName}`, which gives up the volumes there";
 

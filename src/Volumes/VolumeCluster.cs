@@ -3,6 +3,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.Volumes;
 
@@ -18,6 +19,8 @@ sealed record VolumeCluster(
 {
     /// <summary>Decrypts with the key that only servers have.</summary>
     public Func<byte[], byte[]>? Unseal { get; init; }
+
+    public ReplicationStatus Replication { get; init; } = new(Clock);
 }
 
 /// <summary>An operation can't be done, and trying again would not help.</summary>
@@ -53,6 +56,7 @@ static class VolumeCalls
             Namespace = claim.Namespace,
             Claim = claim.Name,
             LimitBytes = volume.LimitBytes(),
+            Replicated = volume.IsReplicated(),
             Path = volume.Spec.Local?.Path ?? volume.Spec.HostPath?.Path ?? "",
         };
 

@@ -1,8 +1,5 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
-using Orchestrator.ApiServer.Access;
-using Orchestrator.ApiServer.Nodes;
-using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -14,33 +11,6 @@ using Orchestrator.Reconcile.Volumes.Moves;
 using Orchestrator.Store;
 
 namespace Orchestrator.Volumes;
-
-sealed class VolumeTask(
-    ClusterStore store,
-    RequestPipeline pipeline,
-    INodeGateway nodes,
-    IClusterTrust trust,
-    TimeProvider clock,
-    ILogger<VolumeController> log
-) : ILeaderTask
-{
-    const string Author = "volume controller";
-
-    public Task RunAsync(Fence fence, CancellationToken token) =>
-        new VolumeController(
-            new VolumeCluster(
-                () => store.Current,
-                (operations, cancel) => pipeline.WriteAsync(Author, fence, operations, cancel),
-                (after, concerns, timeout, cancel) => store.ChangeAsync(after, concerns, timeout, clock, cancel),
-                nodes,
-                clock
-            )
-            {
-                Unseal = trust.Open,
-            },
-            log
-        ).RunAsync(token);
-}
 
 /// <summary>Starts and cancels volume operations, keeps backup schedules, and grows volumes.</summary>
 sealed partial class VolumeController(VolumeCluster cluster, ILogger log)
@@ -117,7 +87,14 @@ sealed partial class VolumeController(VolumeCluster cluster, ILogger log)
                 running.Count < MaxRunning
                 && running.Count(job => job.Namespace == @namespace) < MaxRunningInNamespace
                 && !running.Exists(job => job.Locks.Intersect(locks).Any());
-            if (hasTurn || operation.Status.Phase != VolumeOperationPhase.Pending)
+            // Backups on a lost node keep their turns for minutes, while a promotion's pods are down.
+            var isUrgent =
+                operation.MayLoseWrites()
+                && !operations.Exists(other =>
+                    other is not VolumeBackup
+                    && _jobs.GetValueOrDefault(UidOf(other))?.Locks.Intersect(locks).Any() == true
+                );
+            if (hasTurn || isUrgent || operation.Status.Phase != VolumeOperationPhase.Pending)
                 Start(
                     UidOf(operation),
                     @namespace,

@@ -9,11 +9,13 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Store;
+using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.Volumes;
 
 /// <summary>The questions about volumes that need a node's help.</summary>
-sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterTrust trust) : VolumeData.VolumeDataBase
+sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterTrust trust, IClusterMetrics metrics)
+    : VolumeData.VolumeDataBase
 {
     /// <summary>Each request has a node run restic or walk a volume.</summary>
     const int MaxAtOnce = 4;
@@ -56,14 +58,18 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterT
             new("create", VolumeOperations.Group, "volumemoves", request.Namespace),
             async (state, token) =>
             {
-                var (claim, wanted) = (
-                    ClaimKey(request.Namespace, request.Claim),
-                    request.Node is "" ? null : request.Node
-                );
+                var (claim, spec) = (ClaimKey(request.Namespace, request.Claim), SpecOf(state, request));
+                if (PromotionPlan.Of(state, claim, spec) is { } promotion)
+                    return promotion.Describe(
+                        state,
+                        (await metrics.GatherAsync(token)).Replicas,
+                        spec.Promote?.DataTime is not null
+                    );
                 using var permit = await Plans.AcquireAsync(request.Namespace, token);
-                var plan = await MovePlan.MakeAsync(state, nodes, claim, wanted, request.Force, token);
+                var plan = await MovePlan.MakeAsync(state, nodes, claim, spec, token);
                 return new PlanMoveReply
                 {
+                    Replicates = request.Replicate,
                     SourceNode = plan.Source,
                     Node = plan.Target,
                     Claims =
@@ -78,6 +84,23 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterT
                 };
             }
         );
+
+    static VolumeMoveSpec SpecOf(ClusterState state, PlanMoveRequest request) =>
+        request.Replicate && !ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication)
+            ? throw new VolumeOperationException("a replicated volume needs all servers to be upgraded")
+            : new()
+            {
+                Node = request.Node is "" ? null : request.Node,
+                Force = request.Force,
+                Replicate = request.Replicate,
+                Promote = request.Promote
+                    ? new()
+                    {
+                        DataTime = request.AllowLoss ? DateTimeOffset.UnixEpoch : null,
+                        MachineIsOff = request.MachineIsOff,
+                    }
+                    : null,
+            };
 
     static ResourceKey ClaimKey(string @namespace, string name) =>
         new(PersistentVolumeClaim.KindName, @namespace, name);

@@ -18,18 +18,19 @@ sealed class VolumeInventoryService(
     ClusterStore store,
     RequestPipeline pipeline,
     INodeGateway nodes,
+    IClusterMetrics metrics,
     TimeProvider clock
 ) : VolumeInventory.VolumeInventoryBase
 {
     public override Task<ListVolumesReply> List(ListVolumesRequest request, ServerCallContext context) =>
         RpcErrors.Translated(async () =>
-            VolumeRequests.List(
-                await store.ReadAsync(context.CancellationToken),
-                context.User(),
-                request.Namespace,
-                clock.GetUtcNow()
-            )
-        );
+        {
+            var state = await store.ReadAsync(context.CancellationToken);
+            var replicas = state.All<PersistentVolume>(PersistentVolume.KindName).Any(each => each.IsReplicated())
+                ? (await metrics.GatherAsync(context.CancellationToken)).Replicas
+                : null;
+            return VolumeRequests.List(state, context.User(), request.Namespace, clock.GetUtcNow(), replicas);
+        });
 
     public override Task<DataEffects> Adopt(AdoptVolumeRequest request, ServerCallContext context) =>
         RpcErrors.Translated(async () =>

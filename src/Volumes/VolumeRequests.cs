@@ -13,6 +13,7 @@ using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.Volumes;
 
@@ -22,8 +23,16 @@ static class VolumeRequests
     const string Claims = "persistentvolumeclaims",
         Volumes = "persistentvolumes";
 
-    public static ListVolumesReply List(ClusterState state, Caller caller, string @namespace, DateTimeOffset now)
+    /// <param name="replicas">The leader's report.</param>
+    public static ListVolumesReply List(
+        ClusterState state,
+        Caller caller,
+        string @namespace,
+        DateTimeOffset now,
+        IEnumerable<ReplicaMetrics>? replicas = null
+    )
     {
+        var byClaim = (replicas ?? []).ToLookup(each => (each.Namespace, each.Claim));
         Authorization.Require(state, caller, new("list", "", Claims, @namespace));
         return new()
         {
@@ -34,6 +43,10 @@ static class VolumeRequests
                 where
                     (@namespace.Length == 0 || each.Identity?.Namespace == @namespace) && IsVisible(state, caller, each)
                 orderby each.Identity?.Namespace, each.Identity?.Claim, each.Identity?.Generation descending
+                let standing = each.StateIn(state)
+                let isStandby = each.Volume?.IsStandby() == true
+                let status = byClaim[(each.Identity?.Namespace ?? "", each.Identity?.Claim ?? "")].FirstOrDefault()
+                let own = status?.Standby == each.Name ? status : null
                 select new ListedVolume
                 {
                     Name = each.Name,
@@ -41,8 +54,10 @@ static class VolumeRequests
                     Namespace = each.Identity?.Namespace ?? "",
                     Claim = each.Identity?.Claim ?? "",
                     Generation = each.Identity?.Generation ?? 0,
-                    State = each.StateIn(state).ToString(),
-                    Note = string.Join("; ", Notes(state, each, now)),
+                    State = isStandby ? "Standby" : standing.ToString(),
+                    Note = string.Join("; ", ReplicaNotes.Of(each, standing, status).Concat(Notes(state, each, now))),
+                    DataUnixMilliseconds = own?.DataUnixMilliseconds ?? 0,
+                    LagMilliseconds = own?.LagMilliseconds ?? 0,
                 },
             },
         };
@@ -144,6 +159,7 @@ static class VolumeRequests
             .SelectMany(each => each.Status.Volumes)
             .Any(each => each.From == volume.Name || each.To == volume.Name)
             ? "a move or restore"
+        : volume.Volume?.IsStandby() == true ? "its claim, as the standby"
         : volume.Volume?.Annotation(VolumeAnnotations.AdoptedBy) is not null
         && state.Find(volume.Identity!.ClaimKey()) is not null
             ? "a claim that adopts it" // an object gives an identity

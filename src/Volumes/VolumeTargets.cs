@@ -24,7 +24,7 @@ static class VolumeTargets
             .Select(node => node.Name)
             .ToHashSet();
         if (open.Count == 0)
-            return (null, "no other node is ready and schedulable");
+            return (null, WhyNoneIsOpen(state, claims, isExcluded));
         var copies = pods.Where(pod => !pod.IsBeingDeleted()).Select(pod => Unplaced(state, pod)).ToList();
         if (copies.Count == 0)
         {
@@ -48,6 +48,9 @@ static class VolumeTargets
         state.Find<Node>(Node.KindName, "", name) is not { } node ? $"there is no node {name}"
         : !node.IsReady() ? $"node {name} is not ready"
         : node.Spec.Unschedulable ? $"node {name} is cordoned"
+        : claims.Any(claim => ReplicatedVolumes.IsWanted(state, claim))
+        && ReplicaSupport.Of(state, name).Problem is { } lack
+            ? $"node {name} {lack}"
         : claims.Select(claim => VolumeChoice.ClassOf(state, claim)).FirstOrDefault(each => each?.Allows(node) == false)
             is { } its
             ? $"the allowedTopologies of StorageClass {its.Name} exclude node {name}"
@@ -69,6 +72,18 @@ static class VolumeTargets
 
         return null;
     }
+
+    static string WhyNoneIsOpen(
+        ClusterState state,
+        IReadOnlyList<PersistentVolumeClaim> claims,
+        Func<string, bool> isExcluded
+    ) =>
+        state
+            .All<Node>(Node.KindName)
+            .Where(node => !isExcluded(node.Name) && node.IsReady() && !node.Spec.Unschedulable)
+            .Select(node => Problem(state, claims, node.Name))
+            .FirstOrDefault()
+        ?? "no other node is ready and schedulable";
 
     static bool IsTiedToNode(Model.Meta.Resource? owner) =>
         owner

@@ -246,6 +246,8 @@ export interface Usage {
   pods: Record<string, Use>;
   /** By "namespace/claim". A limit of 0 is not enforced. */
   claims: Record<string, [used: number, limit: number]>;
+  /** Of replicated claims. The lag is null while the standby has no data, or can't be reached. */
+  standbys: Record<string, { node: string; lagSeconds: number | null; error: string }>;
   error: Failure | null;
 }
 

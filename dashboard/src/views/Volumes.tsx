@@ -2,9 +2,9 @@ import { idOf, useCall, useList, useNamespace } from "../api/hooks";
 import type { Row } from "../api/types";
 import { KindTable } from "../components/KindTable";
 import { Card, Filter, Page, Segments } from "../components/Layout";
-import { Meter } from "../components/Status";
+import { Badge, Meter } from "../components/Status";
 import type { Column } from "../components/Table";
-import { bytes } from "../format";
+import { bytes, duration } from "../format";
 import { useParameter } from "../route";
 
 function Section(props: { title: string; kind: string; hint: string; more?: Column<Row>[] }) {
@@ -18,8 +18,28 @@ function Section(props: { title: string; kind: string; hint: string; more?: Colu
   );
 }
 
+/** As in `orch status`. */
+const staleSeconds = 60;
+
 function Storage() {
-  const claims = useCall("usage", { pods: false }).data?.claims;
+  const { claims, standbys } = useCall("usage", { pods: false }).data ?? {};
+  const standby: Column<Row> = {
+    title: "Standby (asynchronous)",
+    value: (row) => standbys?.[idOf(row)]?.lagSeconds ?? -1,
+    render(row) {
+      const found = standbys?.[idOf(row)];
+      if (!found) return <span class="muted">–</span>;
+      const { node, lagSeconds, error } = found;
+      const isBehind = lagSeconds === null || lagSeconds >= staleSeconds;
+      return (
+        <span title={error}>
+          <Badge health={error ? (isBehind ? "error" : "warning") : isBehind ? "progress" : "ok"}>
+            {lagSeconds === null ? "no data" : `${node}, ${duration(lagSeconds * 1000)} behind`}
+          </Badge>
+        </span>
+      );
+    },
+  };
   const used: Column<Row> = {
     title: "Used",
     value: (row) => claims?.[idOf(row)]?.[0] ?? -1,
@@ -40,7 +60,7 @@ function Storage() {
         title="Claims"
         kind="PersistentVolumeClaim"
         hint="A claim is storage that outlives a pod."
-        more={[used]}
+        more={Object.keys(standbys ?? {}).length > 0 ? [used, standby] : [used]}
       />
       <Section title="Volumes" kind="PersistentVolume" hint="A volume is created when a pod first uses a claim." />
       <Section title="Moves" kind="VolumeMove" hint="orch volume move takes a claim's data to another node." />

@@ -30,6 +30,13 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
         if (write is not { Operation: Create or Update, Resource: { } resource })
             return write;
         var live = draft.State.Find(resource.Key);
+        if (
+            resource is PersistentVolumeClaim asked
+            && AsksForReplication(draft.State, asked)
+            && !(live is PersistentVolumeClaim was && AsksForReplication(draft.State, was))
+            && !ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeReplication)
+        )
+            Reject(draft, write, "spec.storageClassName", "a replicated volume needs all servers to be upgraded");
         if (resource is PersistentVolumeClaim claim && live is PersistentVolumeClaim before)
             return Resize(draft, write, claim, before);
         if (
@@ -63,6 +70,10 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
             );
         return write;
     }
+
+    // The built-in class is created only after the upgrade.
+    static bool AsksForReplication(ClusterState state, PersistentVolumeClaim claim) =>
+        claim.Spec.StorageClassName == ReplicatedVolumes.ClassName || ReplicatedVolumes.IsWanted(state, claim);
 
     static IEnumerable<(string Path, RequestAttributes Right)> RightsFor(Resource resource)
     {

@@ -37,6 +37,7 @@ public sealed partial class ClusterService
         foreach (var ingress in reply.Ingresses)
             Keep(ingress.Requests, each => visible.Lists(Model.Services.Ingress.KindName, each.Ingress.Split('/')[0]));
         Keep(reply.Ingresses, ingress => ingress.Requests.Count > 0 || MayList("nodes", ""));
+        Keep(reply.Replicas, each => visible.Lists(PersistentVolumeClaim.KindName, each.Namespace));
         return reply;
 
         bool MayList(string resource, string @namespace) =>

@@ -5,7 +5,7 @@ using Orchestrator.Model.Storage.Operations;
 
 namespace Orchestrator.ApiServer.Prometheus;
 
-/// <summary>The usage of claims, under the kubelet's names, and the state of their backups.</summary>
+/// <summary>The usage of claims, under the kubelet's names, and the state of their standbys and backups.</summary>
 static class VolumeSeries
 {
     public static IReadOnlyList<MetricFamily> Families { get; } =
@@ -18,6 +18,16 @@ static class VolumeSeries
             "kubelet_volume_stats_capacity_bytes",
             "A claim's size limit, or else used and free space together.",
             each => each.UsedBytes + each.AvailableBytes
+        ),
+        Replicas(
+            "orch_volume_replication_lag_seconds",
+            "The age of the data on a claim's standby; absent while that is unknown.",
+            each => each.DataUnixMilliseconds > 0 ? each.LagMilliseconds / 1000.0 : null
+        ),
+        Replicas(
+            "orch_volume_replication_failing",
+            "1 while no new data of a replicated claim reaches a standby.",
+            each => each.Error is "" ? 0 : 1
         ),
         LatestBackup(
             "orch_volume_backup_failed",
@@ -48,6 +58,17 @@ static class VolumeSeries
             select new MetricSample(
                 value(volume),
                 [("namespace", volume.Namespace), ("node", node.Node), ("persistentvolumeclaim", volume.Claim)]
+            )
+        );
+
+    static MetricFamily Replicas(string name, string help, Func<ReplicaMetrics, double?> value) =>
+        new(name, help, source =>
+            from replica in source.Usage.Replicas
+            let sample = value(replica)
+            where sample is not null
+            select new MetricSample(
+                sample.Value,
+                [("namespace", replica.Namespace), ("persistentvolumeclaim", replica.Claim)]
             )
         );
 

@@ -17,6 +17,8 @@ sealed class Drain(ClusterConnection cluster)
     /// <summary>How long nothing may happen until it is said what is waited for.</summary>
     static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
+    readonly HashSet<(string Namespace, string Pod)> _switched = [];
+
     public bool IgnoreDaemonSets { get; init; }
 
     public bool DeleteEmptyDirData { get; init; }
@@ -51,13 +53,14 @@ sealed class Drain(ClusterConnection cluster)
 
         DataPrompt.Confirm(losses, yes: !Asks || DryRun);
         List<DrainedVolumes> volumes = [];
-        foreach (var node in MoveVolumes ? nodes : [])
-            volumes.Add(await DrainedVolumes.PlanAsync(cluster, node, Selector, Force, token));
+        foreach (var node in nodes)
+            volumes.Add(await DrainedVolumes.PlanAsync(cluster, node, Selector, Force, copies: MoveVolumes, token));
 
         // All of them first, or the pods of one would move to the next and have to move again.
         foreach (var node in DryRun ? [] : nodes) HasCordoned |= await CordonCommand.SetAsync(cluster, node, cordon: true, token);
         foreach (var moves in volumes)
         {
+            _switched.UnionWith(moves.Moves.SelectMany(move => move.Plan.Pods.Select(pod => (move.Namespace, pod))));
             if (DryRun) moves.Show();
             else await moves.RunAsync(cluster, Patience, token);
         }
@@ -78,7 +81,7 @@ sealed class Drain(ClusterConnection cluster)
         var asked = new Dictionary<string, Pod>(StringComparer.Ordinal);
         foreach (var pod in going)
         {
-            if (!MoveVolumes) await NodeVolumes.WarnOfPinnedAsync(cluster, pod, token);
+            if (!MoveVolumes && !_switched.Contains((pod.Namespace, pod.Name))) await NodeVolumes.WarnOfPinnedAsync(cluster, pod, token);
             Console.WriteLine($"evicting pod {pod.Namespace}/{pod.Name}{(DryRun ? " (dry run)" : "")}");
             if (!DryRun && await AskAsync(pod, token)) asked[pod.Metadata.Uid ?? ""] = pod;
         }

@@ -38,7 +38,9 @@ static class NodeVolumes
             new Target(Target.KindOf(PersistentVolume.KindName), null),
             token
         );
-        var volumes = all.Cast<PersistentVolume>().Where(volume => volume.NodeName() == node).ToList();
+        var volumes = all.Cast<PersistentVolume>()
+            .Where(volume => volume.NodeName() == node && !volume.IsStandby())
+            .ToList();
         if (volumes.Count > 0)
             await ListAsync(volumes, node);
         var hints = (await BackupHealth.ReadAsync(cluster, token, node))?.RestoreHints ?? [];

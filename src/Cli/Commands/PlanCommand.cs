@@ -49,9 +49,7 @@ static class PlanCommand
             var name = parsed.GetValue(node)!; // required
             var reply = await AskAsync(shared, parsed, new PlanRequest { Drain = name }, token);
             using var cluster = shared.Connect(parsed);
-            var moves = parsed.GetValue(volumes)
-                ? await DrainedVolumes.PlanAsync(cluster, name, "", force: true, token)
-                : new DrainedVolumes([]);
+            var moves = await DrainedVolumes.PlanAsync(cluster, name, "", force: true, copies: parsed.GetValue(volumes), token);
             moves.Show();
             foreach (var pod in reply.Pods.Where(moves.Restarts).ToList()) reply.Pods.Remove(pod);
             if (moves.Moves.Count == 0 || reply.Changes.Count + reply.Pods.Count > 0) Show(reply);

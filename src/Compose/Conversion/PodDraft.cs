@@ -51,6 +51,8 @@ sealed class PodDraft(ProjectScope project, ServiceShape service)
 
     public SortedSet<string> SlotVolumes { get; } = new(StringComparer.Ordinal);
 
+    public Dictionary<string, VolumeSettings> SlotSettings { get; } = [];
+
     /// <summary>The generation of each claim of its own anonymous volumes.</summary>
     public Dictionary<string, int> AnonymousClaims { get; } = [];
 

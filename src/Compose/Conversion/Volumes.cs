@@ -55,10 +55,10 @@ static class Volumes
         }
     }
 
-    public static JsonObject? ClaimSpec() =>
+    public static JsonObject? ClaimSpec(VolumeSettings settings) =>
         Json.Object(
             ("accessModes", Json.Strings("ReadWriteOnce")),
-            ("resources", Json.Object(("requests", Json.Object(("storage", ClaimRequest)))))
+            ("resources", Json.Object(("requests", Json.Object(("storage", settings.Size ?? ClaimRequest)))))
         );
 
     /// <param name="identity">What the claim stands for.</param>
@@ -67,7 +67,8 @@ static class Volumes
         string name,
         Setting origin,
         string identity,
-        (string Key, string Value)? annotation
+        (string Key, string Value)? annotation,
+        VolumeSettings? settings = null
     ) =>
         pod
             .Project.Manifests.Add(
@@ -75,10 +76,10 @@ static class Volumes
                 name,
                 origin,
                 null,
-                Json.Object(("spec", ClaimSpec())),
+                Json.Object(("spec", ClaimSpec(settings ?? VolumeSettings.Default))),
                 identity
             )
-            .Set(("annotations", annotation is var (key, value) ? Json.Object((key, value)) : null));
+            .Set(("annotations", (settings ?? VolumeSettings.Default).Annotations(annotation)));
 
     /// <returns>The pod's volume.</returns>
     public static string MountClaim(
@@ -191,7 +192,12 @@ static class Volumes
             volume["driver_opts"]
         );
         options.Accept();
-        volume["labels"].Accept(); // they describe it, and nothing acts on them
+        volume["labels"].Accept(); // but for VolumeSettings, they only describe it
+        if (volume["external"].IsTrue || options.Entries.Count > 0 || pod.Service.IsGlobal)
+            VolumeSettings.Refuse(
+                volume,
+                "only a volume that the project creates, for a service that is not global, is replicated"
+            );
         if (volume["external"].IsTrue)
         {
             pod.Project.Manifests.Require(PersistentVolumeClaim.KindName, name, volume);
@@ -235,12 +241,14 @@ static class Volumes
     static string InClaim(PodDraft pod, Setting mount, Setting volume, bool readOnly, string? subPath)
     {
         var (name, full, target) = (pod.Project.ObjectNameOf(volume), volume["name"].Text ?? "", TargetOf(mount));
+        var settings = VolumeSettings.Of(volume);
         if (pod.Project.IsPerSlot(full))
         {
             if (pod.Service.Kind != Model.Workloads.StatefulSet.KindName)
                 mount.Error("only a replicated service that keeps running can have a volume for each slot");
             name = ComposeNames.ObjectName(volume.Name);
             pod.MountSlot(mount, target, name, readOnly, subPath);
+            pod.SlotSettings[name] = settings;
             pod.Locate(target, $"in the claims {name}-{pod.Service.ObjectName}-SLOT");
             return name;
         }
@@ -251,7 +259,23 @@ static class Volumes
                     $"all its users share the claim {name}; for one per replica, choose a new name with {{{{.Task.Slot}}}}"
                 );
         var isFixed = full != $"{pod.Project.Name}_{volume.Name}";
-        AddClaim(pod, name, volume, $"volume {full}", isFixed ? (ComposeNames.FixedNameAnnotation, full) : null);
+        AddClaim(
+            pod,
+            name,
+            volume,
+            $"volume {full}",
+            isFixed ? (ComposeNames.FixedNameAnnotation, full) : null,
+            settings
+        );
+        if (
+            settings.IsReplicated
+            && pod
+                .Project.Target.Cluster?.Live.OfType<PersistentVolumeClaim>()
+                .FirstOrDefault(each => each.Name == name)
+                is { Spec.VolumeName: not null } live
+            && live.Annotation(VolumeAnnotations.Replicated) is null
+        )
+            volume.Warn($"has data already; convert it with `orch volume replicate {name} -n {live.Namespace}`");
         var isNew = !isFixed && pod.Project.Target.Cluster?.Claims.Contains(name) == false;
         pod.Locate(
             target,

@@ -115,14 +115,18 @@ static class Workloads
             (
                 "volumeClaimTemplates",
                 Json.List(
-                    pod.SlotVolumes.Select(name =>
-                        Json.Object(
-                            (
-                                "metadata",
-                                Json.Object(("name", name), ("labels", Json.Map(pod.Project.LabelsOf(pod.Service))))
-                            ),
-                            ("spec", Volumes.ClaimSpec())
-                        )
+                    from name in pod.SlotVolumes
+                    let settings = pod.SlotSettings.GetValueOrDefault(name, VolumeSettings.Default)
+                    select Json.Object(
+                        (
+                            "metadata",
+                            Json.Object(
+                                ("name", name),
+                                ("labels", Json.Map(pod.Project.LabelsOf(pod.Service))),
+                                ("annotations", settings.Annotations())
+                            )
+                        ),
+                        ("spec", Volumes.ClaimSpec(settings))
                     )
                 )
             )

@@ -34,6 +34,7 @@ static class ServerChecks
             .Concat(Certificates(state, servers, now))
             .Concat(VolumeBackupFindings.Of(state, BackupSettings.Location))
             .Concat(BackupForecast.Of(state, usage))
+            .Concat(ReplicationFindings.Of(state, usage.Replicas))
             .Concat(
                 AlertRecords
                     .Settings(state)

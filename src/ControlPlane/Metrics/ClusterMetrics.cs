@@ -20,6 +20,8 @@ sealed class ClusterMetrics(ClusterStore store, HeardMetrics heard, PeerClients 
         // A node that has just gone to another server is still in what its former one heard.
         gathered.Nodes.AddRange(replies.SelectMany(reply => reply.Nodes).GroupBy(node => node.Node, StringComparer.Ordinal).Select(same => same.First()).OrderBy(node => node.Node, StringComparer.Ordinal));
         gathered.Ingresses.AddRange(replies.SelectMany(reply => reply.Ingresses).GroupBy(ingress => ingress.Ingress, StringComparer.Ordinal).Select(same => same.First()).OrderBy(ingress => ingress.Ingress, StringComparer.Ordinal));
+        // A leader that has just been replaced still reports, and knows less.
+        gathered.Replicas.AddRange(replies.SelectMany(reply => reply.Replicas).OrderByDescending(each => each.DataUnixMilliseconds).DistinctBy(each => (each.Namespace, each.Claim)));
         return gathered;
     }
 

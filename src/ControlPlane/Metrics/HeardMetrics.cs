@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using Orchestrator.Contracts;
+using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.ControlPlane.Metrics;
 
 /// <summary>The latest metrics of those whose streams this server holds. What is old says nothing of now, and is forgotten.</summary>
-sealed class HeardMetrics(TimeProvider clock)
+sealed class HeardMetrics(TimeProvider clock, ReplicationStatus? replication = null)
 {
     /// <summary>Three times what passes between two of them, and some room.</summary>
     static readonly TimeSpan Useful = TimeSpan.FromSeconds(20);
@@ -38,6 +39,7 @@ sealed class HeardMetrics(TimeProvider clock)
         var reply = new MetricsReply();
         reply.Nodes.AddRange(Present(_nodes));
         reply.Ingresses.AddRange(Present(_ingresses));
+        reply.Replicas.AddRange(replication?.Report() ?? []);
         return reply;
     }
 

@@ -23,9 +23,11 @@ sealed class DataRisks
     readonly Dictionary<ResourceKey, SavedVolume> _saved = [];
     readonly List<BindMount> _mounts;
     readonly List<SavedMount> _savedMounts;
+    readonly ILookup<(string, string), ReplicaMetrics> _replicas;
 
-    public DataRisks(ClusterState state, DateTimeOffset now)
+    public DataRisks(ClusterState state, DateTimeOffset now, IEnumerable<ReplicaMetrics>? replicas = null)
     {
+        _replicas = (replicas ?? []).ToLookup(each => (each.Namespace, each.Claim));
         (_state, _now, _settings) = (state, now, BackupSettings.Of(state));
         (_mounts, _savedMounts) = (BindMount.Covered(state), SavedMount.All(state));
         if (_settings is null)
@@ -126,6 +128,14 @@ sealed class DataRisks
                 : null;
         if (claim.Metadata.Controller()?.Kind == Pod.KindName)
             return null; // meant to end with its pod
+        if (_replicas[(claim.Namespace, claim.Name)].FirstOrDefault() is { DataUnixMilliseconds: > 0 } standby)
+            return ObjectRisk.Of(
+                Category.Data,
+                claim.Key,
+                $"the last {Durations.Text(TimeSpan.FromMilliseconds(standby.LagMilliseconds))} of writes are lost: "
+                    + $"its standby on {standby.Node} is asynchronous",
+                $"after the loss: orch volume promote {claim.Name} -n {claim.Namespace}"
+            );
         return volume.IsBuiltIn()
             ? ObjectRisk.Of(Category.Data, claim.Key, LossOf(claim), BackupFix)
             : ObjectRisk.Of(

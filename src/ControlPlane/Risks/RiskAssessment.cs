@@ -16,13 +16,14 @@ sealed class RiskAssessment(
     IReadOnlyDictionary<string, bool> voters,
     IEnumerable<string> reportingIngresses,
     DateTimeOffset now,
+    IEnumerable<ReplicaMetrics>? replicas = null,
     CancellationToken token = default
 )
 {
     readonly Dictionary<string, Node> _nodes = state.All<Node>(Node.KindName).ToDictionary(node => node.Name);
     readonly List<TrafficTarget> _targets = TrafficTarget.All(state);
     readonly Lazy<Foresight> _baseline = new(() => Foresight.OfLoss(state, [], [], now, token));
-    readonly DataRisks _data = new(state, now);
+    readonly DataRisks _data = new(state, now, replicas);
 
     public List<MachineRisks> OfEachMachine()
     {

@@ -29,11 +29,22 @@ sealed class RisksService(
             var token = context.CancellationToken;
             var reported = outcomes.GatherAsync(runTests: false, token);
             var voters = await VotersAsync(token);
-            var ingresses = (await metrics.GatherAsync(token)).Ingresses.Select(each => each.Ingress);
+            var usage = await metrics.GatherAsync(token);
+            var ingresses = usage.Ingresses.Select(each => each.Ingress);
             var state = store.Current;
             RisksReply reply = new()
             {
-                Machines = { new RiskAssessment(state, voters, ingresses, clock.GetUtcNow(), token).OfEachMachine() },
+                Machines =
+                {
+                    new RiskAssessment(
+                        state,
+                        voters,
+                        ingresses,
+                        clock.GetUtcNow(),
+                        usage.Replicas,
+                        token
+                    ).OfEachMachine(),
+                },
                 NotBackedUp = { new DataRisks(state, clock.GetUtcNow()).NotBackedUp() },
             };
             Exposure exposure = new(state, await reported);

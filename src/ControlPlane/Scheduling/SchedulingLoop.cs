@@ -44,7 +44,7 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
                 continue;
             }
 
-            await store.ChangeAsync(state.Revision, static change => Kinds.Contains(change.Key.Kind) || ImagePlatforms.DependsOn(change.Key), token);
+            await store.ChangeAsync(state.Revision, static change => Kinds.Contains(change.Key.Kind) || ImagePlatforms.DependsOn(change.Key) || ReplicaSupport.DependsOn(change.Key), token);
             await Task.Delay(Gathering, clock, token);
         }
     }

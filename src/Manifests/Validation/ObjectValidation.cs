@@ -49,6 +49,7 @@ static class ObjectValidation
                 break;
             case PersistentVolumeClaim claim:
                 VolumeValidation.Claim(findings, "spec", claim.Spec);
+                VolumeValidation.ClaimAnnotations(findings, "metadata", claim.Metadata.Annotations);
                 break;
             case PersistentVolume volume:
                 VolumeValidation.Persistent(findings, volume);

@@ -21,6 +21,16 @@ static partial class VolumeOperationValidation
         {
             case VolumeMove { Spec: var spec }:
                 Optional(findings, "spec.node", spec.Node);
+                findings.Require(
+                    spec.Promote is null || spec is { Node: null, Replicate: false },
+                    "spec.promote",
+                    "goes to the standby's node, so it excludes node and replicate"
+                );
+                findings.Require(
+                    spec.Promote is not { MachineIsOff: true, DataTime: null },
+                    "spec.promote.dataTime",
+                    "is required with machineIsOff, because later writes are lost"
+                );
                 break;
             case VolumeBackup { Spec: var spec }:
                 Backup(findings, spec.Location, spec.Hooks, spec.MaxPauseSeconds);

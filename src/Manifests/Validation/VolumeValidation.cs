@@ -52,6 +52,12 @@ static class VolumeValidation
         if (spec.VolumeName is { } name) Names.Subdomain(findings, $"{path}.volumeName", name);
     }
 
+    public static void ClaimAnnotations(Findings findings, string path, IReadOnlyDictionary<string, string> annotations)
+    {
+        foreach (var (name, problem) in PromotionPolicy.Problems(annotations))
+            findings.Add($"{path}.annotations.{name}", problem);
+    }
+
     public static void Persistent(Findings findings, PersistentVolume volume)
     {
         var spec = volume.Spec;

@@ -43,6 +43,7 @@ static class WorkloadValidation
         {
             Names.Label(findings, $"spec.volumeClaimTemplates[{i}].metadata.name", spec.VolumeClaimTemplates[i].Metadata.Name);
             VolumeValidation.Claim(findings, $"spec.volumeClaimTemplates[{i}].spec", spec.VolumeClaimTemplates[i].Spec);
+            VolumeValidation.ClaimAnnotations(findings, $"spec.volumeClaimTemplates[{i}].metadata", spec.VolumeClaimTemplates[i].Metadata.Annotations);
         }
 
         findings.Unique(spec.VolumeClaimTemplates, claim => claim.Metadata.Name, i => $"spec.volumeClaimTemplates[{i}].metadata.name");

@@ -66,6 +66,9 @@ public static class ServerFeatures
     /// <summary>Acts on nothing outside the cluster while that is a restored copy, and restores bind mounts.</summary>
     public const string ClusterCopies = "cluster-copies";
 
+    /// <summary>Provisions replicated volumes, and keeps and promotes their standbys.</summary>
+    public const string VolumeReplication = "volume-replication";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -84,6 +87,7 @@ public static class ServerFeatures
         NetworkMembers,
         SlowHeartbeats,
         ClusterCopies,
+        VolumeReplication,
     ];
 
     // Every write asks, and the records seldom change.

@@ -22,6 +22,8 @@ public static class ClaimGate
             ClaimState.Pending or ClaimState.Lost => null,
             ClaimState.Bound(var volume) => LeavingWriter(state, claim, volume, users),
             ClaimState.Held held => $"is held by {held.Holder} until its volume is switched",
+            ClaimState.Promoting(_, var move) =>
+                $"is being switched to its standby on node {move.Status.Node} by {VolumeHold.NameOf(move)}",
             ClaimState.Switching(var next) => $"is being switched to volume {next.Name}",
             ClaimState.Restoring({ Status.Phase: VolumeOperationPhase.Failed } failed) =>
                 $"was not restored: restore it again, or delete {VolumeHold.NameOf(failed)} to start with an empty volume",

@@ -24,6 +24,9 @@ public abstract record ClaimState
     /// <summary>A move or restore is about to replace its volume.</summary>
     public sealed record Held(PersistentVolume Volume, string Holder) : ClaimState;
 
+    /// <summary>Its standby is about to replace its volume.</summary>
+    public sealed record Promoting(PersistentVolume Volume, VolumeMove Move) : ClaimState;
+
     /// <summary>A rollback or an adoption has reserved another volume for it.</summary>
     public sealed record Switching(PersistentVolume Next) : ClaimState;
 
@@ -48,7 +51,9 @@ public abstract record ClaimState
         if (volume is null || !volume.IsBoundTo(claim))
             return new Lost();
         if (VolumeHold.HolderOf(volume) is { } holder)
-            return new Held(volume, holder);
+            return PromotionNamed(state, claim, holder) is { } move
+                ? new Promoting(volume, move)
+                : new Held(volume, holder);
         return
             RestoreEpoch.AwaitedNodes(state).Where(node => node != claim.NodeName()).ToList() is [_, ..] nodes
             && volume.IsBuiltIn()
@@ -57,6 +62,13 @@ public abstract record ClaimState
             ? new Unconfirmed(volume, nodes)
             : new Bound(volume);
     }
+
+    static VolumeMove? PromotionNamed(ClusterState state, PersistentVolumeClaim claim, string holder) =>
+        state.Find<VolumeMove>(VolumeMove.KindName, claim.Namespace, holder[(holder.IndexOf('/') + 1)..])
+            is { Status.Method: ReplicatedVolumes.MoveMethod } move
+        && VolumeHold.NameOf(move) == holder
+            ? move
+            : null;
 
     static ClaimState OfUnbound(ClusterState state, PersistentVolumeClaim claim)
     {

@@ -26,7 +26,7 @@ public static class SizedVolumes
 
     /// <summary>The enforced size in bytes; 0 for any other volume.</summary>
     public static long LimitBytes(this PersistentVolume volume) =>
-        volume.IsBuiltIn() && volume.Metadata.Annotations.GetValueOrDefault(ProvisionedBy) == Provisioner
+        volume.IsBuiltIn() && volume.Annotation(ProvisionedBy) is Provisioner or ReplicatedVolumes.Provisioner
             ? volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Units
             : 0;
 

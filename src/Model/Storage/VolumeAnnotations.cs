@@ -59,6 +59,28 @@ public static class VolumeAnnotations
     /// <summary>On a claim, "true": it gets a new volume instead of waiting for earlier data.</summary>
     public const string StartEmpty = Prefix + "start-empty";
 
+    /// <summary>On a claim, "true": its volumes are replicated, whatever its class.</summary>
+    public const string Replicated = Prefix + "replicated";
+
+    /// <summary>On a claim: the two durations of a <see cref="PromotionPolicy"/>.</summary>
+    public const string PromoteAfter = Prefix + "promote-after",
+        PromoteMaxLag = Prefix + "promote-max-lag";
+
+    /// <summary>It is the standby of the volume of this name.</summary>
+    public const string StandbyOf = Prefix + "standby-of";
+
+    /// <summary>On a standby: one of the two values below. Without it, its node may not have created it yet.</summary>
+    public const string StandbyStage = Prefix + "standby-stage";
+
+    /// <summary>It exists, and waits for its first complete snapshot.</summary>
+    public const string Allocated = "Allocated";
+
+    /// <summary>It has data, and can be promoted.</summary>
+    public const string Synced = "Synced";
+
+    /// <summary>On a new standby: an earlier copy on its node, which spares it a full transfer.</summary>
+    public const string StandbySeed = Prefix + "standby-seed";
+
     /// <summary>Starts each API warning about data that a write destroys.</summary>
     public const string DataWarning = "data loss: ";
 

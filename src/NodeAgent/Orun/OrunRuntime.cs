@@ -123,17 +123,22 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
 
     public IPodWatch Watch(IWatchedPod pod) => new ShimWatch(pod, _oci, places, time, log);
 
-    public Task<ProgramResult> ExecAsync(
+    public async Task<ProgramResult> ExecAsync(
         string id,
         IReadOnlyList<string> command,
         TimeSpan timeout,
         CancellationToken cancel
-    ) => _oci.ExecAsync(id, command, timeout, cancel);
+    )
+    {
+        await PausedContainers.WaitAsync(id, cancel);
+        return await _oci.ExecAsync(id, command, timeout, cancel);
+    }
 
     public (IReadOnlyList<string> Command, string Id) FreezerOf(string id) => _oci.FreezerOf(id);
 
     public async Task<RunningCommand> BeginExecAsync(string id, ExecStart start, CancellationToken cancel)
     {
+        await PausedContainers.WaitAsync(id, cancel);
         var directory = PrivateDirectory.Make(Path.Combine(options.RunDirectory, "exec"));
         var bundle = places.BundleOf(PodPlaces.UidOf(id), id);
         if (start.Operation?.Process is { } asked && (!start.Tty || _oci.IsOther(id)))

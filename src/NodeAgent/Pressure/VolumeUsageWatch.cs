@@ -78,8 +78,9 @@ sealed partial class VolumeUsageWatch(
         {
             await image.MountAsync();
             await TryAsync(name, () => directories.Staging.DeleteAbandonedAsync(image));
-            usage.LimitBytes = image.Bytes;
-            usage.AvailableBytes = Supplies.Read(image.MountPoint)[Signal.Disk].Available;
+            var reserve = image.ReserveBytes; // so that a replicated volume is full when its snapshots stop
+            usage.LimitBytes = image.Bytes - reserve;
+            usage.AvailableBytes = Math.Max(0, Supplies.Read(image.MountPoint)[Signal.Disk].Available - reserve);
             usage.UsedBytes = usage.LimitBytes - usage.AvailableBytes; // with the filesystem's own
             usage.InodePercent = InodePercent(image.MountPoint);
             return WithBackupSpace(usage, image.Data, image);

@@ -9,14 +9,14 @@ namespace Orchestrator.NodeAgent.Volumes;
 sealed class PartialVolume(string directory, string final, SizedImage? image, Action release) : IDisposable
 {
     /// <summary>The parent of <see cref="Data"/>.</summary>
-    public string Root => image?.MountPoint ?? directory;
+    public string Root => image?.Root ?? directory;
 
     /// <summary>The writer creates it.</summary>
     public string Data => Path.Combine(Root, VolumeDirectories.DataName);
 
     public bool IsSized => image is not null;
 
-    public void Flush() => FlushFilesystem(Root);
+    public void Flush() => FlushFilesystem(image?.MountPoint ?? directory);
 
     public static void FlushFilesystem(string path)
     {
@@ -30,6 +30,18 @@ sealed class PartialVolume(string directory, string final, SizedImage? image, Ac
     {
         if (!Directory.Exists(Data))
             throw new IOException($"{Data} was not written");
+        Finish();
+    }
+
+    /// <summary>The same for a replicated volume that is to receive its data as snapshots.</summary>
+    public void CommitAsStandby()
+    {
+        Subvolume.Delete(Root);
+        Finish();
+    }
+
+    void Finish()
+    {
         Flush();
         if (IsSized)
             DirectoryFlush.Flush(directory);

@@ -1,21 +1,32 @@
 using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Moves;
+using Orchestrator.NodeAgent.Volumes.Replication;
+using Orchestrator.NodeAgent.Volumes.Sized;
 using Request = Orchestrator.Contracts.VolumeCall.RequestOneofCase;
 
 namespace Orchestrator.NodeAgent.Volumes;
 
-/// <summary>Serves the leader's calls that move, grow, back up and restore volumes.</summary>
+/// <summary>Serves the leader's calls that move, grow, replicate, back up and restore volumes.</summary>
 sealed class VolumeCalls(
     VolumeDirectories directories,
     VolumeGuard guard,
     VolumeTransfer transfer,
-    VolumeBackups backups
+    VolumeBackups backups,
+    ReplicaCalls replicas
 )
 {
     public async Task ServeAsync(VolumeCall call, VolumeChannel channel, CancellationToken cancel)
     {
-        if (call.RequestCase is Request.Measure or Request.Send or Request.Confirm or Request.Grow or Request.Backup)
+        if (
+            call.RequestCase
+            is Request.Measure
+                or Request.Send
+                or Request.Confirm
+                or Request.Grow
+                or Request.Backup
+                or Request.SendSnapshots
+        )
         {
             foreach (var volume in call.Volumes)
                 await RequireDataAsync(volume);
@@ -25,6 +36,8 @@ sealed class VolumeCalls(
             await transfer.SendAsync(call.Volumes, channel, cancel);
         else if (call.RequestCase == Request.Receive)
             await transfer.ReceiveAsync(call.Volumes, channel, cancel);
+        else if (call.RequestCase is Request.SendSnapshots or Request.ReceiveSnapshots or Request.Promote)
+            await replicas.ServeAsync(call, channel, cancel);
         else
             await channel.UntilHangUpAsync(
                 async wanted => await channel.SendAsync(await RespondAsync(call, channel, wanted)),
@@ -43,7 +56,9 @@ sealed class VolumeCalls(
                 return report;
             case Request.CheckSpace:
                 directories.RequireSpace(
-                    call.Volumes.Sum(each => each.LimitBytes > 0 ? each.LimitBytes : each.Bytes),
+                    call.Volumes.Sum(each =>
+                        each.LimitBytes > 0 ? SizedImage.BytesFor(each.LimitBytes, each.Replicated) : each.Bytes
+                    ),
                     isDryRun: true
                 );
                 return report;
@@ -67,6 +82,7 @@ sealed class VolumeCalls(
                 report.Snapshots.AddRange(await backups.ListAsync(call.List, cancel));
                 return report;
             case Request.None or Request.Send or Request.Receive:
+            case Request.SendSnapshots or Request.ReceiveSnapshots or Request.Promote:
             default:
                 throw new NotSupportedException("its version does not support this volume operation; upgrade it");
         }
@@ -76,9 +92,7 @@ sealed class VolumeCalls(
     {
         var image = directories.ImageOf(volume.Name)
             ?? throw new IOException($"volume {volume.Name} is a plain directory here; move it to enforce its size");
-        if (volume.LimitBytes > image.Bytes)
-            directories.RequireSpace(volume.LimitBytes - image.Bytes);
-        await image.GrowAsync(volume.LimitBytes);
+        await directories.GrowAsync(image, volume.LimitBytes);
     }
 
     // An empty copy or snapshot of a volume whose disk is not mounted would push good ones out.

@@ -1,3 +1,4 @@
+using Orchestrator.Contracts;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;
@@ -82,7 +83,7 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
 
     /// <param name="limitBytes">0 for a plain directory.</param>
     /// <exception cref="IOException">The volume exists or is being written, or it can't be created.</exception>
-    public async Task<PartialVolume> BeginAsync(string volume, long limitBytes)
+    public async Task<PartialVolume> BeginAsync(string volume, long limitBytes, bool replicated = false)
     {
         var plain = Plain(volume);
         Acquire(volume);
@@ -95,10 +96,13 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
             if (Exists(volume))
                 throw new IOException($"volume {volume} already exists");
             Remove(plain + PartialSuffix);
-            RequireSpace(limitBytes);
+            RequireSpace(SizedImage.BytesFor(limitBytes, replicated));
             PrivateDirectory.Make(plain + PartialSuffix);
-            if (image is not null)
-                await image.CreateAsync(limitBytes);
+            if (image is null)
+                return partial;
+            await (replicated ? image.CreateReplicatedAsync(limitBytes) : image.CreateAsync(limitBytes));
+            if (replicated)
+                Subvolume.Create(image.Root);
             return partial;
         }
         catch
@@ -128,6 +132,28 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
                     + $"{ByteSize.Text(Math.Max(0, disk.Available - reserved))} is free above the eviction threshold"
                     + (Trash.All().Any() ? "; the node's trash takes some, see `orch volume list -A`" : "")
             );
+    }
+
+    /// <summary>Grows a sized volume while it is in use.</summary>
+    public Task GrowAsync(SizedImage image, long limitBytes)
+    {
+        if (SizedImage.BytesFor(limitBytes, image.IsReplicated) - image.Bytes is > 0 and var more)
+            RequireSpace(more);
+        return image.GrowAsync(limitBytes);
+    }
+
+    /// <summary>Gives a sized volume's image to a volume of another name.</summary>
+    public void Rename(string volume, string name)
+    {
+        Acquire(volume);
+        try
+        {
+            DurableFile.Rename(Plain(volume) + SizedSuffix, Plain(name) + SizedSuffix);
+        }
+        finally
+        {
+            Release(volume);
+        }
     }
 
     /// <summary>Does nothing for a volume that is missing.</summary>

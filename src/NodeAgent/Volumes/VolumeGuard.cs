@@ -5,6 +5,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.NodeAgent.Volumes.Replication;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 
@@ -31,6 +32,8 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         {
             await RequireNewestAsync(claimed);
             await volumes.Directories.MountAsync(claimed.Name);
+            if (volumes.Directories.ImageOf(claimed.Name) is { IsReplicated: true } image)
+                new SnapshotStore(image).PromoteIfAdopted();
         }
 
         Check(pod, wasSetUp);
@@ -47,8 +50,21 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
             var volume = contents.Find(new(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? ""));
             if (VolumeHold.HolderOf(volume as PersistentVolume) is { } holder)
                 throw new MissingContentException($"volume {claim.Spec.VolumeName} is held by {holder}");
+            if (!contents.IsCurrent && (volume as PersistentVolume)?.IsReplicated() == true)
+                throw new MissingContentException(
+                    $"the standby of claim {claim.Name} may have been promoted; the pod starts when a server responds"
+                );
         }
     }
+
+    public bool IsPromotedAutomatically(Pod pod) =>
+        pod.Spec.Claims(pod.Namespace).Select(contents.Find).ToList() is [_, ..] claims
+        && claims.TrueForAll(each =>
+            each is PersistentVolumeClaim claim
+            && PromotionPolicy.Of(claim) is not null
+            && contents.Find(new(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? "")) is PersistentVolume volume
+            && volume.IsReplicated()
+        );
 
     async Task RequireNewestAsync(ClaimedVolume claimed)
     {
@@ -131,7 +147,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
         if (
             !claimed.IsLocal
             && mount?.LastIndexOf($"/{claimed.Name}.sized/", StringComparison.Ordinal) is >= 0 and var at
-            && Path.GetDirectoryName(claimed.Path) is { } present
+            && volumes.Directories.ImageOf(claimed.Name)?.MountPoint is { } present
             && present.EndsWith(mount[at..], StringComparison.Ordinal)
         )
             mount = present;

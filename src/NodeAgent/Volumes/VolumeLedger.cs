@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Volumes.Inventory;
 
@@ -30,6 +31,9 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
 
     /// <summary>The last scan as JSON, which a heartbeat sends without waiting for a disk.</summary>
     public string Latest { get; private set; } = "";
+
+    /// <summary>Measures what the inventory says about replicated volumes.</summary>
+    public Func<ReplicaSupport>? Replication { get; init; }
 
     public bool HasTrash => trashTime > TimeSpan.Zero;
 
@@ -72,11 +76,10 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
                 .Concat(directories.Trash.All().Reverse().Select(WithExpiry))
                 .DistinctBy(each => each.Name)
                 .Select(each => each with { Identity = IdentityOf(each.Name) });
-            NodeInventory inventory = new(
-                [.. all.Where(NodeInventory.IsValid)],
-                (long)trashTime.TotalSeconds,
-                _evicted
-            );
+            NodeInventory inventory = new([.. all.Where(NodeInventory.IsValid)], (long)trashTime.TotalSeconds, _evicted)
+            {
+                Replication = Replication?.Invoke(),
+            };
             var json = inventory.ToJson();
             for (; json.Length > NodeInventory.MaxLength; json = inventory.ToJson())
             {
@@ -117,6 +120,13 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
             TryWrite(volume, merged);
             return null;
         }
+    }
+
+    /// <summary>Identifies a new standby, so that a cluster which has forgotten it can still name it.</summary>
+    public void IdentifyStandby(string volume, VolumeIdentity identity)
+    {
+        lock (_lock)
+            Write(volume, identity.MergeInto(IdentityOf(volume)));
     }
 
     /// <summary>The operator wants it used as it is.</summary>

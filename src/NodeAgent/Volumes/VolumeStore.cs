@@ -158,7 +158,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         {
             if (Directories.Exists(claimed.Name))
                 return;
-            using var created = await Directories.BeginAsync(claimed.Name, limit);
+            using var created = await Directories.BeginAsync(claimed.Name, limit, claimed.Volume.IsReplicated());
             MakeDirectory(created.Data);
             created.Commit();
         }

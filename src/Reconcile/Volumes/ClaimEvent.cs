@@ -26,6 +26,9 @@ public abstract record ClaimEvent
     /// <summary>Switches to the result of a move or restore, whose pods have stopped.</summary>
     public sealed record Replace(IVolumeOperation Operation, PersistentVolume Incoming) : ClaimEvent;
 
+    /// <summary>Switches to the standby. The claim's pods have stopped, or are fenced.</summary>
+    public sealed record Promote(PersistentVolume Standby) : ClaimEvent;
+
     /// <summary>Keeps a volume for the claim, which the same command may create.</summary>
     /// <param name="Uid">For its PersistentVolume, if that has to be created.</param>
     public sealed record Reserve(KnownVolume Volume, DateTimeOffset Now, string Uid, bool Retain = false) : ClaimEvent;

@@ -6,6 +6,7 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Csi;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 using static Orchestrator.Model.Storage.ClaimState;
 
 namespace Orchestrator.Reconcile.Volumes;
@@ -36,9 +37,13 @@ public static class ClaimMachine
                     ? []
                     : [new Update(own.WithAnnotation(VolumeHold.Annotation, VolumeHold.NameOf(operation)))],
             },
-            ClaimEvent.Replace replace => from is Bound or Switching or Unconfirmed { Volume: not null }
+            ClaimEvent.Replace replace => from is Bound or Promoting or Switching or Unconfirmed { Volume: not null }
                 ? null
                 : Replace(state, claim, own, replace),
+            ClaimEvent.Promote(var standby) => from is Promoting(var primary, var move)
+            && standby.Annotation(VolumeAnnotations.StandbyOf) == primary.Name
+                ? Replace(state, claim, primary, new(move, StandbySet.WithoutRole(standby)))
+                : null,
             ClaimEvent.Adopt => from is Switching(var next)
                 ? Displace(state, claim, own, next.AsNewest(state, key, null), null)
                 : null,
@@ -142,18 +147,32 @@ public static class ClaimMachine
             ?? ReclaimPolicy.Retain;
         var next = incoming
             .WithPolicy(policy)
-            .AsNewest(state, claim.Key, incoming.Metadata.CreationTimestamp)
+            .AsNewest(state, claim.Key, ReplacedAt(operation, incoming))
             .Confirmed(state)
             .WithAnnotation(
                 VolumeAnnotations.Lineage,
                 old is null ? claim.Metadata.Uid : VolumeIdentity.Of(old).Lineage
             );
+        if (operation is VolumeMove { Spec.Replicate: true })
+            claim = claim.AsReplicated();
         if (old is null || !VolumeSwitch.IsStandIn(operation))
-            return Switch(claim, old, next, operation.Metadata.Uid, null);
+            return Switch(
+                claim,
+                old,
+                next,
+                operation.Metadata.Uid,
+                operation.Status.DataTime is null ? null : VolumeAnnotations.Diverged
+            );
         // A stand-in ranks below every volume that the lost cluster went on with.
         next = next.WithGeneration(old.DataGeneration() + 1).WithAnnotation(VolumeAnnotations.StandIn, old.Name);
         return Switch(claim, old, next, operation.Metadata.Uid, VolumeAnnotations.Outdated);
     }
+
+    // A standby may be older than volumes that a restored state has forgotten.
+    static DateTimeOffset? ReplacedAt(IVolumeOperation operation, PersistentVolume incoming) =>
+        operation.Status.Method == ReplicatedVolumes.MoveMethod
+            ? operation.Metadata.CreationTimestamp
+            : incoming.Metadata.CreationTimestamp;
 
     /// <summary>A switch that restarts the claim's pods.</summary>
     static List<Operation> Displace(

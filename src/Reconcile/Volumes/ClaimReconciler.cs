@@ -31,6 +31,7 @@ public static class ClaimReconciler
         // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
         if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
         var volume = VolumeOf(state, claim, node);
+        if (volume.IsReplicated() && ReplicaSupport.Of(state, node).Problem is not null) return Plan.Nothing; // its pod has bypassed the scheduler
         if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
         return state.Find(volume.Key) is null ? Bind(state, claim, volume) : Plan.Nothing;
     }
@@ -94,8 +95,9 @@ public static class ClaimReconciler
     public static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node)
     {
         var volume = DirectoryOf(state, claim, node);
-        if (VolumeChoice.ClassOf(state, claim)?.Provisioner != SizedVolumes.Provisioner) return volume;
-        volume = volume.WithAnnotation(SizedVolumes.ProvisionedBy, SizedVolumes.Provisioner);
+        var isReplicated = ReplicatedVolumes.IsWanted(state, claim);
+        if (!isReplicated && VolumeChoice.ClassOf(state, claim)?.Provisioner != SizedVolumes.Provisioner) return volume;
+        volume = volume.WithAnnotation(SizedVolumes.ProvisionedBy, isReplicated ? ReplicatedVolumes.Provisioner : SizedVolumes.Provisioner);
         Dictionary<string, Quantity> least = new() { [ResourceNames.Storage] = Quantity.FromBytes(SizedVolumes.MinBytes) };
         return claim.RequestedBytes() < SizedVolumes.MinBytes
             ? volume with { Spec = volume.Spec with { Capacity = least } }

@@ -4,6 +4,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Reconcile.Volumes;
 
@@ -22,6 +23,7 @@ public static class Reclaim
            where volume.Status.Phase == VolumePhase.Released && VolumeChoice.IsReclaimed(volume)
                && volume.IsUsable() && !volume.AwaitsFinalizers() && !IsUsed(state, volume)
                && !(VolumeSwitch.IsIncoming(volume) && VolumeSwitch.BeingWritten(state).Contains(volume.Name))
+               && !volume.IsStandby() && !StandbySet.Consumes(state, volume)
            let node = volume.NodeName()
            select new ReclaimedVolume(volume, node is not null && state.Find<Node>(Node.KindName, "", node) is not null ? node : null),
     ];

@@ -65,6 +65,9 @@ static class VolumeEvents
             yield break;
         var result = operation switch
         {
+            VolumeMove when status.DataTime is { } time => FormattableString.Invariant(
+                $"promoted the standby on node {status.Node}, with the data of {time:u}"
+            ),
             VolumeMove => $"the volume is on node {status.Node}",
             VolumeBackup => $"saved snapshot {status.Snapshot}",
             _ => $"restored snapshot {status.Snapshot} on node {status.Node}",

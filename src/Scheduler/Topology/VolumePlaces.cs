@@ -26,9 +26,10 @@ sealed class VolumePlaces(ClusterState state)
         && pod.Spec.Volumes.Any(each => each.PersistentVolumeClaim is not null || each.OtherFields is not null)
             ? Reach(pod) : null;
 
-    /// <summary>Whether all its claims have or will get external volumes, which other nodes may reach.</summary>
+    /// <summary>Whether all its claims have or will get external volumes, which other nodes may reach, or are promoted automatically.</summary>
     public bool CanMove(Pod pod) => ClaimsOf(pod).All(key => state.Find(key) is PersistentVolumeClaim claim
-        && ((NamedBy(claim) ?? Free(claim).FirstOrDefault()) is { } volume
+        && (PromotionPolicy.Of(claim) is not null && ReplicatedVolumes.IsWanted(state, claim) ? true
+            : (NamedBy(claim) ?? Free(claim).FirstOrDefault()) is { } volume
             ? volume.IsExternal() && volume.NodeName() is null
             : ExternalStorage.ExternalClassOf(state, claim) is not null));
 
@@ -58,6 +59,7 @@ sealed class VolumePlaces(ClusterState state)
         List<PersistentVolumeClaim> choosing = [];
         List<Func<Node, bool>> allowed = [];
         var explained = _external.Rules(pod).ToList();
+        long replicated = 0;
         foreach (var key in ClaimsOf(pod))
         {
             if (state.Find(key) is not PersistentVolumeClaim claim) return new([], $"claim {key.Name} not found");
@@ -88,8 +90,14 @@ sealed class VolumePlaces(ClusterState state)
             else if (provider is not null) explained.Add((_external.CanProvision(claim, provider),
                 $"class {provider.Name} has no room for claim {key.Name} on a node that its topology allows"));
             else if (!VolumeChoice.CanBeProvisioned(state, claim)) return new([], $"claim {key.Name} waits for a free PersistentVolume that fits it");
-            else if (VolumeChoice.ClassOf(state, claim) is { } its && its.HasTopologies()) allowed.Add(its.Allows);
+            else
+            {
+                if (VolumeChoice.ClassOf(state, claim) is { } its && its.HasTopologies()) allowed.Add(its.Allows);
+                replicated += ReplicatedBytes(claim);
+            }
         }
+
+        if (replicated > 0) explained.Add(HasRoomFor(replicated, places));
 
         var isSimple = choosing.Count == 0 && allowed.Count == 0 && explained.Count == 0;
         if (places.Count == 0 && isSimple) return null;
@@ -105,6 +113,20 @@ sealed class VolumePlaces(ClusterState state)
         foreach (var (allows, otherwise) in explained)
             if ((nodes = [.. nodes.Where(allows)]).Count == 0) return new([], otherwise);
         return new([.. nodes.Select(node => node.Name)]);
+    }
+
+    // Bounded, so that sums of absurd requests do not overflow.
+    long ReplicatedBytes(PersistentVolumeClaim claim) => !claim.IsBound() && ReplicatedVolumes.IsWanted(state, claim)
+        ? Math.Min(ReplicatedVolumes.ImageBytes(claim.RequestedBytes()), long.MaxValue >> 20) : 0;
+
+    (Func<Node, bool>, string) HasRoomFor(long bytes, HashSet<string> places)
+    {
+        var promised = _users.Where(each => each.Value.Count > 0)
+            .ToLookup(each => each.Value[0].Node, each => state.Find(each.Key) is PersistentVolumeClaim claim ? ReplicatedBytes(claim) : 0);
+        var refusals = state.All<Node>(Node.KindName).Where(node => places.Count == 0 || places.Contains(node.Name))
+            .ToDictionary(node => node.Name, node => ReplicaSupport.Refusal(state, node.Name, bytes + promised[node.Name].Sum()));
+        return (node => refusals[node.Name] is null,
+            $"no node can hold its replicated volumes: {string.Join("; ", refusals.Values.OfType<string>().Take(3))}");
     }
 
     bool Stays(ResourceKey claim, string pod) =>

@@ -1,6 +1,7 @@
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Tables;
+using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Volumes.Backups;
 
@@ -14,6 +15,12 @@ static class RestoreHints
         );
         foreach (var (claim, _) in SavedVolume.Covered(state).Where(each => each.Claim.NodeName() == node))
         {
+            if (ReplicaGroup.Of(state, claim.Key)?.Promotable is { } standby)
+            {
+                yield return $"claim {claim.Namespace}/{claim.Name} has a standby on node {standby.Node}: orch volume promote {claim.Name} -n {claim.Namespace}";
+                continue;
+            }
+
             var own =
                 from backup in state.In<VolumeBackup>(VolumeBackup.KindName, claim.Namespace)
                 where backup.ClaimKey() == claim.Key && BackupSettings.RunOf(backup) is null

@@ -192,6 +192,8 @@ sealed class SimulatedHosts(Random random) : TimeProvider, IHosts, IClusterAdmin
                 : cordon ? "reboot"
                 : null);
 
+    public Task SwitchVolumesAsync(string node, TimeSpan timeout) => Effect($"switch volumes {node}");
+
     public Task EvictAsync(string node, IReadOnlyList<Pod> pods, TimeSpan timeout) =>
         Effect($"evict {string.Join(' ', pods.Select(pod => pod.Name))}", () => Objects.RemoveAll(pods.Contains));
 

@@ -69,7 +69,7 @@ public sealed class FairnessTests
             )
         );
         HangingNodes nodes = new();
-        VolumeDataService service = new(store, nodes, new TestTrust());
+        VolumeDataService service = new(store, nodes, new TestTrust(), null!);
         using CancellationTokenSource cancel = new();
 
         List<Task> listings = [.. Enumerable.Repeat("busy", 8).Select(ListAsync)];

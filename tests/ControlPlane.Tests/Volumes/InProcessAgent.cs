@@ -9,6 +9,7 @@ using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Volumes;
 using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Moves;
+using Orchestrator.NodeAgent.Volumes.Replication;
 using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.ControlPlane.Tests.Volumes;
@@ -31,11 +32,20 @@ sealed class InProcessAgent : IDisposable
         PodFacts facts = new() { AcceptedAt = DateTimeOffset.UnixEpoch };
         ClaimUsers users = new(() => pods().Select(pod => (pod, facts)), TimeProvider.System);
         OciRuntime runtime = new("/bin/false", Path.Combine(directory, "runtime"));
+        Directories = store.Directories;
+        Replicas = new(store.Directories, Guard.Ledger, users, runtime, TimeProvider.System);
         _calls = new VolumeCalls(
             store.Directories,
             Guard,
             new VolumeTransfer(store.Directories, users, TimeProvider.System),
-            new VolumeBackups(store.Directories, users, runtime, Path.Combine(directory, "restic"), TimeProvider.System)
+            new VolumeBackups(
+                store.Directories,
+                users,
+                runtime,
+                Path.Combine(directory, "restic"),
+                TimeProvider.System
+            ),
+            Replicas
         );
         _discard = new VolumeDiscard(pods, contents, store, Guard);
     }
@@ -43,6 +53,10 @@ sealed class InProcessAgent : IDisposable
     public string Claims { get; }
 
     public VolumeGuard Guard { get; }
+
+    public VolumeDirectories Directories { get; }
+
+    public ReplicaCalls Replicas { get; }
 
     public Task Idle
     {
@@ -56,7 +70,11 @@ sealed class InProcessAgent : IDisposable
     /// <summary>Breaks off all its calls. It takes new ones at once.</summary>
     public void Kill() => _ = Interlocked.Exchange(ref _life, new()).CancelAsync();
 
-    public void Dispose() => _life.Dispose();
+    public void Dispose()
+    {
+        _life.Dispose();
+        VolumeDirectories.UnmountAll(Claims);
+    }
 
     public Task DiscardAsync(DiscardVolume request) => _discard.ServeAsync(request, CancellationToken.None);
 
@@ -111,6 +129,8 @@ sealed class InProcessAgent : IDisposable
             await foreach (var frame in toNode.Reader.ReadAllAsync(either.Token))
             {
                 Reach("receives");
+                if (frame.Finish is not null)
+                    yield break;
                 yield return frame.Data.Memory;
             }
 

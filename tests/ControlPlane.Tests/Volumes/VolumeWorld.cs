@@ -20,7 +20,7 @@ namespace Orchestrator.ControlPlane.Tests.Volumes;
 /// The volume controller, the state machine, the scheduler and two agents, around a database with two claims on n1. The
 /// database commits a row to both at every step of the others, and checks all its rows whenever it starts.
 /// </summary>
-sealed class VolumeWorld : INodeGateway, IAsyncDisposable
+sealed partial class VolumeWorld : INodeGateway, IAsyncDisposable
 {
     public static readonly string[] ClaimNames = ["data", "wal"];
 
@@ -32,8 +32,13 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
     volatile ClusterState _state = ClusterState.Empty;
 
     /// <param name="targetEviction">The eviction threshold of n2, which decides how much space it has.</param>
-    public VolumeWorld(string targetEviction = "")
+    /// <param name="onDisk">For the images of replicated volumes, which are too large for memory.</param>
+    public VolumeWorld(string targetEviction = "", bool onDisk = false)
     {
+        // In memory, a flush does not wait for the writes of other tests.
+        Root = Directory
+            .CreateDirectory($"{(onDisk ? Path.GetTempPath() : "/dev/shm/")}volume-test-{Guid.NewGuid():N}")
+            .FullName;
         Agents = ((string[])["n1", "n2"]).ToDictionary(
             name => name,
             name => new InProcessAgent(
@@ -61,8 +66,7 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
             RunDatabase();
     }
 
-    // In memory, so that a flush does not wait for the writes of other tests.
-    public string Root { get; } = Directory.CreateDirectory($"/dev/shm/volume-test-{Guid.NewGuid():N}").FullName;
+    public string Root { get; }
 
     public IReadOnlyDictionary<string, InProcessAgent> Agents { get; }
 
@@ -88,7 +92,7 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
         _state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, "shop", name)!;
 
     public string PathOf(string claim) =>
-        Path.Combine(Agents[Claim(claim).NodeName()!].Claims, Claim(claim).Spec.VolumeName!);
+        Agents[Claim(claim).NodeName()!].Directories.PathOf(Claim(claim).Spec.VolumeName!);
 
     /// <summary>Creates an object from JSON with single quotes.</summary>
     public Resource Put(string json)
@@ -129,8 +133,10 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
                 (operations, _) => Task.FromResult(LeaderWrite(operations, token)),
                 ChangeAsync,
                 this,
-                new HurriedClock()
+                new HurriedClock(_isReplicated ? 50 : 1000)
             );
+            if (_isReplicated)
+                StartReplication(cluster, token);
             _leaders.Add(
                 Task.Run(
                     () => new VolumeController(cluster, NullLogger.Instance).RunAsync(token),
@@ -155,9 +161,10 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
                 {
                     RunDatabase();
                     return Status(key)?.IsFinished() != false
-                        && Agents.Values.All(agent => agent.Idle.IsCompleted)
+                        && (_isReplicated || Agents.Values.All(agent => agent.Idle.IsCompleted))
                         && Volumes.All(volume =>
-                            VolumeHold.HolderOf(volume) is null && !VolumeChoice.IsReclaimed(volume)
+                            VolumeHold.HolderOf(volume) is null
+                            && (volume.IsStandby() || !VolumeChoice.IsReclaimed(volume))
                         );
                 }
             },
@@ -177,9 +184,7 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _leadership.CancelAsync();
-        await Task.WhenAll([.. _leaders]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(Agents.Values.Select(agent => agent.Idle));
+        await StopLeaderAsync();
         foreach (var agent in Agents.Values)
             agent.Dispose();
         Directory.Delete(Root, recursive: true);
@@ -287,9 +292,9 @@ sealed class VolumeWorld : INodeGateway, IAsyncDisposable
     }
 
     /// <summary>Retries come at once.</summary>
-    sealed class HurriedClock : TimeProvider
+    sealed class HurriedClock(int speed) : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime / 1000 : dueTime, period);
+            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime / speed : dueTime, period);
     }
 }

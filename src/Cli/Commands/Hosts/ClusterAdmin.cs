@@ -194,6 +194,12 @@ sealed class ClusterAdmin(Ssh ssh, string contextName, CancellationToken token) 
             token
         );
 
+    public async Task SwitchVolumesAsync(string node, TimeSpan timeout)
+    {
+        var moves = await Volumes.DrainedVolumes.PlanAsync(Cluster, node, "", force: false, copies: false, token);
+        await moves.RunAsync(Cluster, timeout, token);
+    }
+
     public Task EvictAsync(string node, IReadOnlyList<Pod> pods, TimeSpan timeout) =>
         new Drain(Cluster) { Patience = timeout }.EvictAsync(node, pods, token);
 

@@ -50,6 +50,8 @@ sealed class ClusterReboot(ClusterRun run, RebootPolicy policy)
         var cordoned = await run.GateAsync(_ => null);
         if (policy.DataLoss(cordoned, host) is { } loss)
             throw new CliException(loss);
+        if (policy.Drains && RebootPolicy.HasStandbyElsewhere(cordoned, host))
+            await run.Admin.SwitchVolumesAsync(host.Name, run.Timeout);
         if (policy.Leaving(cordoned, host).ToList() is [_, ..] pods)
             await run.Admin.EvictAsync(host.Name, pods, run.Timeout);
 

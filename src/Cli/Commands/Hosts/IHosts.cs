@@ -44,6 +44,9 @@ interface IClusterAdmin
     /// <summary>Sets or removes the reboot's cordon. A user's own stays.</summary>
     Task CordonAsync(string node, bool cordon);
 
+    /// <summary>Switches the node's replicated claims to their standbys.</summary>
+    Task SwitchVolumesAsync(string node, TimeSpan timeout);
+
     Task EvictAsync(string node, IReadOnlyList<Pod> pods, TimeSpan timeout);
 
     Task<Dictionary<string, string>> ReadUnfinishedRebootsAsync();

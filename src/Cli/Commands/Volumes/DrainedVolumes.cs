@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
@@ -16,15 +17,20 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
 
     /// <summary>Checks every move, and changes nothing.</summary>
     /// <param name="selector">With one, only the claims of those pods move; otherwise also unused ones.</param>
+    /// <param name="copies">False for only the claims that can switch to a standby.</param>
     /// <exception cref="CliException">A move would fail.</exception>
     public static async Task<DrainedVolumes> PlanAsync(
         ClusterConnection cluster,
         string node,
         string selector,
         bool force,
+        bool copies,
         CancellationToken token
     )
     {
+        var replicated = copies ? null : await ReplicatedAsync(cluster, node, token);
+        if (replicated?.Count == 0)
+            return new([]);
         var claims = await new Query("", "").FindAsync(
             cluster,
             new Target(KnownKinds.Of(PersistentVolumeClaim.KindName), null),
@@ -39,13 +45,24 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
         foreach (
             var claim in claims
                 .Cast<PersistentVolumeClaim>()
-                .Where(each => each.NodeName() == node && !each.IsBeingDeleted())
+                .Where(each =>
+                    each.NodeName() == node && !each.IsBeingDeleted() && replicated?.Contains(each.Key) != false
+                )
         )
         {
             var isEphemeral = claim.Metadata.Controller()?.Kind == Pod.KindName;
             if (isEphemeral || planned.Contains(claim.Key) || (selector.Length > 0 && !users.Contains(claim.Key)))
                 continue;
-            if (WhyItStays(claim, users[claim.Key]) is { } reason)
+            VolumeMoveSpec spec = new()
+            {
+                ClaimName = claim.Name,
+                Force = force,
+                Promote = copies ? null : new(),
+            };
+            var (plan, reason) = WhyItStays(claim, users[claim.Key]) is { } fixedThere
+                ? (null, fixedThere)
+                : await TryPlanAsync(cluster, claim.Namespace, spec, token);
+            if (plan is null)
             {
                 await Console.Error.WriteLineAsync(
                     $"warning: claim {claim.Namespace}/{claim.Name} stays on {node}: {reason}"
@@ -53,8 +70,6 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
                 continue;
             }
 
-            VolumeMoveSpec spec = new() { ClaimName = claim.Name, Force = force };
-            var plan = await MoveCommand.PlanAsync(cluster, claim.Namespace, spec, token);
             moves.Add((claim.Namespace, spec, plan));
             planned.UnionWith(
                 plan.Claims.Select(each => new ResourceKey(PersistentVolumeClaim.KindName, claim.Namespace, each.Name))
@@ -99,6 +114,59 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
         catch (Exception) when (limit.IsCancellationRequested && !token.IsCancellationRequested)
         {
             throw new CliException($"the volumes were not moved within {Model.Tables.Durations.Text(timeout)}");
+        }
+    }
+
+    /// <summary>The node's claims that have a standby.</summary>
+    static async Task<HashSet<ResourceKey>> ReplicatedAsync(
+        ClusterConnection cluster,
+        string node,
+        CancellationToken token
+    )
+    {
+        try
+        {
+            var all = (
+                await cluster.AskInventoryAsync(client => client.ListAsync(new(), cancellationToken: token))
+            ).Volumes;
+            return
+            [
+                .. from volume in all
+                where volume.State == "Standby" || (volume.State == "Bound" && volume.Node == node)
+                group volume.State by new ResourceKey(
+                    PersistentVolumeClaim.KindName,
+                    volume.Namespace,
+                    volume.Claim
+                ) into claim
+                where claim.Distinct().Count() > 1
+                select claim.Key,
+            ];
+        }
+        catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        {
+            return []; // a drain needs no right to claims: the leader then switches them once their pods are evicted
+        }
+    }
+
+    // Only a move that the user has asked for fails the drain.
+    static async Task<(PlanMoveReply? Plan, string? Problem)> TryPlanAsync(
+        ClusterConnection cluster,
+        string @namespace,
+        VolumeMoveSpec spec,
+        CancellationToken token
+    )
+    {
+        try
+        {
+            return (await MoveCommand.PlanAsync(cluster, @namespace, spec, token), null);
+        }
+        catch (CliException refused) when (spec.Promote is not null)
+        {
+            return (null, refused.Message.Split(": ", 2)[^1]);
+        }
+        catch (RpcException denied) when (spec.Promote is not null && denied.StatusCode == StatusCode.PermissionDenied)
+        {
+            return (null, denied.Status.Detail);
         }
     }
 

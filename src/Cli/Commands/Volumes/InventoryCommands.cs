@@ -203,8 +203,9 @@ static class InventoryCommands
             TerminalText.Line(volume.Note),
         ];
 
-    static JsonNode Json(ListedVolume volume) =>
-        new JsonObject
+    static JsonNode Json(ListedVolume volume)
+    {
+        JsonObject json = new()
         {
             ["name"] = volume.Name,
             ["namespace"] = volume.Namespace,
@@ -214,4 +215,14 @@ static class InventoryCommands
             ["generation"] = volume.Generation,
             ["note"] = volume.Note,
         };
+        if (volume.DataUnixMilliseconds > 0)
+        {
+            json["dataTime"] = ReplicationCommands.TimeText(
+                DateTimeOffset.FromUnixTimeMilliseconds(volume.DataUnixMilliseconds)
+            );
+            json["lagSeconds"] = volume.LagMilliseconds / 1000.0;
+        }
+
+        return json;
+    }
 }

@@ -55,30 +55,44 @@ static class MoveCommand
         CancellationToken token
     )
     {
+        var verb =
+            spec.Promote is not null ? "switched to a standby"
+            : spec.Replicate ? "replicated"
+            : "moved";
         PlanMoveRequest request = new()
         {
             Namespace = @namespace,
             Claim = spec.ClaimName,
             Node = spec.Node ?? "",
             Force = spec.Force,
+            Replicate = spec.Replicate,
+            Promote = spec.Promote is not null,
+            AllowLoss = spec.Promote?.DataTime is not null,
+            MachineIsOff = spec.Promote?.MachineIsOff == true,
         };
         try
         {
-            return await cluster.AskVolumesAsync(client => client.PlanMoveAsync(request, cancellationToken: token));
+            var plan = await cluster.AskVolumesAsync(client => client.PlanMoveAsync(request, cancellationToken: token));
+            return (request.Replicate && !plan.Replicates) || (request.Promote && !plan.ToStandby)
+                ? throw new CliException("the server can't replicate volumes; upgrade the cluster")
+                : plan;
         }
         catch (RpcException rejected) when (rejected.StatusCode == StatusCode.FailedPrecondition)
         {
-            throw new CliException($"claim {@namespace}/{spec.ClaimName} can't be moved: {rejected.Status.Detail}");
+            throw new CliException($"claim {@namespace}/{spec.ClaimName} can't be {verb}: {rejected.Status.Detail}");
         }
     }
 
     public static void Show(string @namespace, PlanMoveReply plan)
     {
         if (plan.Claims.Count == 0)
-            Console.WriteLine($"Nothing would change: the claim is on {plan.Node}.");
+            Console.WriteLine(
+                $"Nothing would change: the claim is {(plan.Replicates ? "replicated" : $"on {plan.Node}")}."
+            );
         foreach (var claim in plan.Claims)
             Console.WriteLine(
-                $"~ claim {@namespace}/{claim.Name}: {plan.SourceNode} -> {plan.Node}, {ByteSize.Text(claim.Bytes)} to copy"
+                $"~ claim {@namespace}/{claim.Name}: {plan.SourceNode} -> {plan.Node}, "
+                    + (plan.ToStandby ? "its standby" : $"{ByteSize.Text(claim.Bytes)} to copy")
             );
         foreach (var pod in plan.Pods)
             Console.WriteLine($"~ pod {@namespace}/{pod} restarts on {plan.Node}");
@@ -96,10 +110,20 @@ static class MoveCommand
         if (await OperationClient.RunAsync(cluster, move, detach, token) is not { } status)
             return;
         if (status.Volumes.Count == 0)
-            Console.WriteLine($"persistentvolumeclaim/{spec.ClaimName} is already on {status.Node}");
+            Console.WriteLine(
+                $"persistentvolumeclaim/{spec.ClaimName} is already {(spec.Replicate ? "replicated" : $"on {status.Node}")}"
+            );
+        if (status.Warning is { } warning)
+            new Warnings().Print(warning);
         foreach (var volume in status.Volumes)
-            Console.WriteLine($"persistentvolumeclaim/{volume.Claim} moved to {status.Node}");
-        if (status.PauseMilliseconds is { } pause)
+            Console.WriteLine($"persistentvolumeclaim/{volume.Claim} {Result(spec, status, volume)}");
+        if (status is { PauseMilliseconds: { } pause, DataTime: null })
             Console.WriteLine($"the pods were stopped for {OperationClient.Seconds(pause)}, and now start there");
     }
+
+    static string Result(VolumeMoveSpec spec, VolumeOperationStatus status, VolumeReplacement volume) =>
+        spec.Replicate ? $"converted on {status.Node}; `orch volume list` shows when its standby has data"
+        : status.DataTime is { } time
+            ? $"promoted on {status.Node} with the data of {ReplicationCommands.TimeText(time)}; later writes stay in volume {volume.From}"
+        : $"moved to {status.Node}";
 }

@@ -2,16 +2,18 @@ using System.CommandLine;
 
 namespace Orchestrator.Cli.Commands.Volumes;
 
-/// <summary><c>orch volume</c>: lists, moves, backs up and restores the data of claims.</summary>
+/// <summary><c>orch volume</c>: lists, moves, replicates, backs up and restores the data of claims.</summary>
 static class VolumeCommand
 {
     public static Command Create(SharedOptions shared) =>
-        new("volume", "List, move, back up and restore the data of claims.")
+        new("volume", "List, move, replicate, back up and restore the data of claims.")
         {
             InventoryCommands.List(shared),
             InventoryCommands.Adopt(shared),
             InventoryCommands.Purge(shared),
             MoveCommand.Create(shared),
+            ReplicationCommands.Replicate(shared),
+            ReplicationCommands.Promote(shared),
             VolumeBackupCommand.Create(shared),
             BackupsCommand.Create(shared),
             RestoreCommand.Create(shared),

@@ -66,6 +66,7 @@ sealed class UsageHistory(ClusterConnection cluster, Informers informers, string
                 ["nodes"] = nodes,
                 ["pods"] = pods,
                 ["claims"] = claims,
+                ["standbys"] = new JsonObject(reply.Replicas.Select(Standby)),
             };
         });
 
@@ -85,6 +86,17 @@ sealed class UsageHistory(ClusterConnection cluster, Informers informers, string
                 ["memory"] = samples.Select(each => (JsonNode?)each.Bytes).ToJson(),
             };
         });
+
+    static KeyValuePair<string, JsonNode?> Standby(ReplicaMetrics replica) =>
+        new(
+            WatchedObjects.IdOf(replica.Namespace, replica.Claim),
+            new JsonObject
+            {
+                ["node"] = replica.Node,
+                ["lagSeconds"] = replica.DataUnixMilliseconds > 0 ? replica.LagMilliseconds / 1000 : null,
+                ["error"] = replica.Error,
+            }
+        );
 
     static long Cpu(PodMetrics pod) => pod.Containers.Sum(each => each.CpuMillicores);
 

@@ -35,6 +35,10 @@ public static class VolumeOperations
             .OrderBy(each => each.Metadata.CreationTimestamp)
             .ThenBy(each => each.Key);
 
+    /// <summary>Whether it is a promotion that does not need the claim's present node.</summary>
+    public static bool MayLoseWrites(this IVolumeOperation operation) =>
+        operation is VolumeMove { Spec.Promote.DataTime: not null };
+
     public static bool IsActive(this IVolumeOperation operation) =>
         !operation.Status.IsFinished() && operation.Metadata.DeletionTimestamp is null;
 }
@@ -65,8 +69,11 @@ public sealed record VolumeOperationStatus : Extensible
     /// <summary>The restic snapshot that was written or read.</summary>
     public string? Snapshot { get; init; }
 
-    /// <summary>How a backup read the volume: reflink, copy or live.</summary>
+    /// <summary>How a backup read the volume: reflink, copy or live. For a move: standby, or null for a copy.</summary>
     public string? Method { get; init; }
+
+    /// <summary>Of a promotion that may have lost writes: the standby had all until this time.</summary>
+    public DateTimeOffset? DataTime { get; init; }
 
     /// <summary>What the user should know although it succeeds, such as that another cluster wrote the snapshot.</summary>
     public string? Warning { get; init; }

@@ -31,4 +31,21 @@ public sealed record VolumeMoveSpec : Extensible
     /// <summary>Also stops pods that no controller recreates.</summary>
     [Immutable]
     public bool Force { get; init; }
+
+    /// <summary>Converts the claims to replicated volumes, on their own node if it has room.</summary>
+    [Immutable]
+    public bool Replicate { get; init; }
+
+    /// <summary>Switches to the standby, and fails if that is not possible.</summary>
+    [Immutable]
+    public VolumePromotion? Promote { get; init; }
+}
+
+public sealed record VolumePromotion : Extensible
+{
+    /// <summary>Writes after this time may be lost. Null allows no loss.</summary>
+    public DateTimeOffset? DataTime { get; init; }
+
+    /// <summary>The user confirms that the silent node runs no pod of the claims.</summary>
+    public bool MachineIsOff { get; init; }
 }

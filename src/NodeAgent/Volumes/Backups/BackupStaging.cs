@@ -37,8 +37,14 @@ sealed class BackupStaging(VolumeDirectories directories)
     /// <summary>While a copy takes space, the free space says nothing about the next backup.</summary>
     public bool IsInUse => !_inUse.IsEmpty;
 
-    public Func<long> FreeSpaceOf(SizedImage? image) =>
-        image is null ? directories.FreeBytes : new FreeSpace(image.MountPoint).Read;
+    /// <summary>Without the room that a replicated volume needs for its snapshots.</summary>
+    public Func<long> FreeSpaceOf(SizedImage? image)
+    {
+        if (image is null)
+            return directories.FreeBytes;
+        var (space, reserve) = (new FreeSpace(image.MountPoint), image.ReserveBytes);
+        return () => Math.Max(0, space.Read() - reserve);
+    }
 
     public void Forget(string volume) => _metadataBytes.TryRemove(volume, out _);
 

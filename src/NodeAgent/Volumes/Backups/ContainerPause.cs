@@ -25,21 +25,29 @@ static class ContainerPause
         """;
 
     /// <summary>Runs the work while all the containers are frozen.</summary>
+    /// <param name="tooLong">The error if the time runs out; null for a backup's.</param>
     /// <exception cref="IOException">One was not frozen all the time.</exception>
     public static async Task<T> DuringAsync<T>(
         IContainerCommands runtime,
         IEnumerable<string> containers,
         int maxSeconds,
         Func<CancellationToken, Task<T>> work,
-        CancellationToken cancel
+        CancellationToken cancel,
+        string? tooLong = null
     )
     {
+        tooLong ??=
+            $"copying the last changes took more than {maxSeconds} s, so the pods were resumed; raise maxPauseSeconds";
+        List<string> ids = [.. containers.Distinct().Order(StringComparer.Ordinal)];
+        List<IDisposable> locks = [];
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         List<Process> holders = [];
         try
         {
+            foreach (var id in ids)
+                locks.Add(await PausedContainers.HoldAsync(id, cancel));
             var seconds = maxSeconds.ToString(CultureInfo.InvariantCulture);
-            foreach (var (command, id) in containers.Select(runtime.FreezerOf))
+            foreach (var (command, id) in ids.Select(runtime.FreezerOf))
                 holders.Add(ExternalProgram.Start(["/bin/sh", "-c", Script, "pause", seconds, id, .. command]));
             foreach (var holder in holders)
             {
@@ -54,18 +62,19 @@ static class ContainerPause
             return holders.Find(holder => holder.ExitCode != 0) switch
             {
                 null => result,
-                { ExitCode: TimedOut } => throw TooLong(maxSeconds),
+                { ExitCode: TimedOut } => throw new IOException(tooLong),
                 var failed => throw new IOException($"resuming a container failed: {await ErrorOfAsync(failed)}"),
             };
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw TooLong(maxSeconds);
+            throw new IOException(tooLong);
         }
         finally
         {
             await ReleaseAsync(holders);
             holders.ForEach(holder => holder.Dispose());
+            locks.ForEach(each => each.Dispose());
         }
     }
 
@@ -76,7 +85,4 @@ static class ContainerPause
     }
 
     static async Task<string> ErrorOfAsync(Process holder) => (await holder.StandardError.ReadToEndAsync()).Trim();
-
-    static IOException TooLong(int seconds) =>
-        new($"copying the last changes took more than {seconds} s, so the pods were resumed; raise maxPauseSeconds");
 }

@@ -123,7 +123,7 @@ sealed class VolumeBackups(
             directories.RequireSpace(bytes);
         else if (bytes > volume.LimitBytes)
             throw new IOException($"the snapshot has {ByteSize.Text(bytes)}, more than the claim requests");
-        var restored = await directories.BeginAsync(volume.Name, volume.LimitBytes);
+        var restored = await directories.BeginAsync(volume.Name, volume.LimitBytes, volume.Replicated);
         try
         {
             await repository.RestoreAsync(

@@ -45,7 +45,7 @@ sealed class VolumeTransfer(VolumeDirectories directories, ClaimUsers users, Tim
         {
             foreach (var volume in volumes)
             {
-                var copy = await directories.BeginAsync(volume.Name, volume.LimitBytes);
+                var copy = await directories.BeginAsync(volume.Name, volume.LimitBytes, volume.Replicated);
                 copies.Add(copy);
                 receivers.Add(
                     new TreeReceiver(copy.Data, copy.IsSized ? () => { } : () => directories.RequireSpace(0))

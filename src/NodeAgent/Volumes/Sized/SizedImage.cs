@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Text;
+using Orchestrator.Contracts;
+using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.Sized;
@@ -28,15 +31,51 @@ sealed class SizedImage(string directory)
 
     public string MountPoint => Path.Combine(directory, "mnt");
 
-    public string Data => Path.Combine(MountPoint, VolumeDirectories.DataName);
+    /// <summary>The parent of <see cref="Data"/>. That of a replicated volume is a subvolume, which a standby lacks.</summary>
+    public string Root => IsReplicated ? Path.Combine(MountPoint, "live") : MountPoint;
+
+    public string Data => Path.Combine(Root, VolumeDirectories.DataName);
+
+    public bool IsReplicated => File.Exists(LimitFile);
+
+    /// <summary>The free space that a replicated volume needs for a snapshot; 0 for any other.</summary>
+    public long ReserveBytes => IsReplicated ? ReplicatedVolumes.ReserveBytes(LimitBytes) : 0;
 
     public long Bytes => new FileInfo(Image).Length;
 
     string Image => Path.Combine(directory, "image");
 
+    /// <summary>Marks a replicated volume, and holds its request in bytes.</summary>
+    string LimitFile => Path.Combine(directory, "replicated");
+
+    long LimitBytes =>
+        long.TryParse(File.ReadAllText(LimitFile), CultureInfo.InvariantCulture, out var bytes) ? bytes : Bytes / 3;
+
+    /// <summary>Why this node can't hold replicated volumes, to follow "node NAME"; null if it can.</summary>
+    public static string? WhyNoReplicas() =>
+        !IsInstalled("mkfs.btrfs") || !IsInstalled("btrfs") ? "has no btrfs-progs"
+        : !File.Exists("/dev/loop-control") ? "has no loop devices"
+        : !Directory.Exists("/sys/fs/btrfs")
+        && !Directory.Exists($"/lib/modules/{File.ReadAllText("/proc/sys/kernel/osrelease").Trim()}/kernel/fs/btrfs")
+            ? "has a kernel without btrfs"
+        : null;
+
+    /// <summary>The size of the file for a volume with this limit.</summary>
+    public static long BytesFor(long limitBytes, bool replicated) =>
+        replicated ? ReplicatedVolumes.ImageBytes(limitBytes) : limitBytes;
+
     /// <summary>With XFS only on a node without btrfs-progs, such as RHEL.</summary>
     public Task CreateAsync(long bytes) =>
         CreateAsync(bytes, asXfs: !IsInstalled("mkfs.btrfs") && IsInstalled("mkfs.xfs"));
+
+    /// <summary>Without <see cref="Root"/>.</summary>
+    public async Task CreateReplicatedAsync(long limitBytes)
+    {
+        if (WhyNoReplicas() is { } problem)
+            throw new IOException($"replicated volumes need btrfs, and this node {problem}");
+        WriteLimit(limitBytes);
+        await CreateAsync(ReplicatedVolumes.ImageBytes(limitBytes), asXfs: false);
+    }
 
     internal async Task CreateAsync(long bytes, bool asXfs)
     {
@@ -75,16 +114,24 @@ sealed class SizedImage(string directory)
     }
 
     /// <summary>Grows it while it is in use. Can be repeated after an interruption, and never shrinks.</summary>
-    public async Task GrowAsync(long bytes)
+    public async Task GrowAsync(long limitBytes)
     {
         await MountAsync();
-        await AllocateAsync(Math.Max(bytes, Bytes));
+        await AllocateAsync(Math.Max(BytesFor(limitBytes, IsReplicated), Bytes));
         var device = await RunAsync(["findmnt", "--noheadings", "--output", "SOURCE", "--mountpoint", MountPoint]);
         await RunAsync(["losetup", "--set-capacity", device]);
         await RunAsync(IsXfs() ? ["xfs_growfs", MountPoint] : ["btrfs", "filesystem", "resize", "max", MountPoint]);
+        if (NeedsGrowth(limitBytes))
+            WriteLimit(limitBytes);
     }
 
+    /// <summary>Whether it is a replicated volume that was made for less, or has not finished growing.</summary>
+    public bool NeedsGrowth(long limitBytes) => IsReplicated && LimitBytes < limitBytes;
+
     public void Unmount() => Mounts.Detach(MountPoint);
+
+    void WriteLimit(long bytes) =>
+        DurableFile.Replace(LimitFile, Encoding.ASCII.GetBytes(bytes.ToString(CultureInfo.InvariantCulture)));
 
     bool IsXfs()
     {

@@ -10,6 +10,7 @@ using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.StatefulSets;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Reconcile.Volumes.Inventory;
 
@@ -42,9 +43,15 @@ public static class DataLoss
         let claim = volume.Spec.ClaimRef
         where
             claim is not null
+            && !volume.IsStandby()
             && state.Find<Node>(Node.KindName, "", volume.NodeName() ?? "") is { } node
             && nodes.Matches(node.Metadata.Labels)
-        select $"{VolumeAnnotations.DataWarning}claim {claim.Namespace}/{claim.Name}: {VolumeOwnership.PlaceOf(volume)} has no replica";
+        select $"{VolumeAnnotations.DataWarning}claim {claim.Namespace}/{claim.Name}: {VolumeOwnership.PlaceOf(volume)} "
+            + (
+                StandbySet.Of(state, volume).Any(each => each.IsSynced)
+                    ? "has writes that its standby lacks, for some seconds"
+                    : "has no replica"
+            );
 
     static string Describe(ClusterState state, PersistentVolume volume)
     {

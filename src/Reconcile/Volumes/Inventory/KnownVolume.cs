@@ -12,7 +12,7 @@ public enum VolumeState
     /// <summary>It has a PersistentVolume and no claim.</summary>
     Released,
 
-    /// <summary>The unfinished result of a move or restore.</summary>
+    /// <summary>The unfinished result of a move or restore, or a standby.</summary>
     Copying,
 
     /// <summary>Deleted, or about to be.</summary>
@@ -97,6 +97,7 @@ public sealed record KnownVolume(
         Volume switch
         {
             null => Expiry(state) <= now && Held?.Expired != false ? "has expired from the trash" : null,
+            _ when Volume.IsStandby() => "is a standby; `orch volume promote` switches to it",
             _ when VolumeSwitch.IsIncoming(Volume) => "is an unfinished copy",
             { Spec.ClaimRef: { } owner } when VolumeChoice.PhaseOf(state, Volume) == VolumePhase.Bound =>
                 $"is bound to claim {owner.Namespace}/{owner.Name}",

@@ -26,6 +26,9 @@ public sealed record NodeInventory(
     IReadOnlyList<HeldVolume> Evicted
 )
 {
+    /// <summary>Null from earlier releases.</summary>
+    public ReplicaSupport? Replication { get; init; }
+
     /// <summary>Keeps the record below the size limit of an object.</summary>
     public const int MaxLength = 700_000;
 
@@ -52,7 +55,7 @@ public sealed record NodeInventory(
     public static NodeInventory Parse(string json) =>
         json.Length <= MaxLength
         && JsonSerializer.Deserialize(json, InventoryJson.Default.NodeInventory)
-            is { TrashSeconds: >= 0 and <= MaxTrashSeconds } inventory
+            is { TrashSeconds: >= 0 and <= MaxTrashSeconds, Replication: null or { FreeBytes: >= 0 } } inventory
         && inventory.Volumes.Concat(inventory.Evicted).All(IsValid)
         && inventory.Volumes.DistinctBy(each => each.Name).Count() == inventory.Volumes.Count
             ? inventory

@@ -35,6 +35,12 @@ public sealed record VolumeIdentity(
 
     public bool Sized { get; init; }
 
+    /// <summary>Null is false, so that other volumes' files stay as earlier releases wrote them.</summary>
+    public bool? Replicated { get; init; }
+
+    /// <summary>It has never been promoted. It is also <see cref="Ephemeral"/>, so that no recovery picks it.</summary>
+    public bool? Standby { get; init; }
+
     public long CapacityBytes { get; init; }
 
     public string? StorageClass { get; init; }
@@ -63,8 +69,21 @@ public sealed record VolumeIdentity(
             Ephemeral = volume.Annotation(VolumeAnnotations.Ephemeral) is not null,
             Retain = volume.Spec.PersistentVolumeReclaimPolicy != ReclaimPolicy.Delete,
             Sized = volume.LimitBytes() > 0,
+            Replicated = volume.IsReplicated() ? true : null,
             CapacityBytes = volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Units,
             StorageClass = volume.Spec.StorageClassName,
+        };
+
+    /// <summary>What a node stores beside a standby: enough to find and adopt it, and below every claim's volume.</summary>
+    public static VolumeIdentity OfStandby(PersistentVolume standby) =>
+        Of(standby) with
+        {
+            ClaimUid = "",
+            Lineage = standby.Name,
+            Generation = 0,
+            Ephemeral = true,
+            Retain = true,
+            Standby = true,
         };
 
     /// <summary>What a node keeps when it is sent this. A restored state must not erase what the node knows.</summary>

@@ -6,6 +6,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Reconcile.Volumes.Inventory;
 
@@ -71,14 +72,20 @@ public static class VolumeOwnership
             },
             Status = new() { Phase = VolumePhase.Released, Usage = VolumeUsage.Used },
         };
-        return volume
+        return StandbySet
+            .WithoutRole(volume)
             .WithGeneration(identity?.Generation ?? 0)
             .WithAnnotation(VolumeAnnotations.Cluster, identity?.Cluster)
             .WithAnnotation(VolumeAnnotations.Lineage, identity?.Lineage)
             .WithAnnotation(VolumeAnnotations.ReplacedBy, identity?.Replaced == true ? identity.Successor : null)
             .WithAnnotation(VolumeAnnotations.AdoptedBy, null)
             .WithAnnotation(VolumeHold.Annotation, null)
-            .WithAnnotation(SizedVolumes.ProvisionedBy, identity?.Sized == true ? SizedVolumes.Provisioner : null);
+            .WithAnnotation(
+                SizedVolumes.ProvisionedBy,
+                identity?.Replicated == true ? ReplicatedVolumes.Provisioner
+                    : identity?.Sized == true ? SizedVolumes.Provisioner
+                    : null
+            );
     }
 
     /// <summary>Creates or updates it. One that is being deleted, or is of another node, is replaced.</summary>

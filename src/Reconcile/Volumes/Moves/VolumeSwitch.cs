@@ -23,7 +23,10 @@ public static class VolumeSwitch
         string claim,
         string node,
         string uid
-    ) =>
+    ) => Incoming(like, ReferenceTo(operation, claim), node, uid);
+
+    /// <param name="owner">The claim's name, with a uid that no claim has.</param>
+    internal static PersistentVolume Incoming(PersistentVolume like, ClaimReference owner, string node, string uid) =>
         new()
         {
             Metadata = new()
@@ -36,7 +39,7 @@ public static class VolumeSwitch
             Spec = like.Spec with
             {
                 PersistentVolumeReclaimPolicy = ReclaimPolicy.Delete,
-                ClaimRef = ReferenceTo(operation, IncomingPrefix + claim),
+                ClaimRef = owner with { Name = IncomingPrefix + owner.Name },
                 NodeAffinity = ClaimReconciler.AffinityTo(node),
             },
             Status = new() { Phase = VolumePhase.Released, Usage = VolumeUsage.Used },
@@ -101,7 +104,11 @@ public static class VolumeSwitch
             )
                 return $"{found.Place} has survived, and is newer than its backup";
             var incoming = Find(state, replacement.To);
-            if (incoming?.Spec.ClaimRef?.Uid != operation.Metadata.Uid || incoming?.IsBeingDeleted() != false)
+            var isOwn =
+                operation.Status.Method == ReplicatedVolumes.MoveMethod
+                    ? incoming?.Annotation(VolumeAnnotations.StandbyOf) == replacement.From
+                    : incoming?.Spec.ClaimRef?.Uid == operation.Metadata.Uid;
+            if (!isOwn || incoming?.IsBeingDeleted() != false)
                 return $"the new volume {replacement.To} was deleted";
             if (
                 old is not null
@@ -120,17 +127,20 @@ public static class VolumeSwitch
     public static IEnumerable<Operation> Switch(ClusterState state, IVolumeOperation operation) =>
         from replacement in operation.Status.Volumes
         let incoming = Find(state, replacement.To)! // or there would be an obstacle
-        from write in Apply(state, operation, replacement, new ClaimEvent.Replace(operation, incoming)).OrThrow()
+        let change = incoming.IsStandby()
+            ? (ClaimEvent)new ClaimEvent.Promote(incoming)
+            : new ClaimEvent.Replace(operation, incoming)
+        from write in Apply(state, operation, replacement, change).OrThrow()
         select write;
 
     internal static bool IsStandIn(IVolumeOperation operation) =>
         operation is VolumeRestore restore && restore.Annotation(VolumeAnnotations.StandIn) is not null;
 
-    /// <summary>Lets the old copies of a confirmed move be deleted, unless a claim has taken one meanwhile.</summary>
+    /// <summary>Lets the old copies of a confirmed move be deleted, unless a claim has taken one, or they have diverged.</summary>
     public static IEnumerable<Operation> DeleteOld(ClusterState state, VolumeMove move) =>
         from replacement in move.Status.Volumes
         let old = Find(state, replacement.From)
-        where old is not null && old.Spec.ClaimRef?.Uid == move.Metadata.Uid
+        where old is not null && old.Spec.ClaimRef?.Uid == move.Metadata.Uid && move.Status.DataTime is null
         select new Update(old.For(ReferenceTo(move, MovedPrefix + replacement.Claim)).WithPolicy(ReclaimPolicy.Delete));
 
     /// <param name="value">Null removes it.</param>

@@ -1,0 +1,73 @@
+using Orchestrator.Contracts;
+using Orchestrator.Diagnosis;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
+using Orchestrator.Model.Tables;
+using Orchestrator.Reconcile.Volumes.Inventory;
+
+namespace Orchestrator.ControlPlane.Alerts;
+
+/// <summary>Claims that ask for replication, and would lose more than seconds with their node.</summary>
+static class ReplicationFindings
+{
+    /// <summary>Longer than an election, a restart of the daemon, or the round of a busy volume.</summary>
+    static readonly TimeSpan StaleAfter = TimeSpan.FromMinutes(1);
+
+    public static IEnumerable<Finding> Of(ClusterState state, IEnumerable<ReplicaMetrics> replicas)
+    {
+        var reports = replicas.ToLookup(each => (each.Namespace, each.Claim));
+        return from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+            where !claim.IsBeingDeleted()
+            let finding = reports[(claim.Namespace, claim.Name)].FirstOrDefault() is { } status
+                ? Replicated(claim, status)
+                : Unreplicated(state, claim)
+            where finding is not null
+            select finding with
+            {
+                AlertName = AlertNames.ReplicationFailing,
+            };
+    }
+
+    static Finding? Replicated(PersistentVolumeClaim claim, ReplicaMetrics status)
+    {
+        var lag = TimeSpan.FromMilliseconds(status.LagMilliseconds);
+        var cause = status.Error is "" ? null : $": {status.Error}";
+        var hasLasted = status.FailingMilliseconds >= StaleAfter.TotalMilliseconds;
+        var summary =
+            status.DataUnixMilliseconds > 0 && (lag >= StaleAfter || hasLasted)
+                ? $"its standby on node {status.Node} is {Durations.Text(lag)} behind{cause ?? ": the transfer is slower than the writes"}"
+            : hasLasted ? $"it has no usable standby{cause}"
+            : null;
+        return summary is not null
+                ? new(claim.Key, summary)
+                {
+                    Details = status.Warning is "" ? [] : [status.Warning],
+                    Advice = $"see `orch volume list -n {claim.Namespace}`",
+                }
+            : status.Warning is "" ? null
+            : new(claim.Key, status.Warning);
+    }
+
+    static Finding? Unreplicated(ClusterState state, PersistentVolumeClaim claim)
+    {
+        var convert = $"orch volume replicate {claim.Name} -n {claim.Namespace}";
+        if (!ReplicatedVolumes.IsWanted(state, claim))
+            return PromotionPolicy.Of(claim) is null
+                ? null
+                : new(claim.Key, "it asks for automatic promotion, but is not replicated") { Advice = convert };
+        if (claim.Metadata.Controller()?.Kind == Pod.KindName)
+            return new(claim.Key, "it is ephemeral, and so gets no standby") { Advice = "use another class" };
+        if (claim.IsBound())
+            return KnownVolume.BoundTo(state, claim.Key)?.IsReplicated() == true
+                ? null
+                : new(claim.Key, "it asks for replication, but its volume is not replicated") { Advice = convert };
+        var refusals =
+            from pod in state.In<Pod>(Pod.KindName, claim.Namespace)
+            where pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim)
+            let problem = ReplicaSupport.Of(state, pod.Spec.NodeName!).Problem // checked above
+            where problem is not null
+            select new Finding(claim.Key, $"it gets no replicated volume: node {pod.Spec.NodeName} {problem}");
+        return refusals.FirstOrDefault();
+    }
+}

@@ -1,0 +1,176 @@
+using Orchestrator.Contracts;
+using ZstdSharp;
+
+namespace Orchestrator.NodeAgent.Volumes.Replication;
+
+/// <summary>The standby's end of one call. It keeps its last instant until the next is flushed on all volumes.</summary>
+/// <param name="seeds">For each volume, an earlier copy on this node that is kept; null for none.</param>
+sealed class ReplicaReceiver(
+    IReadOnlyList<SnapshotStore> stores,
+    IReadOnlyList<SnapshotStore?> seeds,
+    ReplicaChannel channel
+) : IAsyncDisposable
+{
+    List<Snapshot> _current = [];
+    (int Volume, BtrfsProcess Process, Decompressor Decompressor)? _receiving;
+    bool _hasData;
+
+    bool IsWritable => stores.Any(store => store.IsWritable);
+
+    /// <param name="grow">Runs after the standby has reported its data, which a full disk must not prevent.</param>
+    public async Task RunAsync(Func<Task> grow, CancellationToken cancel)
+    {
+        _current = SnapshotStore.Common(stores);
+        if (!IsWritable)
+            await DiskWork.RunAsync(Prune);
+        await DescribeAsync(cancel);
+        await foreach (var frame in channel.ReadAsync(cancel))
+        {
+            if (IsWritable)
+                throw new IOException("the standby has been promoted, and takes no more snapshots");
+            if (frame.Snapshots is { } primary)
+            {
+                await grow();
+                await SeedAsync(primary, cancel);
+                await DescribeAsync(cancel);
+            }
+            else if (frame.Data is { } data)
+                await ReceiveAsync(data, cancel);
+            else if (frame.End is { } end)
+            {
+                await FinishStreamAsync(cancel);
+                await DiskWork.RunAsync(() => Accept(end));
+                await channel.SendAsync(new() { Ack = end }, cancel);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_receiving is not var (_, process, decompressor))
+            return;
+        _receiving = null;
+        decompressor.Dispose();
+        await process.DisposeAsync();
+    }
+
+    Task DescribeAsync(CancellationToken cancel) =>
+        channel.SendAsync(
+            new()
+            {
+                Snapshots = new()
+                {
+                    Volumes = { stores.Select(store => store.Describe()) },
+                    UnixMilliseconds = _current.Count == 0 ? 0 : _current.Min(each => each.UnixMilliseconds),
+                    Writable = IsWritable,
+                },
+            },
+            cancel
+        );
+
+    async Task ReceiveAsync(ReplicaData data, CancellationToken cancel)
+    {
+        if (_receiving?.Volume != data.Volume)
+            await FinishStreamAsync(cancel);
+        var (_, process, decompressor) = _receiving ??= (
+            data.Volume,
+            BtrfsProcess.Receive(stores[data.Volume].Directory),
+            new()
+        );
+        _hasData = true;
+        await ReplicaChannel.UnpackAsync(data, decompressor, process, cancel);
+    }
+
+    async Task FinishStreamAsync(CancellationToken cancel)
+    {
+        await (_receiving?.Process.FinishAsync(cancel) ?? Task.CompletedTask);
+        await DisposeAsync();
+    }
+
+    /// <summary>Copies the snapshots that the former primaries share with the new ones, without the network.</summary>
+    async Task SeedAsync(ReplicaSnapshots primary, CancellationToken cancel)
+    {
+        if (_current.Count > 0)
+            return;
+        var shared = (
+            from each in seeds.Zip(primary.Volumes)
+            let own = each.First?.All() ?? []
+            select (
+                from theirs in each.Second.Snapshots
+                from ours in own
+                where theirs.UnixMilliseconds > 0 && ours.Id == theirs.Uuid
+                select ours with
+                {
+                    UnixMilliseconds = theirs.UnixMilliseconds,
+                }
+            ).LastOrDefault()
+        )
+            .OfType<Snapshot>()
+            .ToList();
+        if (shared.Count < stores.Count || shared.DistinctBy(each => each.Sequence).Count() > 1)
+            return;
+        foreach (var (snapshot, store) in shared.Zip(stores))
+            await CopyAsync(snapshot, store, cancel);
+        _hasData = true;
+        await DiskWork.RunAsync(() =>
+            Accept(
+                new()
+                {
+                    Sequence = shared[0].Sequence,
+                    UnixMilliseconds = shared.Min(each => each.UnixMilliseconds),
+                    Uuids = { shared.Select(each => each.Id) },
+                }
+            )
+        );
+    }
+
+    static async Task CopyAsync(Snapshot snapshot, SnapshotStore store, CancellationToken cancel)
+    {
+        // A stream carries the name, and a partial copy must not look accepted.
+        var name = Path.Combine(Path.GetDirectoryName(snapshot.Path)!, $"{snapshot.Sequence}"); // it has a parent
+        if (name != snapshot.Path)
+            DurableFile.Rename(snapshot.Path, name);
+        await using var send = BtrfsProcess.Send(
+            snapshot with
+            {
+                Subvolume = snapshot.Subvolume with { Path = name },
+            },
+            null
+        );
+        await using var receive = BtrfsProcess.Receive(store.Directory);
+        var buffer = new byte[64 << 10];
+        while (await send.Output.ReadAsync(buffer, cancel) is > 0 and var read)
+            await receive.WriteAsync(buffer.AsMemory(0, read), cancel);
+        await send.FinishAsync(cancel);
+        await receive.FinishAsync(cancel);
+    }
+
+    // A stream that was cut leaves plausible files, but no read-only snapshot with the sender's uuid.
+    void Accept(ReplicaInstant end)
+    {
+        var complete = stores
+            .Zip(end.Uuids, (store, uuid) => store.All().Find(each => each.Sequence == end.Sequence && each.Id == uuid))
+            .OfType<Snapshot>()
+            .ToList();
+        if (complete.Count < stores.Count || !(_hasData || complete.TrueForAll(each => each.IsAccepted)))
+            throw new IOException($"snapshot {end.Sequence} is incomplete");
+        FlushIfReceived(); // a commit may store a name before the data
+        _current = [.. stores.Zip(complete, (store, snapshot) => store.Accept(snapshot, end.UnixMilliseconds))];
+        FlushIfReceived();
+        Prune();
+        _hasData = false;
+    }
+
+    // Without new data only the time advances. If a power cut loses that, the data is just newer than its name says.
+    void FlushIfReceived()
+    {
+        foreach (var store in _hasData ? stores : [])
+            store.Flush();
+    }
+
+    void Prune()
+    {
+        foreach (var (index, store) in stores.Index())
+            store.KeepOnly(_current.ElementAtOrDefault(index));
+    }
+}
