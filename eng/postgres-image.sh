@@ -31,7 +31,7 @@ if [ ! -d "\$PGDATA" ]; then
   $home/bin/initdb --no-locale --encoding UTF8 --auth-local trust --auth-host scram-sha-256 --pwfile /tmp/password "\$PGDATA.new"
   rm /tmp/password
   echo 'host all all all scram-sha-256' >>"\$PGDATA.new/pg_hba.conf"
-  mv "\$PGDATA.new" "\$PGDATA"
+  mv "\$PGDATA.new" "\$PGDATA" && /bin/busybox sync -f "\$PGDATA"
 fi
 exec $home/bin/postgres -c listen_addresses='*' -c unix_socket_directories=/tmp -c jit=off
 START
