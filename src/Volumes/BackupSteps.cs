@@ -40,7 +40,11 @@ sealed class BackupSteps(OperationRun run)
                 Incarnation = SnapshotChoice.IncarnationOf(state),
                 Schedule = clusterRun ?? schedule?.Name ?? "",
                 RequestedBytes = Math.Max(claim.RequestedBytes(), volume.LimitBytes()),
-                StorageClass = volume.IsBuiltIn() ? claim.Spec.StorageClassName ?? "" : "",
+                StorageClass =
+                    claim.Annotation(VolumeAnnotations.Replicated) is not null && volume.IsReplicated()
+                        ? ReplicatedVolumes.ClassName
+                    : volume.IsBuiltIn() ? claim.Spec.StorageClassName ?? ""
+                    : "",
                 AccessModes = { claim.Spec.AccessModes.Select(mode => mode.ToString()) },
             },
             Method = BackupMethods.Of(claim)

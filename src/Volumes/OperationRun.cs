@@ -254,11 +254,13 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             CompletionTime = cluster.Clock.GetUtcNow(),
         };
 
-    // A restore or promotion does not need the claim's old node, which is usually lost.
+    // A restore does not need the claim's old node, which is usually lost. A switch that waited for it would hold up a promotion.
     IEnumerable<string> NodesOf(VolumeOperationStatus status) =>
         new[]
         {
-            key.Kind == VolumeRestore.KindName || Operation.MayLoseWrites() ? null : status.SourceNode,
+            key.Kind == VolumeRestore.KindName || status.Method == ReplicatedVolumes.MoveMethod
+                ? null
+                : status.SourceNode,
             status.Node,
         }.OfType<string>();
 

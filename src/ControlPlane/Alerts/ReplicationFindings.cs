@@ -1,5 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -17,17 +18,36 @@ static class ReplicationFindings
     public static IEnumerable<Finding> Of(ClusterState state, IEnumerable<ReplicaMetrics> replicas)
     {
         var reports = replicas.ToLookup(each => (each.Namespace, each.Claim));
-        return from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+        var findings =
+            from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
             where !claim.IsBeingDeleted()
             let finding = reports[(claim.Namespace, claim.Name)].FirstOrDefault() is { } status
                 ? Replicated(claim, status)
                 : Unreplicated(state, claim)
             where finding is not null
-            select finding with
-            {
-                AlertName = AlertNames.ReplicationFailing,
-            };
+            select finding;
+        return findings
+            .Concat(Forgotten(state))
+            .Select(each => each with { AlertName = AlertNames.ReplicationFailing });
     }
+
+    // A restore from a backup may have given the claim older data than this.
+    static IEnumerable<Finding> Forgotten(ClusterState state) =>
+        from node in NodeInventory.All(state)
+        from held in node.Inventory.Volumes
+        where held is { Identity.Standby: true, TrashedAt: null } && held.Identity.IsOf(state)
+        where state.Find<PersistentVolume>(PersistentVolume.KindName, "", held.Name) is null
+        where state.Find<Node>(Node.KindName, "", node.Node)?.IsReady() == true
+        let claim = state.Find(held.Identity!.ClaimKey()) // checked above
+        where claim is not null
+        select new Finding(
+            claim.Key,
+            $"its former standby {held.Name} on node {node.Node} may have newer data than its volume"
+        )
+        {
+            Advice =
+                $"switch to it with orch volume adopt {held.Name} -n {claim.Namespace} --overwrite, or orch volume purge {held.Name}",
+        };
 
     static Finding? Replicated(PersistentVolumeClaim claim, ReplicaMetrics status)
     {

@@ -98,11 +98,8 @@ sealed class VolumeDirectories(string claims, string evictionHard = "")
             Remove(plain + PartialSuffix);
             RequireSpace(SizedImage.BytesFor(limitBytes, replicated));
             PrivateDirectory.Make(plain + PartialSuffix);
-            if (image is null)
-                return partial;
-            await (replicated ? image.CreateReplicatedAsync(limitBytes) : image.CreateAsync(limitBytes));
-            if (replicated)
-                Subvolume.Create(image.Root);
+            if (image is not null)
+                await (replicated ? image.CreateReplicatedAsync(limitBytes) : image.CreateAsync(limitBytes));
             return partial;
         }
         catch

@@ -97,9 +97,8 @@ sealed class VolumePlaces(ClusterState state)
             }
         }
 
-        if (replicated > 0) explained.Add(HasRoomFor(replicated, places));
 
-        var isSimple = choosing.Count == 0 && allowed.Count == 0 && explained.Count == 0;
+        var isSimple = choosing.Count == 0 && allowed.Count == 0 && explained.Count == 0 && replicated == 0;
         if (places.Count == 0 && isSimple) return null;
         if (places.Count == 1 && isSimple) return new([.. places]);
         List<Node> nodes = places.Count > 1 ? [] :
@@ -112,21 +111,20 @@ sealed class VolumePlaces(ClusterState state)
         if (nodes.Count == 0) return new([], "no single node has volumes for all its claims");
         foreach (var (allows, otherwise) in explained)
             if ((nodes = [.. nodes.Where(allows)]).Count == 0) return new([], otherwise);
-        return new([.. nodes.Select(node => node.Name)]);
+        return replicated > 0 ? WithRoomFor(replicated, nodes) : new([.. nodes.Select(node => node.Name)]);
     }
 
     // Bounded, so that sums of absurd requests do not overflow.
     long ReplicatedBytes(PersistentVolumeClaim claim) => !claim.IsBound() && ReplicatedVolumes.IsWanted(state, claim)
         ? Math.Min(ReplicatedVolumes.ImageBytes(claim.RequestedBytes()), long.MaxValue >> 20) : 0;
 
-    (Func<Node, bool>, string) HasRoomFor(long bytes, HashSet<string> places)
+    VolumeReach WithRoomFor(long bytes, List<Node> nodes)
     {
         var promised = _users.Where(each => each.Value.Count > 0)
             .ToLookup(each => each.Value[0].Node, each => state.Find(each.Key) is PersistentVolumeClaim claim ? ReplicatedBytes(claim) : 0);
-        var refusals = state.All<Node>(Node.KindName).Where(node => places.Count == 0 || places.Contains(node.Name))
-            .ToDictionary(node => node.Name, node => ReplicaSupport.Refusal(state, node.Name, bytes + promised[node.Name].Sum()));
-        return (node => refusals[node.Name] is null,
-            $"no node can hold its replicated volumes: {string.Join("; ", refusals.Values.OfType<string>().Take(3))}");
+        var refusals = nodes.ConvertAll(node => (node.Name, Reason: ReplicaSupport.Refusal(state, node.Name, bytes + promised[node.Name].Sum())));
+        return refusals.FindAll(each => each.Reason is null) is [_, ..] open ? new([.. open.Select(each => each.Name)])
+            : new([], $"no node can hold its replicated volumes: {string.Join("; ", refusals.Take(3).Select(each => each.Reason))}", IsHeld: true);
     }
 
     bool Stays(ResourceKey claim, string pod) =>

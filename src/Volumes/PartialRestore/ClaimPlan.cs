@@ -50,7 +50,11 @@ sealed class ClaimPlan(BackupView view, PartialRestoreRequest request, Func<stri
 
         var created = ((PersistentVolumeClaim)Rollback.Anew(wanted, newUid(), default)).Unbound();
         var annotations = created.Metadata.Annotations.Where(each =>
-            each.Key == BackupMethods.Annotation
+            each.Key
+                is BackupMethods.Annotation
+                    or VolumeAnnotations.Replicated
+                    or VolumeAnnotations.PromoteAfter
+                    or VolumeAnnotations.PromoteMaxLag
             || !BindingPrefixes.Any(prefix => each.Key.StartsWith(prefix, StringComparison.Ordinal))
         );
         created = created with { Metadata = created.Metadata with { Annotations = annotations.ToDictionary() } };

@@ -67,6 +67,8 @@ sealed record PromotionPlan(ReplicaGroup Group, StandbySet Standby, bool IsPrima
         };
         if (loses && IsPrimaryUp)
             reply.Warnings.Add($"replication is failing: {status?.Error}");
+        if (loses && WhyPodsDoNotFit(state, Group, Standby) is { } unfit)
+            reply.Warnings.Add($"the pods will wait: {unfit}");
         if (Group.LeftBehind(state) is { } left)
             reply.Warnings.Add(
                 $"claim {left.Name} is not replicated, so the pods wait until it is restored on node {Standby.Node}"
@@ -90,7 +92,7 @@ sealed record PromotionPlan(ReplicaGroup Group, StandbySet Standby, bool IsPrima
             : VolumeTargets.WhyNotRestartable(state, group.Pods, spec.Force) is { } stuck ? stuck
             : !isUp && !allowsLoss
                 ? $"its node {group.Node} is not ready; if that node is lost, use `orch volume promote`"
-            : isUp ? WhyNotSwitchable(state, group, standby, claims)
+            : isUp ? WhyNotSwitchable(state, group, standby)
             : spec.Promote?.MachineIsOff != true && Promotion.Unfenced(state, group) is { } pod
                 ? $"pod {pod.Name} has no fence, and still writes if node {group.Node} is only cut off; "
                     + "make sure that the machine is off, and add --machine-is-off"
@@ -99,15 +101,19 @@ sealed record PromotionPlan(ReplicaGroup Group, StandbySet Standby, bool IsPrima
     }
 
     // Pods that run are stopped only if they can start on the other side.
-    static string? WhyNotSwitchable(
-        ClusterState state,
-        ReplicaGroup group,
-        StandbySet standby,
-        List<PersistentVolumeClaim> claims
-    ) =>
+    static string? WhyNotSwitchable(ClusterState state, ReplicaGroup group, StandbySet standby) =>
         group.LeftBehind(state) is { } left
             ? $"its pods also use claim {left.Name}, which is not replicated; see `orch volume replicate`"
-        : VolumeTargets.Problem(state, claims, standby.Node) is { } unfit ? unfit
-        : VolumeTargets.Choose(state, claims, group.Pods, node => node != standby.Node) is (null, var problem) ? problem
-        : null;
+            : WhyPodsDoNotFit(state, group, standby);
+
+    static string? WhyPodsDoNotFit(ClusterState state, ReplicaGroup group, StandbySet standby)
+    {
+        List<PersistentVolumeClaim> claims = [.. group.Members.Select(each => each.Claim)];
+        return VolumeTargets.Problem(state, claims, standby.Node)
+            ?? (
+                VolumeTargets.Choose(state, claims, group.Pods, node => node != standby.Node) is (null, var problem)
+                    ? problem
+                    : null
+            );
+    }
 }

@@ -1,4 +1,6 @@
 using Orchestrator.Contracts;
+using Orchestrator.Model.State;
+using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Volumes.Replication;
@@ -21,6 +23,13 @@ sealed class ReplicaStream(VolumeCluster cluster, ReplicaGroup group, StandbySet
     readonly StandbyProgress _progress = cluster.Replication.Of(set);
     TimeSpan _retry = FirstRetry;
 
+    /// <summary>A promotion makes its own last round, which another call would interrupt.</summary>
+    public static bool IsBeingPromoted(ClusterState state, StandbySet set) =>
+        state
+            .All<VolumeMove>(VolumeMove.KindName)
+            .Where(move => move.IsActive() && move.Status.Phase >= VolumeOperationPhase.Finalizing)
+            .Any(move => move.Status.Volumes.Any(volume => set.Volumes.Any(each => each.Name == volume.To)));
+
     /// <summary>Runs until it is cancelled.</summary>
     /// <param name="sends">False while the primary is away, and for a standby that is being replaced.</param>
     public async Task RunAsync(bool sends, CancellationToken token)
@@ -29,6 +38,8 @@ sealed class ReplicaStream(VolumeCluster cluster, ReplicaGroup group, StandbySet
         {
             try
             {
+                while (IsBeingPromoted(cluster.Current(), set))
+                    await Task.Delay(FirstRetry, cluster.Clock, token);
                 await ConnectAsync(sends, token);
                 await Task.Delay(Timeout.InfiniteTimeSpan, token);
             }

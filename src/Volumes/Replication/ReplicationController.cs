@@ -1,7 +1,6 @@
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Volumes.Replication;
 using Orchestrator.Store;
@@ -11,7 +10,7 @@ namespace Orchestrator.Volumes.Replication;
 /// <summary>Runs a <see cref="ReplicaStream"/> for each standby, and writes what the pure rules decide.</summary>
 sealed class ReplicationController(VolumeCluster cluster)
 {
-    static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500),
+    static readonly TimeSpan Tick = TimeSpan.FromSeconds(1),
         LongestWait = TimeSpan.FromMinutes(10);
 
     /// <summary>By standby. A stream is started again when its purpose changes.</summary>
@@ -118,16 +117,10 @@ sealed class ReplicationController(VolumeCluster cluster)
 
     async Task UpdateJobsAsync(ClusterState state, CancellationToken token)
     {
-        // A promotion makes its own last round.
-        var taken = VolumeOperations
-            .Active(state)
-            .Where(each => each.Status.Phase >= VolumeOperationPhase.Finalizing)
-            .SelectMany(each => each.Status.Volumes.Select(volume => volume.To))
-            .ToHashSet();
         var wanted = (
             from @group in _known.Groups
             from set in new[] { @group.Target, @group.Promotable }.OfType<StandbySet>()
-            where IsUp(state, set.Node) && !set.Volumes.Any(each => taken.Contains(each.Name))
+            where IsUp(state, set.Node) && !ReplicaStream.IsBeingPromoted(state, set)
             let sends = set == @group.Target && StandbyReconciler.CanStream(state, @group)
             let sizes = string.Join(
                 ' ',

@@ -6,10 +6,17 @@ namespace Orchestrator.Volumes.Replication;
 /// <summary>The results of the calls to one standby. Durations are by a monotonic clock. Thread-safe.</summary>
 sealed class StandbyProgress(TimeProvider clock)
 {
+    /// <summary>After this, the retry of a failed transfer is running and may well succeed.</summary>
+    static readonly TimeSpan ErrorLifetime = TimeSpan.FromMinutes(1);
+
+    /// <summary>A first transfer that takes longer is reported, although it goes on.</summary>
+    static readonly TimeSpan SlowStart = TimeSpan.FromMinutes(30);
+
     readonly Lock _lock = new();
+    readonly long _created = clock.GetTimestamp();
     (DateTimeOffset Time, TimeSpan Lag, long At)? _data;
-    (string Error, long Since)? _failure;
-    long? _ownFailureSince;
+    (string Error, long First, long Last)? _failure;
+    long? _firstOwnFailure;
     bool _isAllocated,
         _isWritable;
 
@@ -28,8 +35,12 @@ sealed class StandbyProgress(TimeProvider clock)
     {
         get
         {
+            var age = clock.GetElapsedTime(_created);
             lock (_lock)
-                return _failure is var (error, since) ? (error, clock.GetElapsedTime(since)) : null;
+                return _failure is var (error, first, last) && clock.GetElapsedTime(last) < ErrorLifetime
+                        ? (error, clock.GetElapsedTime(first))
+                    : _data is null && age >= SlowStart ? ("its first transfer has not finished", age)
+                    : null;
         }
     }
 
@@ -42,7 +53,9 @@ sealed class StandbyProgress(TimeProvider clock)
                 {
                     IsAllocated = _isAllocated,
                     DataTime = _data?.Time,
-                    FailingFor = _ownFailureSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero,
+                    FailingFor = (_firstOwnFailure, _failure) is ({ } first, var (_, _, last))
+                        ? clock.GetElapsedTime(first, last)
+                        : TimeSpan.Zero,
                     IsWritable = _isWritable,
                 };
         }
@@ -56,7 +69,7 @@ sealed class StandbyProgress(TimeProvider clock)
             (_isAllocated, _isWritable) = (true, standby.Writable);
             if (standby.UnixMilliseconds == 0)
                 _data = null;
-            else if (_data?.Time != time) // a time in the future is by a wrong clock, and says nothing of the lag
+            else if (_data?.Time != time) // a time in the future is by a wrong clock, and must not look fresh
                 _data = (time, (clock.GetUtcNow() - time).Duration(), clock.GetTimestamp());
         }
     }
@@ -65,16 +78,17 @@ sealed class StandbyProgress(TimeProvider clock)
     public void Acknowledged(DateTimeOffset time, long started)
     {
         lock (_lock)
-            (_data, _failure, _ownFailureSince) = ((time, TimeSpan.Zero, started), null, null);
+            (_data, _failure, _firstOwnFailure) = ((time, TimeSpan.Zero, started), null, null);
     }
 
     /// <param name="isOwn">The standby's node is at fault, so another node may do better.</param>
     public void Failed(string error, bool isOwn)
     {
+        var now = clock.GetTimestamp();
         lock (_lock)
-        {
-            _failure = (error, _failure?.Since ?? clock.GetTimestamp());
-            _ownFailureSince = isOwn ? _ownFailureSince ?? clock.GetTimestamp() : null;
-        }
+            (_failure, _firstOwnFailure) = (
+                (error, _failure?.First ?? now, now),
+                isOwn ? _firstOwnFailure ?? now : null
+            );
     }
 }

@@ -108,6 +108,30 @@ public sealed class RollingTests
     }
 
     [Fact]
+    public async Task A_reboot_first_switches_replicated_claims_unless_it_does_not_drain()
+    {
+        var work = await Workstation.WithClusterAsync();
+        work.Hosts.Objects.AddRange(
+            new PersistentVolumeClaim { Metadata = Meta("data") }.On("pvc-1", "s2"),
+            new PersistentVolume
+            {
+                Metadata = new()
+                {
+                    Name = "pvc-2",
+                    Annotations = new Dictionary<string, string> { [VolumeAnnotations.StandbyOf] = "pvc-1" },
+                },
+            }
+        );
+
+        await work.RebootAsync(new(Drains: false));
+        Assert.Empty(work.Did("switch"));
+        await work.RebootAsync();
+
+        Assert.Equal(["volumes s2"], work.Did("switch"));
+        Assert.True(work.Hosts.Effects.IndexOf("switch volumes s2") < work.Hosts.Effects.LastIndexOf("reboot s2"));
+    }
+
+    [Fact]
     public async Task A_reboot_stops_at_a_host_whose_boot_id_stays()
     {
         var work = await Workstation.WithClusterAsync();

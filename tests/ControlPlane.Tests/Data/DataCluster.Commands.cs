@@ -52,7 +52,9 @@ sealed partial class DataCluster
               template:
                 metadata: {labels: {app: db} }
                 spec: {containers: [{name: db, image: db, volumeMounts: [{name: data, mountPath: /data}]}]}
-              volumeClaimTemplates: [{metadata: {name: data}, spec: {{ClaimSpec(storageClass)}} }]
+              volumeClaimTemplates: [{metadata: {name: data, annotations: {{ClaimAnnotations}} }, spec: {{ClaimSpec(
+                storageClass
+            )}} }]
             """
         );
 
@@ -67,7 +69,7 @@ sealed partial class DataCluster
             ---
             apiVersion: v1
             kind: PersistentVolumeClaim
-            metadata: {name: uploads, namespace: shop}
+            metadata: {name: uploads, namespace: shop, annotations: {{ClaimAnnotations}} }
             spec: {{ClaimSpec(storageClass)}}
             ---
             apiVersion: apps/v1

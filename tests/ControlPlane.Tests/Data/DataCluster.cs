@@ -21,9 +21,10 @@ sealed partial class DataCluster : TimeProvider, IDisposable
     readonly Ids _ids;
     long _synced;
 
-    public DataCluster(int seed = 1, int trashHours = 24)
+    public DataCluster(int seed = 1, int trashHours = 24, bool replicates = false)
     {
         (_cluster, _ids) = (new(seed) { PreemptsAndExplains = true }, new(~seed));
+        (Replicates, _cluster.FenceSeconds) = (replicates, replicates ? FenceSeconds : null);
         _cluster.Start(nodes: 3);
         Nodes =
         [
@@ -119,7 +120,7 @@ sealed partial class DataCluster : TimeProvider, IDisposable
         Assert.Fail("the cluster does not settle");
     }
 
-    public void Step() => _cluster.Step(Agents);
+    public void Step(int seconds = 1) => _cluster.Step(Agents, seconds);
 
     public void Commit(params IReadOnlyList<Operation> operations)
     {
@@ -134,11 +135,16 @@ sealed partial class DataCluster : TimeProvider, IDisposable
 
     void Agents()
     {
+        if (Replicates)
+            Replicate();
         if (_synced == State.Revision)
             return;
         _synced = State.Revision;
         var up = Nodes.FindAll(node => node.IsUp);
         PinSomePods();
+        // A real move waits for its pods to stop. Replace deletes them at once.
+        foreach (var node in Replicates ? up : [])
+            StopPods(node);
         up.ForEach(RunPods);
         foreach (var (volume, name) in Reclaim.Due(State))
         {
@@ -164,19 +170,30 @@ sealed partial class DataCluster : TimeProvider, IDisposable
         Commit([.. Reconcile.Volumes.Moves.VolumeSwitch.ReleaseStaleHolds(State)]);
     }
 
-    void RunPods(DataNode node)
+    /// <returns>The pods that remain.</returns>
+    List<Pod> StopPods(DataNode node)
     {
         foreach (var pod in State.PodsOn(node.Name).Where(pod => pod.IsBeingDeleted()).ToList())
             Commit(new Delete(pod.Key, GraceSeconds: 0));
         var pods = State.PodsOn(node.Name).Where(pod => !pod.IsTerminal()).ToList();
         foreach (var gone in node.Running.Keys.Except(pods.Select(pod => pod.Metadata.Uid!)).ToList())
             node.Running.Remove(gone);
+        return pods;
+    }
+
+    void RunPods(DataNode node)
+    {
+        var pods = StopPods(node);
         node.Tell(State);
         foreach (var pod in pods.Where(pod => !node.Running.ContainsKey(pod.Metadata.Uid!)))
         {
             if (node.TryStart(pod) is not { } file)
                 continue;
-            _cluster.ReportStarted(pod);
+            var hasFence = node.Guard.IsPromotedAutomatically(pod);
+            node.Running[pod.Metadata.Uid!] = (
+                _cluster.ReportStarted(pod with { Status = pod.Status with { MovableVolumes = hasFence } }),
+                file
+            );
             OnStart?.Invoke(pod, file);
         }
     }

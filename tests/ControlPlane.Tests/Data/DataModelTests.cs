@@ -62,22 +62,7 @@ public sealed class DataModelTests
     }
 
     [Fact]
-    public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason()
-    {
-        List<string> failures = [];
-        HashSet<string> done = [];
-        for (var i = 0; i < Cases.Or(400, 30_000) && failures.Count < MaxShown; i++)
-        {
-            var seed = unchecked(Cases.Seed + i);
-            using DataSequence sequence = new(seed, races: true);
-            if (Record.Exception(() => sequence.Run(Length)) is { } failure)
-                failures.Add(
-                    $"ORCH_SEED={seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{sequence}"
-                );
-            done.UnionWith(sequence.Done);
-        }
-
-        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+    public void After_any_sequence_a_pod_sees_its_newest_data_or_waits_with_a_reason() =>
         Assert.Superset(
             new HashSet<string>
             {
@@ -90,7 +75,41 @@ public sealed class DataModelTests
                 "rewind",
                 "fail over",
             },
-            done
+            RunSequences(Cases.Or(400, 30_000), replicates: false)
         );
+
+    [Fact]
+    public void With_replication_there_is_one_writer_and_no_data_is_older_than_reported() =>
+        Assert.Superset(
+            new HashSet<string>
+            {
+                "lossless promotion",
+                "lossy promotion",
+                "automatic promotion",
+                "cut primary",
+                "rollback",
+                "restore cluster",
+            },
+            RunSequences(Cases.Or(100, 5_000), replicates: true)
+        );
+
+    /// <returns>The steps that took effect.</returns>
+    static HashSet<string> RunSequences(int count, bool replicates)
+    {
+        List<string> failures = [];
+        HashSet<string> done = [];
+        for (var i = 0; i < count && failures.Count < MaxShown; i++)
+        {
+            var seed = unchecked(Cases.Seed + i);
+            using DataSequence sequence = new(seed, races: true, replicates);
+            if (Record.Exception(() => sequence.Run(Length)) is { } failure)
+                failures.Add(
+                    $"ORCH_SEED={seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{sequence}"
+                );
+            done.UnionWith(sequence.Done);
+        }
+
+        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+        return done;
     }
 }

@@ -3,9 +3,11 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 
@@ -28,7 +30,7 @@ sealed class DataNode
         _contents = new(new PodJournal(Path.Combine(directory, "pods")));
         Guard = new(Path.Combine(directory, "used"), _store, _contents, NullLogger.Instance)
         {
-            Ledger = new(_store.Directories, trash, clock, NullLogger.Instance),
+            Ledger = new(_store.Directories, trash, clock, NullLogger.Instance) { Replication = () => Support },
         };
         _discard = new(() => Running.Values.Select(each => each.Pod), _contents, _store, Guard);
     }
@@ -36,6 +38,11 @@ sealed class DataNode
     public string Name { get; }
 
     public bool IsUp { get; set; }
+
+    /// <summary>When it last lost its network while its pods ran.</summary>
+    public DateTimeOffset CutAt { get; set; }
+
+    public ReplicaSupport Support { get; set; } = new(1L << 40);
 
     public Watermark? Watermark { get; set; }
 
@@ -73,8 +80,26 @@ sealed class DataNode
                 .OfType<Resource>(),
         ];
         if (!contents.SequenceEqual(_told, ReferenceEqualityComparer.Instance))
-            _contents.Set(_told = contents);
+            _contents.Set([.. (_told = contents).Select(WithoutImage)]);
     }
+
+    public void StopFencedPods()
+    {
+        foreach (var (uid, (pod, _)) in Running.ToList())
+        {
+            if (Fencing.RunsAtMostOnce(pod) && Fencing.CanMove(pod))
+                Running.Remove(uid);
+        }
+    }
+
+    // Without a capacity it is a plain directory, which needs no loop device.
+    static Resource WithoutImage(Resource resource) =>
+        resource is PersistentVolume volume && volume.IsReplicated()
+            ? volume with
+            {
+                Spec = volume.Spec with { Capacity = new Dictionary<string, Model.Values.Quantity>() },
+            }
+            : resource;
 
     /// <returns>Its file, or null if it has to wait.</returns>
     public string? TryStart(Pod pod)

@@ -9,7 +9,7 @@ using Orchestrator.Reconcile.Volumes.Inventory;
 namespace Orchestrator.ControlPlane.Tests.Data;
 
 /// <summary>One random sequence of commands and failures, checked against a <see cref="DataModel"/> after each.</summary>
-sealed class DataSequence : IDisposable
+sealed partial class DataSequence : IDisposable
 {
     readonly Random _random;
     readonly DataCluster _cluster;
@@ -22,11 +22,12 @@ sealed class DataSequence : IDisposable
     string _claim = "";
 
     /// <param name="races">Adds stale decisions, nodeName, rewinds, a late node, and restores while nodes are away.</param>
-    public DataSequence(int seed, bool races = false)
+    /// <param name="replicates">Adds standbys, promotions and cut cables.</param>
+    public DataSequence(int seed, bool races = false, bool replicates = false)
     {
-        (_random, _cluster) = (new(seed), new(seed));
+        (_random, _cluster) = (new(seed), new(seed, replicates: replicates));
         _model = new(_cluster);
-        _cluster.OnStart = (pod, file) => _model.Write(pod.Claims().Single().Name, file);
+        _cluster.OnStart = (pod, file) => Write(pod.Claims().Single().Name, file);
         _steps =
         [
             ("apply", Apply),
@@ -50,6 +51,8 @@ sealed class DataSequence : IDisposable
             ("rejoin", () => Do(() => _cluster.Rejoin(Any(_cluster.Nodes)))),
             ("empty trash", EmptyTrash),
         ];
+        if (replicates)
+            _steps = [.. _steps, .. ReplicationSteps()];
         if (!races)
             return;
         _cluster.Races = new(~seed);
@@ -118,9 +121,11 @@ sealed class DataSequence : IDisposable
                 continue;
             if (_random.Next(3) == 0)
                 _volumeBackups[name] = File.ReadAllText(file);
-            _model.Write(name, file);
+            Write(name, file);
         }
 
+        if (_cluster.Replicates && _random.Next(4) > 0)
+            _cluster.Sync();
         _model.Check(mayPurge: step.Name == "empty trash");
         _log[^1] +=
             $" -> r{_cluster.State.Revision}, up: {string.Join(' ', _cluster.Nodes.Where(node => node.IsUp).Select(node => node.Name))}; "

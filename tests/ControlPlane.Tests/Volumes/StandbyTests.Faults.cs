@@ -162,6 +162,20 @@ public sealed partial class StandbyTests
         Assert.Empty(Directory.GetFileSystemEntries(standby.Directory));
     }
 
+    [Fact]
+    public async Task A_standby_that_a_claim_has_adopted_gets_the_files_of_its_last_snapshot()
+    {
+        await using var world = await VolumeWorld.ReplicatedAsync();
+        var table = WriteRandom(world, "table", 1);
+        await world.SyncAsync();
+        await world.StopLeaderAsync();
+        var standby = world.StandbyOf("data");
+
+        standby.PromoteIfAdopted();
+
+        Assert.Equal(table, await File.ReadAllBytesAsync(Path.Combine(standby.Image.Data, "table")));
+    }
+
     static string Fill(SnapshotStore store, long leaving)
     {
         var path = Path.Combine(store.Image.MountPoint, "filler");

@@ -27,7 +27,7 @@ sealed class SnapshotStore(SizedImage image)
 
     public SizedImage Image => image;
 
-    public string Directory => PrivateDirectory.Make(Path.Combine(image.MountPoint, "snapshots"));
+    public string Directory => image.Snapshots;
 
     /// <summary>False for a standby.</summary>
     public bool IsWritable => System.IO.Directory.Exists(image.Root);

@@ -36,6 +36,9 @@ sealed class SizedImage(string directory)
 
     public string Data => Path.Combine(Root, VolumeDirectories.DataName);
 
+    /// <summary>Created with the filesystem. Creating it later could bring back the path of a deleted volume.</summary>
+    public string Snapshots => Path.Combine(MountPoint, "snapshots");
+
     public bool IsReplicated => File.Exists(LimitFile);
 
     /// <summary>The free space that a replicated volume needs for a snapshot; 0 for any other.</summary>
@@ -68,13 +71,14 @@ sealed class SizedImage(string directory)
     public Task CreateAsync(long bytes) =>
         CreateAsync(bytes, asXfs: !IsInstalled("mkfs.btrfs") && IsInstalled("mkfs.xfs"));
 
-    /// <summary>Without <see cref="Root"/>.</summary>
     public async Task CreateReplicatedAsync(long limitBytes)
     {
         if (WhyNoReplicas() is { } problem)
             throw new IOException($"replicated volumes need btrfs, and this node {problem}");
         WriteLimit(limitBytes);
         await CreateAsync(ReplicatedVolumes.ImageBytes(limitBytes), asXfs: false);
+        PrivateDirectory.Make(Snapshots);
+        Subvolume.Create(Root);
     }
 
     internal async Task CreateAsync(long bytes, bool asXfs)

@@ -80,6 +80,8 @@ public static class Promotion
             return "it has no pod whose fence would show that it has stopped";
         if (EvictionBrake.IsEngaged(node) || node.Serves())
             return "evictions are paused, or the machine still responds";
+        if (state.Find<Node>(Node.KindName, "", group.Promotable?.Node ?? "") is { Spec.Unschedulable: true } cordoned)
+            return $"the standby's node {cordoned.Name} is cordoned";
         var lag = SilentSince(node) - (group.Promotable is { } standby ? facts.Health(standby).DataTime : null);
         return lag is not { } behind ? "the standby has no data, or can't be reached"
             : behind > policy.MaxLag

@@ -45,6 +45,8 @@ sealed class StandbyPlacement(ClusterState state, ReplicaGroup group)
             ? string.Join("; ", reasons)
             : "the cluster has no other node";
 
+    public bool HasOtherZone() => !Others().All(IsInSameZone);
+
     /// <summary>A node without the label is in no known zone, and so is no better than the primary's.</summary>
     public bool IsInSameZone(Node node) =>
         node.Metadata.Labels.GetValueOrDefault(ZoneLabel) is not { } zone

@@ -127,7 +127,7 @@ public static class StandbyReconciler
         var isBroken = IsLost(host, facts) || health.FailingFor >= (target.IsSynced ? RebuildAfter : RebuildEmptyAfter);
         var better =
             isBroken || mismatch is not null ? placement.Candidates().FirstOrDefault()
-            : target.IsSynced && placement.IsInSameZone(host)
+            : target.IsSynced && placement.IsInSameZone(host) && placement.HasOtherZone()
                 ? placement.Candidates().FirstOrDefault(node => !placement.IsInSameZone(node))
             : null;
         // The earlier standby gets another chance before a third node does.
