@@ -13,6 +13,7 @@ public sealed class DurableWriteTests
         "NodeAgent/Builds/", // the cache is flushed as a whole, and dropped after a power cut before that
         "NodeAgent/Volumes/ContentDirectory.cs", // written again when the pod is set up
         "NodeAgent/Volumes/ImageVolumes.cs", // ends with its container
+        "NodeAgent/Volumes/Replication/SnapshotStore.cs", // the standby flushes the filesystem before and after
         "NodeAgent/Volumes/VolumeCopies.cs", // must not follow links, so it flushes the filesystem itself
     ];
 

@@ -32,8 +32,8 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
         var live = draft.State.Find(resource.Key);
         if (
             resource is PersistentVolumeClaim asked
-            && AsksForReplication(draft.State, asked)
-            && !(live is PersistentVolumeClaim was && AsksForReplication(draft.State, was))
+            && ReplicatedVolumes.IsWanted(draft.State, asked)
+            && !(live is PersistentVolumeClaim was && ReplicatedVolumes.IsWanted(draft.State, was))
             && !ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeReplication)
         )
             Reject(draft, write, "spec.storageClassName", "a replicated volume needs all servers to be upgraded");
@@ -70,10 +70,6 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
             );
         return write;
     }
-
-    // The built-in class is created only after the upgrade.
-    static bool AsksForReplication(ClusterState state, PersistentVolumeClaim claim) =>
-        claim.Spec.StorageClassName == ReplicatedVolumes.ClassName || ReplicatedVolumes.IsWanted(state, claim);
 
     static IEnumerable<(string Path, RequestAttributes Right)> RightsFor(Resource resource)
     {

@@ -1,5 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -59,15 +60,15 @@ static class ReplicationFindings
                 ? $"its standby on node {status.Node} is {Durations.Text(lag)} behind{cause ?? ": the transfer is slower than the writes"}"
             : hasLasted ? $"it has no usable standby{cause}"
             : null;
-        return summary is not null
-                ? new(claim.Key, summary)
-                {
-                    Details = status.Warning is "" ? [] : [status.Warning],
-                    Advice = $"see `orch volume list -n {claim.Namespace}`",
-                }
-            : status.Warning is "" ? null
-            : new(claim.Key, status.Warning);
+        return string.Join("; ", new[] { summary, status.Warning }.Where(each => each?.Length > 0)) is [_, ..] text
+            ? new(claim.Key, text) { Advice = Advice(claim, status) }
+            : null;
     }
+
+    static string Advice(PersistentVolumeClaim claim, ReplicaMetrics status) =>
+        status.DataUnixMilliseconds > 0 && status.Error is not ""
+            ? $"if its volume on node {claim.NodeName()} is lost, run `orch volume promote {claim.Name} -n {claim.Namespace}`"
+            : $"see `orch volume list -n {claim.Namespace}`";
 
     static Finding? Unreplicated(ClusterState state, PersistentVolumeClaim claim)
     {
@@ -82,6 +83,8 @@ static class ReplicationFindings
             return KnownVolume.BoundTo(state, claim.Key)?.IsReplicated() == true
                 ? null
                 : new(claim.Key, "it asks for replication, but its volume is not replicated") { Advice = convert };
+        if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))
+            return new(claim.Key, "it gets no replicated volume until all servers are upgraded");
         var refusals =
             from pod in state.In<Pod>(Pod.KindName, claim.Namespace)
             where pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim)

@@ -28,7 +28,12 @@ public static class ReplicatedVolumes
     /// <summary>Whether the claim's next built-in volume is replicated.</summary>
     public static bool IsWanted(ClusterState state, PersistentVolumeClaim claim) =>
         claim.Annotation(VolumeAnnotations.Replicated) == "true"
-        || VolumeChoice.ClassOf(state, claim)?.Provisioner == Provisioner
+        // The built-in class is missing until all servers are upgraded.
+        || (
+            VolumeChoice.ClassOf(state, claim) is { } its
+                ? its.Provisioner == Provisioner
+                : claim.Spec.StorageClassName == ClassName
+        )
         || state.Find<PersistentVolume>(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? "")?.IsReplicated()
             == true;
 

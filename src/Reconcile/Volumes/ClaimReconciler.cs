@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -31,7 +32,8 @@ public static class ClaimReconciler
         // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
         if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
         var volume = VolumeOf(state, claim, node);
-        if (volume.IsReplicated() && ReplicaSupport.Of(state, node).Problem is not null) return Plan.Nothing; // its pod has bypassed the scheduler
+        // A pod may bypass the scheduler, and a StatefulSet's claim passes no admission.
+        if (volume.IsReplicated() && (ReplicaSupport.Of(state, node).Problem is not null || !ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))) return Plan.Nothing;
         if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
         return state.Find(volume.Key) is null ? Bind(state, claim, volume) : Plan.Nothing;
     }

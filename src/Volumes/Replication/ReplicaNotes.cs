@@ -19,7 +19,11 @@ static class ReplicaNotes
             : "no data yet";
         else if (standing == VolumeState.Orphaned && volume.Identity?.Standby == true)
             yield return "a former standby; adopt it if its primary is lost, or purge it";
-        else if (standing == VolumeState.Bound && status?.Error is { Length: > 0 } error)
+        else if (
+            standing == VolumeState.Bound
+            && status?.Error is { Length: > 0 } error
+            && error != $"node {volume.Node} is not ready"
+        ) // another note says that
             yield return $"not being replicated: {error}";
     }
 }

@@ -76,6 +76,24 @@ public sealed partial class StandbyTests
     }
 
     [Fact]
+    public async Task A_primary_whose_disk_was_reverted_does_not_overwrite_its_standby()
+    {
+        await using var world = await VolumeWorld.ReplicatedAsync();
+        var table = WriteRandom(world, "table", 1);
+        await world.SyncAsync();
+        await world.StopLeaderAsync();
+        var primary = world.PrimaryOf("data");
+        File.Delete(Path.Combine(world.PathOf("data"), "table"));
+        primary.KeepOnly(null);
+        primary.Accept(primary.Take(0), unixMilliseconds: 1);
+
+        world.Elect();
+        await world.UntilAsync(() => world.Report.Error.Contains("seems to have been reverted"), "the error");
+
+        Assert.Equal(table, await File.ReadAllBytesAsync(Replica(world, "table")));
+    }
+
+    [Fact]
     public async Task A_nested_subvolume_stops_the_reported_time()
     {
         await using var world = await VolumeWorld.ReplicatedAsync();

@@ -54,9 +54,19 @@ sealed class ReplicaSender(
                 .Append(_sequence)
                 .Max();
             _parents.Add(own.FindLast(each => theirs.Snapshots.Any(other => other.Uuid == each.Id)));
+            if (_parents[^1] is null && theirs.Snapshots.Any(each => IsLater(each, own)))
+                throw new IOException(
+                    "the standby is newer than its primary, whose disk seems to have been reverted; "
+                        + "promote the standby, or delete its PersistentVolume"
+                );
             store.KeepOnly(_parents[^1]);
         }
     }
+
+    // Numbers alone start over with a new standby, and a clock may be wrong.
+    static bool IsLater(ReplicaSnapshot theirs, List<Snapshot> own) =>
+        own.Exists(each => each.IsAccepted)
+        && own.TrueForAll(each => theirs.Sequence > each.Sequence && theirs.UnixMilliseconds > each.UnixMilliseconds);
 
     async Task<ReplicaInstant> SendRoundAsync(ReplicaRound round, CancellationToken cancel)
     {
