@@ -14,8 +14,8 @@ sealed class ReplicaStream(VolumeCluster cluster, ReplicaGroup group, StandbySet
     /// <summary>The rounds of several claims pause their containers.</summary>
     static readonly TimeSpan GroupInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A busy volume rests for twice its round's time, up to this, which leaves its disks to the application.</summary>
-    static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(6);
+    /// <summary>After a long round. More would only make the next increment larger, and its round longer.</summary>
+    static readonly TimeSpan MinRest = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1),
         LongestRetry = TimeSpan.FromSeconds(15);
@@ -67,7 +67,7 @@ sealed class ReplicaStream(VolumeCluster cluster, ReplicaGroup group, StandbySet
             _retry = FirstRetry;
             var took = cluster.Clock.GetElapsedTime(started);
             var interval = group.Members.Count > 1 ? GroupInterval : Interval;
-            var rest = Math.Max((interval - took).Ticks, Math.Min(took.Ticks * 2, MaxRest.Ticks));
+            var rest = Math.Max((interval - took).Ticks, MinRest.Ticks);
             await Task.Delay(TimeSpan.FromTicks(rest), cluster.Clock, token);
         }
     }
