@@ -12,6 +12,7 @@ public sealed class LanHost
     RunningProgram? _orchd;
     bool _everStarted;
     bool _hasOwnDisk;
+    HostDisk? _disk;
 
     internal LanHost(Lan lan, int number, string address, NetworkNamespace inside) =>
         (_lan, Number, Address, Namespace) = (lan, number, address, inside);
@@ -71,6 +72,14 @@ public sealed class LanHost
         await Shell.RunAsync("chmod", "700", DataDirectory);
     }
 
+    /// <summary>The same with a disk that loses its unflushed writes in <see cref="CutPowerAsync"/>.</summary>
+    public async Task MountLossyDiskAsync(int mebibytes)
+    {
+        _disk = new HostDisk(DataDirectory);
+        await _disk.CreateAsync(mebibytes);
+        _hasOwnDisk = true;
+    }
+
     public void Start(params IReadOnlyList<string> arguments)
     {
         if (Runs) throw new InvalidOperationException($"{Name} runs already");
@@ -101,12 +110,25 @@ public sealed class LanHost
 
     public void Resume() => _orchd?.Signal(RunningProgram.Continue);
 
-    /// <summary>What a power cut does: no network, and no process of the host any more.</summary>
+    /// <summary>What a power cut does: no network, and no process of the host any more. With a lossy disk, also no mount and no unflushed write.</summary>
     public async Task CutPowerAsync()
     {
         await _lan.ConnectAsync(this, connected: false);
+        Pause(); // or it would react to the disk's errors
+        _disk?.Shutdown();
         await KillAsync();
         foreach (var process in Leftovers.ProcessesNaming(RunDirectory).Concat(Containers())) Signals.Send(process, RunningProgram.Kill);
+        if (_disk is null) return;
+
+        await Eventually.HoldsAsync(() =>
+        {
+            List<int> left = [.. Leftovers.ProcessesNaming($"{DataDirectory}/"), .. Leftovers.ProcessesNaming(RunDirectory), .. Containers()];
+            left.ForEach(process => Signals.Send(process, RunningProgram.Kill));
+            return left.Count == 0;
+        }, $"the processes of {Name} to end");
+        await HostDisk.DetachAsync(RunDirectory);
+        await Shell.RunAsync("mount", "--mkdir", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", RunDirectory);
+        await _disk.RemountAsync();
     }
 
     /// <summary>Stops orchd with a signal and hands back its exit status.</summary>

@@ -26,13 +26,16 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> StartAsync(int hosts = 3, params IReadOnlyList<string> options) => StartAsync(Programs.Orchd, hosts, options);
 
     /// <summary>The same with the orchd of another release, or on small disks.</summary>
-    public static Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options, int? diskMebibytes = null) => StartAsync(hosts, options, async cluster =>
+    public static Task<TestCluster> StartAsync(string orchd, int hosts, IReadOnlyList<string> options, int? diskMebibytes = null) => StartPreparedAsync(hosts, options, async host =>
     {
-        foreach (var host in cluster.Hosts)
-        {
-            host.Orchd = orchd;
-            if (diskMebibytes is { } size) await host.MountDiskAsync(size);
-        }
+        host.Orchd = orchd;
+        if (diskMebibytes is { } size) await host.MountDiskAsync(size);
+    });
+
+    /// <summary>The same with hosts that the caller prepares before their first start.</summary>
+    public static Task<TestCluster> StartPreparedAsync(int hosts, IReadOnlyList<string> options, Func<LanHost, Task> prepare) => StartAsync(hosts, options, async cluster =>
+    {
+        foreach (var host in cluster.Hosts) await prepare(host);
 
         cluster.Start(cluster.Hosts[0]);
         await cluster._joined.FollowAsync(cluster.Hosts[0]);
