@@ -127,7 +127,12 @@ sealed class ReplicatedDatabase(TestCluster cluster, CommitLog commits, Action<s
         CommitLog.AssertStoredUntil(DateTimeOffset.MaxValue, _formerSessions, await CommitLog.StoredAsync(client));
         await client.AssertIntactAsync();
 
-        await cluster.OrchAsync("delete", $"statefulset/{second.Name}", $"pvc/{second.Claim}");
+        await cluster.OrchAsync(
+            "delete",
+            $"service/{second.Name}",
+            $"statefulset/{second.Name}",
+            $"pvc/{second.Claim}"
+        );
         await cluster.HoldsAsync(
             async () => await VolumeView.ListAsync(cluster, second.Claim) is [{ State: "Released" }],
             "the adopted volume to be released"

@@ -128,9 +128,9 @@ sealed partial class ReplicationFaults(
     public async Task AutomaticPromotionAsync()
     {
         string[] annotations = ["storage.orchestrator/promote-after", "storage.orchestrator/promote-max-lag"];
-        var (former, host) = (database.Primary, database.PrimaryHost);
         await cluster.OrchAsync("annotate", $"pvc/{Claim}", $"{annotations[0]}=30s", $"{annotations[1]}=1m");
-        await database.CatchUpAsync();
+        await SwitchOverAsync(); // only a new pod gets a fence
+        var (former, host) = (database.Primary, database.PrimaryHost);
         await MidStreamAsync();
 
         await cluster.Lan.ConnectAsync(host, connected: false);
@@ -142,6 +142,7 @@ sealed partial class ReplicationFaults(
         await cluster.Lan.ConnectAsync(host, connected: true);
         await ReadyAsync(host);
         await AssertReleasedAsync(former);
+        await SwitchOverAsync(); // or the fence would stop the database in later rounds
     }
 
     async Task CableCutAsync(LanHost host)
@@ -180,8 +181,7 @@ sealed partial class ReplicationFaults(
                         ),
                     "orch status to name the disk"
                 );
-                await database.CommitAsync();
-                log($"lag with a full disk: {(await database.RefreshAsync()).LagSeconds} s");
+                await database.CatchUpAsync(); // both images are allocated in full
             }
             finally
             {
@@ -197,14 +197,19 @@ sealed partial class ReplicationFaults(
     /// <summary>Shows what the standby holds after a fault, in one of the two ways.</summary>
     async Task TakeOverAsync()
     {
-        var former = database.PrimaryHost;
-        if (random.Next(2) == 0)
+        if (random.Next(2) != 0)
         {
-            await former.CutPowerAsync();
-            await PromoteAfterLossAsync();
+            await SwitchOverAsync();
             return;
         }
 
+        await database.PrimaryHost.CutPowerAsync();
+        await PromoteAfterLossAsync();
+    }
+
+    async Task SwitchOverAsync()
+    {
+        var former = database.PrimaryHost;
         await PromoteAsync();
         await AssertTakeoverAsync(lossless: true);
         await AssertStandbyAsync(former);
