@@ -1,5 +1,7 @@
 using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -17,17 +19,36 @@ static class ReplicationFindings
     public static IEnumerable<Finding> Of(ClusterState state, IEnumerable<ReplicaMetrics> replicas)
     {
         var reports = replicas.ToLookup(each => (each.Namespace, each.Claim));
-        return from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
+        var findings =
+            from claim in state.All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)
             where !claim.IsBeingDeleted()
             let finding = reports[(claim.Namespace, claim.Name)].FirstOrDefault() is { } status
                 ? Replicated(claim, status)
                 : Unreplicated(state, claim)
             where finding is not null
-            select finding with
-            {
-                AlertName = AlertNames.ReplicationFailing,
-            };
+            select finding;
+        return findings
+            .Concat(Forgotten(state))
+            .Select(each => each with { AlertName = AlertNames.ReplicationFailing });
     }
+
+    // A restore from a backup may have given the claim older data than this.
+    static IEnumerable<Finding> Forgotten(ClusterState state) =>
+        from node in NodeInventory.All(state)
+        from held in node.Inventory.Volumes
+        where held is { Identity.Standby: true, TrashedAt: null } && held.Identity.IsOf(state)
+        where state.Find<PersistentVolume>(PersistentVolume.KindName, "", held.Name) is null
+        where state.Find<Node>(Node.KindName, "", node.Node)?.IsReady() == true
+        let claim = state.Find(held.Identity!.ClaimKey()) // checked above
+        where claim is not null
+        select new Finding(
+            claim.Key,
+            $"its former standby {held.Name} on node {node.Node} may have newer data than its volume"
+        )
+        {
+            Advice =
+                $"switch to it with orch volume adopt {held.Name} -n {claim.Namespace} --overwrite, or orch volume purge {held.Name}",
+        };
 
     static Finding? Replicated(PersistentVolumeClaim claim, ReplicaMetrics status)
     {
@@ -39,15 +60,15 @@ static class ReplicationFindings
                 ? $"its standby on node {status.Node} is {Durations.Text(lag)} behind{cause ?? ": the transfer is slower than the writes"}"
             : hasLasted ? $"it has no usable standby{cause}"
             : null;
-        return summary is not null
-                ? new(claim.Key, summary)
-                {
-                    Details = status.Warning is "" ? [] : [status.Warning],
-                    Advice = $"see `orch volume list -n {claim.Namespace}`",
-                }
-            : status.Warning is "" ? null
-            : new(claim.Key, status.Warning);
+        return string.Join("; ", new[] { summary, status.Warning }.Where(each => each?.Length > 0)) is [_, ..] text
+            ? new(claim.Key, text) { Advice = Advice(claim, status) }
+            : null;
     }
+
+    static string Advice(PersistentVolumeClaim claim, ReplicaMetrics status) =>
+        status.DataUnixMilliseconds > 0 && status.Error is not ""
+            ? $"if its volume on node {claim.NodeName()} is lost, run `orch volume promote {claim.Name} -n {claim.Namespace}`"
+            : $"see `orch volume list -n {claim.Namespace}`";
 
     static Finding? Unreplicated(ClusterState state, PersistentVolumeClaim claim)
     {
@@ -62,6 +83,8 @@ static class ReplicationFindings
             return KnownVolume.BoundTo(state, claim.Key)?.IsReplicated() == true
                 ? null
                 : new(claim.Key, "it asks for replication, but its volume is not replicated") { Advice = convert };
+        if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))
+            return new(claim.Key, "it gets no replicated volume until all servers are upgraded");
         var refusals =
             from pod in state.In<Pod>(Pod.KindName, claim.Namespace)
             where pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim)
