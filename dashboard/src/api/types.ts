@@ -246,9 +246,16 @@ export interface Usage {
   pods: Record<string, Use>;
   /** By "namespace/claim". A limit of 0 is not enforced. */
   claims: Record<string, [used: number, limit: number]>;
-  /** Of replicated claims. The lag is null while the standby has no data, or can't be reached. */
-  standbys: Record<string, { node: string; lagSeconds: number | null; error: string }>;
+  /** By replicated claim. */
+  standbys: Record<string, Standby>;
   error: Failure | null;
+}
+
+export interface Standby {
+  node: string;
+  /** Null while it has no data, or can't be reached. */
+  lagSeconds: number | null;
+  error: string;
 }
 
 export interface Series {

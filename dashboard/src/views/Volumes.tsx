@@ -1,9 +1,9 @@
 import { idOf, useCall, useList, useNamespace } from "../api/hooks";
-import type { Row } from "../api/types";
+import type { Row, Standby } from "../api/types";
 import { KindTable } from "../components/KindTable";
 import { Card, Filter, Page, Segments } from "../components/Layout";
 import { Badge, Meter } from "../components/Status";
-import type { Column } from "../components/Table";
+import { type Column, Table } from "../components/Table";
 import { bytes, duration } from "../format";
 import { useParameter } from "../route";
 
@@ -21,25 +21,38 @@ function Section(props: { title: string; kind: string; hint: string; more?: Colu
 /** As in `orch status`. */
 const staleSeconds = 60;
 
+function Lag({ lagSeconds, error }: Standby) {
+  const isStale = lagSeconds === null || lagSeconds >= staleSeconds;
+  const health = error ? (isStale ? "error" : "warning") : isStale ? "progress" : "ok";
+  return <Badge health={health}>{lagSeconds === null ? "no data" : `${duration(lagSeconds * 1000)} behind`}</Badge>;
+}
+
+function Standbys({ all }: { all: Record<string, Standby> }) {
+  const namespace = useNamespace();
+  const rows = Object.entries(all)
+    .filter(([id]) => !namespace || id.startsWith(`${namespace}/`))
+    .map(([id, standby]) => ({ id, ...standby }));
+  if (rows.length === 0) return null;
+  return (
+    <Card title="Standbys (asynchronous)">
+      <Table
+        list={{ rows, isLoading: false, failure: undefined }}
+        keyOf={(row) => row.id}
+        empty={["No standbys"]}
+        pageSize={15}
+        columns={[
+          { title: "Claim", value: (row) => row.id },
+          { title: "Node", value: (row) => row.node },
+          { title: "Lag", value: (row) => row.lagSeconds ?? Infinity, render: (row) => <Lag {...row} /> },
+          { title: "Error", value: (row) => row.error },
+        ]}
+      />
+    </Card>
+  );
+}
+
 function Storage() {
-  const { claims, standbys } = useCall("usage", { pods: false }).data ?? {};
-  const standby: Column<Row> = {
-    title: "Standby (asynchronous)",
-    value: (row) => standbys?.[idOf(row)]?.lagSeconds ?? -1,
-    render(row) {
-      const found = standbys?.[idOf(row)];
-      if (!found) return <span class="muted">–</span>;
-      const { node, lagSeconds, error } = found;
-      const isBehind = lagSeconds === null || lagSeconds >= staleSeconds;
-      return (
-        <span title={error}>
-          <Badge health={error ? (isBehind ? "error" : "warning") : isBehind ? "progress" : "ok"}>
-            {lagSeconds === null ? "no data" : `${node}, ${duration(lagSeconds * 1000)} behind`}
-          </Badge>
-        </span>
-      );
-    },
-  };
+  const { claims, standbys = {} } = useCall("usage", { pods: false }).data ?? {};
   const used: Column<Row> = {
     title: "Used",
     value: (row) => claims?.[idOf(row)]?.[0] ?? -1,
@@ -60,8 +73,9 @@ function Storage() {
         title="Claims"
         kind="PersistentVolumeClaim"
         hint="A claim is storage that outlives a pod."
-        more={Object.keys(standbys ?? {}).length > 0 ? [used, standby] : [used]}
+        more={[used]}
       />
+      <Standbys all={standbys} />
       <Section title="Volumes" kind="PersistentVolume" hint="A volume is created when a pod first uses a claim." />
       <Section title="Moves" kind="VolumeMove" hint="orch volume move takes a claim's data to another node." />
     </>

@@ -10,6 +10,7 @@ using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.Reconcile.Routes;
+using Orchestrator.Reconcile.Volumes.Replication;
 using static Orchestrator.Contracts.PodOutcome.Types;
 using static Orchestrator.Contracts.Risk.Types;
 
@@ -28,6 +29,8 @@ sealed class WorkloadRisks(
 {
     /// <summary>A replacement that takes longer has waited for its original's eviction.</summary>
     static readonly TimeSpan PromptReplacement = TimeSpan.FromMinutes(1);
+
+    const string PromoteFix = "run `orch volume promote` after the loss, or allow automatic promotion";
 
     const string PlatformFix = "build the image for the other nodes too, with `orch image build --platform`";
 
@@ -121,6 +124,7 @@ sealed class WorkloadRisks(
         return pods.Any(IsFenced) ? "keep the quorum"
             : state.All<Node>(Node.KindName).Count(each => !isDown(each.Name)) == 1
                 ? "add a node, and run a replica there"
+            : pods.All(HasStandby) ? PromoteFix
             : pods.Any(HasLocalVolume) ? "run a replica with its own volume on another node, or use network storage"
             : NeedsItsArchitecture(pods[0]) ? PlatformFix
             : pods.Any(pod => PodMobility.HasSingleWriterVolume(state, pod))
@@ -138,6 +142,10 @@ sealed class WorkloadRisks(
         ImagePlatforms.Of(state) is { } platforms
         && !state.All<Node>(Node.KindName).Any(other => other.Name != node && platforms.Allows(pod.Spec, other));
 
+    bool HasStandby(Pod pod) =>
+        pod.Claims()
+            .Any(claim => ReplicaGroup.Of(state, claim) is { Promotable: not null } group && group.Node == node);
+
     bool HasLocalVolume(Pod pod) =>
         pod.Claims()
             .Select(state.Find)
@@ -153,9 +161,10 @@ sealed class WorkloadRisks(
                 ? new("be lost: no controller replaces it", "run it as a Deployment or a Job")
                 : null,
             Outcome.Preempted => new("be preempted by replacements of a higher priority", "add a node"),
+            Outcome.Waiting when HasStandby(affected.Pod) => new("wait until its standby is promoted", PromoteFix),
             Outcome.Waiting when HasLocalVolume(affected.Pod) => new(
                 "wait for the machine, which has the volume",
-                "use network storage; or after a loss, `orch node rm` and `orch volume restore`"
+                "use `orch volume replicate` or network storage; or after a loss, `orch node rm` and `orch volume restore`"
             ),
             Outcome.Waiting when NeedsItsArchitecture(affected.Pod) => new(
                 "wait for the machine: no other can run the image",
