@@ -23,6 +23,7 @@ usage: ./test.sh [--golden] [--filter=NAME] [--extended | --all | --full | --con
   --vm=vagrant      deploy/vagrant on libvirt, with two machines
   --vm=arm64        orun's tests on an arm64 kernel, and an arm64 agent in a cluster with an x86-64 server
   --vm=wireguard    the kernel's WireGuard in one machine, with wireguard-go as its peer
+  --vm=replication  PostgreSQL on a replicated volume in two machines: a drain, a power loss and a promotion
   --systems         orch for Windows under Wine, and the packages and the archive on Debian 13
   PROJECT           all tests of these, by the name of their folder in tests/, such as Manifests.Tests
 USAGE
@@ -44,6 +45,7 @@ for argument in "$@"; do
     --vm=debian13) exec deploy/qemu/debian13.sh ;;
     --vm=arm64) exec deploy/qemu/arm64.sh ;;
     --vm=wireguard) exec deploy/qemu/wireguard.sh ;;
+    --vm=replication) exec deploy/qemu/replication.sh ;;
     --vm=vagrant) exec deploy/vagrant/test/run.sh ;;
     --systems) exec tests/Systems/run.sh ;;
     -h | --help) usage; exit 0 ;;

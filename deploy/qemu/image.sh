@@ -26,6 +26,7 @@ bootstrap_host() {
   kernel=$(basename "$out"/vmlinuz-*)
   echo "making a root file system of Debian $suite with the kernel ${kernel#vmlinuz-}"
   packages+=,nfs-common,nfs-kernel-server,open-iscsi,tgt # for storage.sh
+  packages+=,btrfs-progs # for replication.sh
   debootstrap --variant=minbase --include="$packages" "$suite" "$work/root" "$mirror" >"$out/debootstrap.log"
   chroot "$work/root" systemctl -q disable nfs-server.service tgt.service open-iscsi.service
   rm -f "$work/root/etc/iscsi/initiatorname.iscsi" # each machine needs its own
