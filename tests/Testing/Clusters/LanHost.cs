@@ -127,7 +127,7 @@ public sealed class LanHost
             return left.Count == 0;
         }, $"the processes of {Name} to end");
         await HostDisk.DetachAsync(RunDirectory);
-        await Shell.RunAsync("mount", "--mkdir", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", RunDirectory);
+        await Shell.RunAsync("mount", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", Directory.CreateDirectory(RunDirectory).FullName);
         await _disk.RemountAsync();
     }
 
