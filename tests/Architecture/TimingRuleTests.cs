@@ -47,6 +47,7 @@ public sealed class TimingRuleTests
         "Cluster/DaemonOutageTests.cs", // the restart grace
         "Cluster/LeaderLossTests.cs", // an outage that is shorter than the lease
         "Cluster/NativeAgentTests.cs", // a server's key in an agent's configuration
+        "Cluster/Replication/ReplicationBenchmark.cs", // saturates the machine on purpose
         "Cluster/Ssh/LifecycleTests.cs", // an upgrade, and a changed option
         "Cluster/StableAddressTests.cs", // the restart grace of the virtual IP
         "Cluster/StartTests.cs", // the options' ranges
