@@ -62,11 +62,19 @@ public sealed partial class ClusterService
         foreach (var past in store.Changes(filter, long.Min(from.Revision, to.Revision), long.Max(from.Revision, to.Revision)).TakeWhile(_ => unsigned.Count > 0))
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            if (unsigned.Remove(past.Key, out var entry)) Sign(entry, past);
+            if (!unsigned.TryGetValue(past.Key, out var entry)) continue;
+            // The latest change is often a controller's status update. It is named only if no other fits.
+            var fits = from.Revision > to.Revision || Explains(past.Read(), entry, request.Derived);
+            if (fits || entry.Revision == 0) Sign(entry, past);
+            if (fits) unsigned.Remove(past.Key);
         }
 
         return reply;
     });
+
+    static bool Explains(Change change, HistoryEntry difference, bool withStatus) =>
+        difference.Before is null ? change.Before is null
+        : withStatus || change is not { Before: { } before, After: { } after } || !Rollbacks.Rollback.SaysTheSame(before, after);
 
     // Nodes are not rolled back, but users cordon, label and taint them.
     static bool IsSpecChange(Change change) =>

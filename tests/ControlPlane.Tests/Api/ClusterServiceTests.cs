@@ -309,6 +309,18 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal((1L, 3L), (diff.FromRevision, diff.ToRevision));
     }
 
+    [Fact]
+    public async Task A_diff_names_the_write_that_created_an_object_and_not_a_later_one()
+    {
+        await PutAsync("a");
+        await PutAsync("b");
+        await TransactAsync([], Put("b", "changed"));
+
+        var diff = await _api.Diff(new DiffRequest { From = new Moment { Revision = 1 } }, new DirectCall());
+
+        Assert.Equal(["2 +b"], diff.Objects.Select(Text));
+    }
+
     static string Text(HistoryEntry entry) => $"{entry.Revision} {(entry.Before is null ? '+' : entry.After is null ? '-' : '~')}{(entry.After ?? entry.Before)!.Name}";
 
     Task<ResourceMessage> GetAtAsync(long revision) => _api.Get(new GetRequest { Kind = "ns", Name = "a", At = new Moment { Revision = revision } }, new DirectCall());
