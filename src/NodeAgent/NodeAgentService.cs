@@ -131,7 +131,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using KubeletApi kubeletApi = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
         ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
         var scratch = Path.Combine(options.RunDirectory, "restic");
-        VolumeBackups backups = new(volumes.Directories, users, runtime, scratch, time);
+        VolumeBackups backups = new(volumes.Directories, users, runtime, scratch, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, time);
         ReplicaCalls replicas = new(volumes.Directories, ledger, users, runtime, time);
         VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time), backups, replicas);
         ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => builds.With(pods.ImagesInUse()));

@@ -22,7 +22,12 @@ sealed class InProcessAgent : IDisposable
     readonly List<Task> _serving = [];
     CancellationTokenSource _life = new();
 
-    public InProcessAgent(string directory, Func<IEnumerable<Pod>> pods, string evictionHard)
+    public InProcessAgent(
+        string directory,
+        Func<IEnumerable<Pod>> pods,
+        string evictionHard,
+        long memoryBytes = 8L << 30
+    )
     {
         Claims = Path.Combine(directory, "claims");
         VolumeStore store = new(Path.Combine(directory, "volumes"), Claims, evictionHard);
@@ -43,6 +48,7 @@ sealed class InProcessAgent : IDisposable
                 users,
                 runtime,
                 Path.Combine(directory, "restic"),
+                memoryBytes,
                 TimeProvider.System
             ),
             Replicas

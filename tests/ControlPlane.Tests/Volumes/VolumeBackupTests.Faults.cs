@@ -1,10 +1,12 @@
 using System.Net;
+using System.Net.Sockets;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
+using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.ControlPlane.Tests.Store;
@@ -57,6 +59,47 @@ public sealed partial class VolumeBackupTests
         await SucceedAsync(world, VolumeBackup.KindName, OfData);
         Directory.Delete($"{share}/shop", recursive: true);
         Assert.Contains("earlier backups are missing", (await RunAsync(world, VolumeBackup.KindName, OfData)).Message);
+    }
+
+    [Fact]
+    public async Task A_small_node_runs_one_backup_at_a_time_and_a_restore_beside_it()
+    {
+        using TempDirectory temp = new();
+        using InProcessAgent agent = new(temp["agent"], () => [], "", memoryBytes: 512 << 20);
+        using TcpListener silent = new(IPAddress.Loopback, 0);
+        silent.Start();
+        var hanging = Snapshot($"rest:http://{silent.LocalEndpoint}");
+        var missing = Snapshot(temp["missing"]);
+        await using var first = agent.Start(new() { Verify = hanging }, _ => { });
+        using var connection = await silent.AcceptSocketAsync();
+
+        await using var second = agent.Start(new() { Verify = missing }, _ => { });
+        var waiting = ErrorAsync(second);
+        await using var restore = agent.Start(
+            new() { Restore = missing, Volumes = { new NodeVolume { Name = $"pvc-{Guid.NewGuid()}" } } },
+            _ => { }
+        );
+
+        Assert.Contains("restic restore failed", await ErrorAsync(restore));
+        Assert.False(waiting.IsCompleted);
+        await first.DisposeAsync();
+        Assert.Contains("restic dump failed", await waiting);
+        await agent.Idle;
+
+        static RestoreVolume Snapshot(string root) =>
+            new()
+            {
+                Repository = new()
+                {
+                    Root = root,
+                    Namespace = "shop",
+                    Password = "secret",
+                },
+                Snapshot = new() { Id = "0123abcd" },
+            };
+
+        static async Task<string> ErrorAsync(NodeCall call) =>
+            (await Assert.ThrowsAsync<RpcException>(async () => await call.ReadAsync(default).CountAsync())).Message;
     }
 
     [Fact]

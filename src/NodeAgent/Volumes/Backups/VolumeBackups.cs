@@ -8,14 +8,25 @@ namespace Orchestrator.NodeAgent.Volumes.Backups;
 
 /// <summary>Backs up, verifies and restores volumes.</summary>
 /// <param name="scratch">A directory for root alone.</param>
+/// <param name="memoryBytes">Of the machine, or less under a cgroup's limit.</param>
 sealed class VolumeBackups(
     VolumeDirectories directories,
     ClaimUsers users,
     IContainerCommands runtime,
     string scratch,
+    long memoryBytes,
     TimeProvider clock
 )
 {
+    /// <summary>restic takes about 70 MiB for a small repository. The rest is for the daemon and its pods.</summary>
+    const long BytesPerRestic = 192 << 20;
+
+    /// <summary>The limiter's two tenants, so that a restore never waits for backups.</summary>
+    const string Backups = "backups",
+        Restores = "restores";
+
+    readonly FairLimiter _restics = new(int.Max(2, (int)(memoryBytes / BytesPerRestic)));
+
     public async Task<IReadOnlyList<BackupSnapshot>> ListAsync(BackupRepository repository, CancellationToken cancel)
     {
         var snapshots = await new ResticRepository(repository, scratch, clock).ListAsync(cancel);
@@ -32,6 +43,7 @@ sealed class VolumeBackups(
         CancellationToken cancel
     )
     {
+        using var permit = await _restics.AcquireAsync(Backups, cancel);
         ResticRepository repository = new(request.Repository, scratch, clock);
         var mount = BackupDirectory.Check(request.Repository);
         await repository.PrepareAsync(cancel); // first, so that a wrong password pauses nothing
@@ -84,6 +96,7 @@ sealed class VolumeBackups(
         CancellationToken cancel
     )
     {
+        using var permit = await _restics.AcquireAsync(Restores, cancel);
         try
         {
             await ExtractAsync(volume, request, progress, cancel);
@@ -95,13 +108,16 @@ sealed class VolumeBackups(
         }
     }
 
-    public Task VerifyAsync(RestoreVolume request, VolumeChannel progress, CancellationToken cancel) =>
-        new ResticRepository(request.Repository, scratch, clock).VerifyAsync(
+    public async Task VerifyAsync(RestoreVolume request, VolumeChannel progress, CancellationToken cancel)
+    {
+        using var permit = await _restics.AcquireAsync(Backups, cancel);
+        await new ResticRepository(request.Repository, scratch, clock).VerifyAsync(
             request.Snapshot,
             $"/{VolumeDirectories.DataName}",
             ProgressTo(progress, request.Snapshot.Bytes),
             cancel
         );
+    }
 
     static ResticProgress ProgressTo(VolumeChannel channel, long totalBytes) =>
         (bytes, retrying) =>
