@@ -108,6 +108,7 @@ public static class ControlPlaneHosting
             .AddSingleton<MetricsStore>()
             .AddSingleton<IncidentStore>()
             .AddSingleton<ExportPosition>()
+            .AddSingleton<Downtime>()
             .AddSingleton<TelemetryPeers>()
             .AddSingleton<ClusterLogs>()
             .AddSingleton<ILeaderTask, MetricsExporter>()

@@ -41,6 +41,8 @@ sealed class IncidentRecorder(
         var outcome = outcomes.For(DependencyChecks.MetricsHistory, Target);
         try
         {
+            if (_steps == 0)
+                await peers.RecordOutageAsync(token);
             var (incidents, marks) = await TelemetryWork.RunAsync(() =>
                 (Incidents(diagnoser), Marks(store.Current, diagnoser.Now))
             );

@@ -204,11 +204,18 @@ sealed class ObservabilityService(
                 .OfType<Incident>()
                 .OrderBy(each => each.StartMilliseconds)
                 .ToList();
+            var unknown = UnknownTimes.Find(
+                metrics,
+                incidents,
+                long.Max(since, ClusterStart()),
+                until,
+                clock.GetUtcNow()
+            );
             return new IncidentList
             {
                 Incidents = { shown.TakeLast(MaxIncidents) },
                 Omitted = int.Max(0, shown.Count - MaxIncidents),
-                Unknown = { UnknownTimes(long.Max(since, ClusterStart()), until).TakeLast(MaxIncidents) },
+                Unknown = { unknown.TakeLast(MaxIncidents) },
             };
         });
 
@@ -245,33 +252,6 @@ sealed class ObservabilityService(
 
     /// <summary>The first minute that starts at or after a time.</summary>
     static int MinuteAfter(long milliseconds) => milliseconds <= 0 ? 0 : MetricPoints.MinuteOf(milliseconds - 1) + 1;
-
-    /// <summary>Runs of missing minutes. A restart may miss one, which is too short to name.</summary>
-    IEnumerable<TimeRange> UnknownTimes(long since, long until)
-    {
-        var (first, last) = (
-            MetricPoints.MinuteOf(since),
-            int.Min(MinuteAfter(until), MetricPoints.MinuteOf(clock.GetUtcNow()) - 1)
-        );
-        var next = first;
-        var recorded =
-            from day in metrics.Days()
-            where day >= first / MetricsStore.MinutesPerDay && day <= last / MetricsStore.MinutesPerDay
-            from each in metrics.Reporters(day).Index()
-            let minute = (day * MetricsStore.MinutesPerDay) + each.Index
-            where each.Item > 0 && minute >= first && minute < last
-            select minute;
-        foreach (var minute in recorded.Append(last))
-        {
-            if (minute - next > 1 && next > 0)
-                yield return new()
-                {
-                    SinceMilliseconds = MetricPoints.MillisecondsOf(next),
-                    UntilMilliseconds = MetricPoints.MillisecondsOf(minute),
-                };
-            next = minute + 1;
-        }
-    }
 
     // Nothing is unknown before the cluster existed.
     long ClusterStart() =>

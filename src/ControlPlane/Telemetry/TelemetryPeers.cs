@@ -19,6 +19,7 @@ sealed class TelemetryPeers(
     MetricsStore metrics,
     IncidentStore incidents,
     ExportPosition exported,
+    Downtime downtime,
     ControlPlaneOptions options,
     TimeProvider clock
 )
@@ -33,6 +34,7 @@ sealed class TelemetryPeers(
     {
         var report = heard.Minutes.Report(minute);
         report.ExportedMinute = exported.Minute;
+        report.Downtime = downtime.Last;
         return report;
     }
 
@@ -61,6 +63,18 @@ sealed class TelemetryPeers(
         {
             await sent;
         }
+    }
+
+    /// <summary>Records the outage from which the servers have returned, unless an earlier leader has.</summary>
+    public async Task RecordOutageAsync(CancellationToken token)
+    {
+        if (Downtime.OutageOf(await GatherAsync(minute: 0, token)) is not { } outage)
+            return;
+        var known = await TelemetryWork.RunAsync(() =>
+            incidents.Incidents(outage.StartMilliseconds, outage.EndMilliseconds, Downtime.IsOutage)
+        );
+        if (known.Count == 0)
+            await PublishAsync(new() { Incidents = { outage } }, token);
     }
 
     public void Store(IncidentBatch batch)

@@ -17,6 +17,7 @@ sealed class TelemetryRecorder(
     MetricsStore metrics,
     IncidentStore incidents,
     ExportPosition exported,
+    Downtime downtime,
     ControlPlaneOptions options,
     TimeProvider clock
 ) : BackgroundService
@@ -52,6 +53,7 @@ sealed class TelemetryRecorder(
             _recorded = LastMinute();
             await Task.WhenAll(
                 RepeatAsync(Tick, TickAsync, stoppingToken),
+                RepeatAsync(Downtime.HeartbeatInterval, _ => TelemetryWork.RunAsync(downtime.Heartbeat), stoppingToken),
                 RepeatAsync(SyncCheck, SyncAsync, stoppingToken)
             );
         }

@@ -48,6 +48,7 @@ sealed class TelemetryServers(RegistryServers servers, TempDirectory directory) 
                 .AddSingleton<MetricsStore>()
                 .AddSingleton<IncidentStore>()
                 .AddSingleton<ExportPosition>()
+                .AddSingleton<Downtime>()
                 .AddSingleton<TelemetryPeers>()
                 .AddSingleton<MetricsExporter>()
                 .AddSingleton<ClusterLogs>();
