@@ -284,6 +284,7 @@ sealed partial class ControlPlaneSession(
             foreach (var problem in await network.SetAsync(peers.ToEntry(options), cancel))
                 LogRoute(log, problem);
             await services.NetworkChangedAsync(cancel);
+            options.NetworkApplied?.Invoke();
         }
         catch (IOException e)
         {

@@ -39,20 +39,25 @@ sealed class EdgeSupervisor : IAsyncDisposable
     string? _outdated,
         _outdatedAtStart;
 
-    public EdgeSupervisor(NodeSettings settings, Serilog.ILogger log)
+    /// <param name="podNetwork">
+    /// If given, the edge process starts only after it. Until then the ingress could reach no pod, and a closed port
+    /// sends clients to another machine.
+    /// </param>
+    public EdgeSupervisor(NodeSettings settings, Task? podNetwork, Serilog.ILogger log)
     {
         (_directory, _settings, _log) = (settings.DataDirectory, EdgeSettings.Of(settings), log);
         (_outcomes, _isIngressOnly) = (settings.Outcomes, !settings.Agent && !settings.Server);
         // Runs before the command line's own handler, which blocks: the last one registered is called first.
         _onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => _interrupted = true);
         _wasRunning = EdgeProcesses.Find(_directory).Count > 0;
-        Started = _settings is null
-            ? EdgeProcesses.StopAsync(_directory)
-            : Task.Run(() => EnsureAsync(_settings, _stopping.Token));
-        _supervising = _settings is null ? Task.CompletedTask : SuperviseAsync(_settings, _stopping.Token);
+        Started =
+            _settings is null || podNetwork is not null
+                ? EdgeProcesses.StopAsync(_directory)
+                : Task.Run(() => EnsureAsync(_settings, _stopping.Token));
+        _supervising = _settings is null ? Task.CompletedTask : SuperviseAsync(_settings, podNetwork, _stopping.Token);
     }
 
-    /// <summary>Completes when the edge process serves, or fails with the reason.</summary>
+    /// <summary>Completes when the edge process serves or is deferred, or fails with the reason.</summary>
     public Task Started { get; }
 
     /// <summary>False while a needed edge process is not running.</summary>
@@ -73,9 +78,15 @@ sealed class EdgeSupervisor : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    async Task SuperviseAsync(EdgeSettings settings, CancellationToken stopping)
+    async Task SuperviseAsync(EdgeSettings settings, Task? podNetwork, CancellationToken stopping)
     {
         await Started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the daemon's start reports it
+        if (podNetwork is not null)
+        {
+            _log.Information("The edge process starts once this node is admitted and has its pod network");
+            await podNetwork.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         while (Started.IsCompletedSuccessfully && !stopping.IsCancellationRequested)
         {
             await _exited.WaitAsync(CheckInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -93,7 +104,8 @@ sealed class EdgeSupervisor : IAsyncDisposable
                     continue;
                 }
 
-                _log.Warning("The edge process has exited and is restarted");
+                if (_exited != Task.CompletedTask) // it has run before
+                    _log.Warning("The edge process has exited and is restarted");
                 await EnsureAsync(settings, stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)

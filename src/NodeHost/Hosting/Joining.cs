@@ -21,7 +21,7 @@ static class Joining
     static readonly TimeSpan MaxSkew = TimeSpan.FromMinutes(5);
 
     /// <exception cref="StartException">It can't join.</exception>
-    public static async Task JoinAsync(NodeSettings settings, IServerCredentials? server, CredentialFiles files, KnownServers servers, TimeProvider clock, Serilog.ILogger log, CancellationToken cancel)
+    public static async Task<JoinReply> JoinAsync(NodeSettings settings, IServerCredentials? server, CredentialFiles files, KnownServers servers, TimeProvider clock, Serilog.ILogger log, CancellationToken cancel)
     {
         if (settings.Token is not { } text) throw new StartException($"--join needs a token; on a server, `orch token create --role {Role(settings)}` prints the command with one");
         if (JoinToken.Parse(text) is not { } token) throw new StartException("malformed join token: copy all of it, from \"orch1.\" to its end");
@@ -36,7 +36,7 @@ static class Joining
                 var reply = await TradeAsync(settings, server, address, token, root, files, servers, cancel);
                 if (reply.Notice.Length > 0) log.Warning("{Notice}", reply.Notice);
                 log.Information("joined the cluster as {Role} {Name} through {Server}", Role(settings), settings.Name, address.Authority);
-                return;
+                return reply;
             }
             catch (RpcException refused) when (IsAnswer(refused.StatusCode))
             {

@@ -12,6 +12,9 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
 
     const string ServersFile = "servers";
 
+    /// <summary>Whether it has just joined, and its agent must wait until the previous machine's pods are fenced.</summary>
+    public bool AwaitsFencing { get; private init; }
+
     public bool HasJoined => Files.ReadSecret(JoinedMark) is not null;
 
     /// <summary>For a machine that a restore has made the first server.</summary>
@@ -58,9 +61,9 @@ sealed record Membership(CredentialFiles Files, KnownServers Servers, bool Found
         {
             files.WriteSecret(JoinedMark, "");
             if (settings.Server) files.WriteSecret(NodeAgent.Networking.Vip.VipOptions.HoldFile, "");
-            await Joining.JoinAsync(settings, authority, files, servers, clock, log, token);
+            var joined = await Joining.JoinAsync(settings, authority, files, servers, clock, log, token);
             Remember(settings, files);
-            return new Membership(files, servers, Founded: false);
+            return new Membership(files, servers, Founded: false) { AwaitsFencing = joined.AwaitsFencing };
         }
 
         if (authority is null) throw new StartException($"this machine has not joined a cluster: use --join HOST:PORT and --token; on a server, `orch token create --role {Identity.WordOf(settings.Purpose)}` prints the command");

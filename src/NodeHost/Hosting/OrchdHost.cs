@@ -39,13 +39,14 @@ static class OrchdHost
         // Every release's reset removes it there. A file beside the credentials would make the edge reload them.
         settings.ClockJournal.Open(Path.Combine(settings.CredentialDirectory, "clock", "journal"));
         await using ClockMonitor clockMonitor = new(settings.Clock, settings.Outcomes);
-        await using var edge = new EdgeSupervisor(settings, log);
+        TaskCompletionSource podNetwork = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var edge = new EdgeSupervisor(settings, membership.AwaitsFencing && settings.Agent ? podNetwork.Task : null, log);
         LoopSupervisor loops = new(TimeProvider.System, logs.CreateLogger<LoopSupervisor>());
         await using var member = NetworkCheck.IsNetworkOnly(settings)
             ? new NetworkMemberService(AgentOptions(settings with { RegistryAuth = null }, membership), loops, TimeProvider.System, logs.CreateLogger<NetworkMemberService>())
             : null;
         if (member is null) await NetworkMemberService.LeaveAsync(AgentOptions(settings), keepsNetwork: settings is { Agent: true, Ingress: not null }, token);
-        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership), logs, settings.Clock) : null;
+        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership) with { NetworkApplied = () => podNetwork.TrySetResult() }, logs, settings.Clock) : null;
         if (server is not null) await server.OpenAsync(membership, agent, token);
         Announce(log, settings);
         await using var app = Build(settings, membership, server, agent, loops, log);

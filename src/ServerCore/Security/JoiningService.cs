@@ -53,6 +53,7 @@ sealed partial class JoiningService(
 
             HasJoined(Identity.WordOf(token.Role), member.Name, token.Id, context.Peer);
             var reply = new JoinReply { Certificate = certificate, Roots = authority.Record.RootsPem, Notice = notice };
+            reply.AwaitsFencing = Succession.Awaited(state, member.Name, member.Follows).Count > 0;
             reply.Servers.AddRange(ServerInfo.All(state).Select(server => server.Api));
             if (reply.Servers.Count == 0) reply.Servers.Add(options.ApiAddress.ToString());
             if (token.Role == Purpose.Server) reply.ClusterKey = authority.KeyText;
