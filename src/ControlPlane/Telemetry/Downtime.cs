@@ -43,7 +43,7 @@ sealed class Downtime(ControlPlaneOptions options, TimeProvider clock)
             : new()
             {
                 Name = AlertNames.QuorumLost,
-                Subject = new() { Kind = ObjectName.ClusterKind },
+                Subject = ObjectName.Of(ServerFindings.Cluster),
                 StartMilliseconds = start,
                 EndMilliseconds = end,
                 Resolved = true,
