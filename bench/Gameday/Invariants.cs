@@ -30,7 +30,7 @@ static class Invariants
         where request.Error is not null && !IsDuringAccident(timeline, request.Start, request.End)
         select $"{request}";
 
-    /// <summary>A bad deploy counts as an accident, and so does an outage, such as that of a rebooted database.</summary>
+    /// <summary>A bad deploy counts as an accident, and so do a long outage and a reboot that stops a client's only pod.</summary>
     public static IEnumerable<string> FalseAlerts(Timeline timeline)
     {
         List<Entry> causes =
@@ -40,6 +40,13 @@ static class Invariants
                 each.Name is nameof(Operation.BadDeploy) or nameof(Operation.BadFolderDeploy)
             ),
             .. LongOutages(timeline),
+            .. Outages(timeline)
+                .Where(outage =>
+                    timeline.Operations.Any(each =>
+                        each.Name.StartsWith(nameof(Operation.Reboot), StringComparison.Ordinal)
+                        && each.Overlaps(outage.Start, outage.End)
+                    )
+                ),
         ];
         return from alert in timeline.Alerts.Values
             where !causes.Any(each => each.Overlaps(alert.Start - RecoverySeconds - AlertDelaySeconds, alert.Start))
