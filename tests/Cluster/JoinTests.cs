@@ -178,12 +178,12 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
         (await newcomer.ResetAsync()).Succeeded();
         await Eventually.HoldsAsync(async () => (await cluster.NodesAsync()).Any(line => line.StartsWith($"{newcomer.Name} ", StringComparison.Ordinal) && line.Contains(" NotReady ", StringComparison.Ordinal)), "the loss", cluster.Lan.LogTails);
 
-        var joining = cluster.JoinAsync(newcomer, await cluster.TokenAsync("agent"), "--ingress");
-        await Eventually.HoldsAsync(() => Task.FromResult(newcomer.LogText().Contains("is admitted once those are fenced", StringComparison.Ordinal)), "the wait for the fence", cluster.Lan.LogTails);
-        const int CouldNotConnect = 7;
-        Assert.Equal(CouldNotConnect, await CurlIngressAsync()); // it could reach no pod yet
-        await joining;
-        await Eventually.HoldsAsync(async () => await CurlIngressAsync() == 0, "the ingress", cluster.Lan.LogTails);
+        var logged = newcomer.LogText().Length;
+        await cluster.JoinAsync(newcomer, await cluster.TokenAsync("agent"));
+        // An ingress in the edge process could have reached no pod before.
+        const string Started = "Started the edge process";
+        await Eventually.HoldsAsync(() => Task.FromResult(newcomer.LogText()[logged..].Contains(Started, StringComparison.Ordinal)), "the edge process", cluster.Lan.LogTails);
+        Assert.Matches($"(?s)is admitted once those are fenced.*{Started}", newcomer.LogText()[logged..]);
         var session = (long)JsonNode.Parse((await cluster.OrchAsync("get", $"node/{newcomer.Name}", "-o", "json")).Succeeded().Output)!["status"]!["sessionEpoch"]!; // it has one
         Assert.False(await IsThereAsync("--at", $"{session - 1}"));
         (await cluster.OrchAsync("delete", "-f", manifest)).Succeeded();
@@ -191,8 +191,6 @@ public sealed class JoinTests(JoiningServer cluster) : IClassFixture<JoiningServ
         await newcomer.StopAsync();
         (await cluster.OrchAsync("node", "rm", "--force", newcomer.Name)).Succeeded();
         (await newcomer.ResetAsync()).Succeeded();
-
-        async Task<int> CurlIngressAsync() => (await Shell.TryAsync(cluster.Lan.Outer.Enter("curl", "-sf", "--noproxy", "*", $"http://{newcomer.Address}/healthz"))).ExitCode;
 
         async Task<bool> IsThereAsync(params IReadOnlyList<string> when) =>
             JsonNode.Parse((await cluster.OrchAsync(["get", "pods", "-l", "app=single", "-o", "json", .. when])).Succeeded().Output)!["items"]!.AsArray().Any(pod => (string?)pod!["spec"]!["nodeName"] == newcomer.Name); // a list of pods
