@@ -38,7 +38,8 @@ sealed partial class Disasters(Cluster cluster, Timeline timeline, Operations op
         }
 
         await operations.RetryAsync(cluster.AwaitMachinesAsync);
-        await PurgeAsync("data", line => line.Contains(" Missing", StringComparison.Ordinal));
+        foreach (var @namespace in (string[])["data", "archive"])
+            await PurgeAsync(@namespace, line => line.Contains(" Missing", StringComparison.Ordinal));
     }
 
     /// <summary>With its volume, so that only a backup can bring it back.</summary>
