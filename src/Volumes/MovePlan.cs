@@ -10,6 +10,7 @@ using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Moves;
+using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Volumes;
 
@@ -51,7 +52,12 @@ sealed record MovePlan(string Source, string Target, IReadOnlyList<MovedVolume> 
         var pods = ClaimGroup.PodsOf(state, claim.Namespace, [.. claims.Select(each => each.Name)]);
         if (state.Find<Node>(Node.KindName, "", source)?.IsReady() != true)
             throw new VolumeOperationException(
-                $"its node {source} is not ready; if that node is lost, restore the claim from a backup"
+                $"its node {source} is not ready; if that node is lost, "
+                    + (
+                        ReplicaGroup.Of(state, claim)?.Promotable is null
+                            ? "restore the claim from a backup"
+                            : "use `orch volume promote`"
+                    )
             );
         if (VolumeTargets.WhyNotRestartable(state, pods, force) is { } stuck)
             throw new VolumeOperationException(stuck);

@@ -94,6 +94,8 @@ public sealed partial class StandbyTests
         await world.UntilAsync(() => world.Report.DataUnixMilliseconds > 0, "the standby's report");
         var time = DateTimeOffset.FromUnixTimeMilliseconds(world.Report.DataUnixMilliseconds);
 
+        var move = world.Start(VolumeMove.KindName, "{'claimName':'data'}");
+        Assert.Contains("use `orch volume promote`", (await world.SettleAsync(move))?.Message);
         Assert.Contains("--machine-is-off", (await PromoteAsync(world, time, isOff: false))?.Message);
         Assert.Contains("older than allowed", (await PromoteAsync(world, time.AddSeconds(1), isOff: true))?.Message);
         var status = await PromoteAsync(world, time, isOff: true);
