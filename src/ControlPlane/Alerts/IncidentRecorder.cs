@@ -34,6 +34,7 @@ sealed class IncidentRecorder(
     List<TimeMark> _kills = [];
     long _revision;
     long _steps;
+    bool _hasCheckedDowntime;
 
     /// <summary>A failure is reported and not thrown, since it must not stop the alerts or the leader's other loops.</summary>
     public async Task RecordAsync(Diagnoser diagnoser, CancellationToken token)
@@ -41,8 +42,6 @@ sealed class IncidentRecorder(
         var outcome = outcomes.For(DependencyChecks.MetricsHistory, Target);
         try
         {
-            if (_steps == 0)
-                await peers.RecordOutageAsync(token);
             var (incidents, marks) = await TelemetryWork.RunAsync(() =>
                 (Incidents(diagnoser), Marks(store.Current, diagnoser.Now))
             );
@@ -50,6 +49,9 @@ sealed class IncidentRecorder(
                 await peers.PublishAsync(new() { Incidents = { some } }, token);
             foreach (var some in marks.Chunk(BatchSize))
                 await peers.PublishAsync(new() { Marks = { some } }, token);
+            if (!_hasCheckedDowntime)
+                await peers.RecordOutageAsync(token);
+            _hasCheckedDowntime = true;
             outcome.Succeeded();
         }
         catch (Exception failure) when (!token.IsCancellationRequested)
