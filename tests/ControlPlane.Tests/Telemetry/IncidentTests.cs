@@ -42,6 +42,9 @@ public sealed class IncidentTests
             Save(tracker.Adopt(StoreOf(leader).Open()));
             for (var step = 0; step < 3; step++)
                 Save(tracker.Step(new([], new HashSet<AlertKey>()), clock.GetUtcNow(), _ => new(), _ => null));
+
+            // A leader that has missed the resolution would continue this incident with the next outage.
+            await MetricsHistoryTests.SyncAsync(cluster, 1 - leader);
         }
 
         await MetricsHistoryTests.SyncAsync(cluster, 0);
