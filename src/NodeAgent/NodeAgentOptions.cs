@@ -158,8 +158,8 @@ public sealed record NodeAgentOptions
     /// <summary>Told where the servers are, whenever that has changed.</summary>
     public Action<IEnumerable<string>>? ServersHeard { get; init; }
 
-    /// <summary>Called whenever the pod network that a server sent has been applied.</summary>
-    public Action? NetworkApplied { get; init; }
+    /// <summary>Called after each attempt to apply a pod network that a server sent.</summary>
+    public Action? NetworkReceived { get; init; }
 
     /// <summary>Changes the connections to the control plane, for instance gives them certificates.</summary>
     public Action<SocketsHttpHandler>? ConfigureConnections { get; init; }

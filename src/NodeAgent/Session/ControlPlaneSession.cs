@@ -284,13 +284,14 @@ sealed partial class ControlPlaneSession(
             foreach (var problem in await network.SetAsync(peers.ToEntry(options), cancel))
                 LogRoute(log, problem);
             await services.NetworkChangedAsync(cancel);
-            options.NetworkApplied?.Invoke();
         }
         catch (IOException e)
         {
             // Told again with the next change of nodes or the next session; pods say meanwhile what they lack.
             LogNetwork(log, e.Message);
         }
+
+        options.NetworkReceived?.Invoke(); // also after a failure, which the resync repairs without coming here
     }
 
     ServerConnection Open(Uri server, int round)

@@ -46,7 +46,7 @@ static class OrchdHost
             ? new NetworkMemberService(AgentOptions(settings with { RegistryAuth = null }, membership), loops, TimeProvider.System, logs.CreateLogger<NetworkMemberService>())
             : null;
         if (member is null) await NetworkMemberService.LeaveAsync(AgentOptions(settings), keepsNetwork: settings is { Agent: true, Ingress: not null }, token);
-        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership) with { NetworkApplied = () => podNetwork.TrySetResult() }, logs, settings.Clock) : null;
+        using var agent = settings.Agent ? new AgentHost(AgentOptions(settings, membership) with { NetworkReceived = () => podNetwork.TrySetResult() }, logs, settings.Clock) : null;
         if (server is not null) await server.OpenAsync(membership, agent, token);
         Announce(log, settings);
         await using var app = Build(settings, membership, server, agent, loops, log);
