@@ -98,6 +98,9 @@ public sealed record ClusterTiming
     /// <summary>How far that grows while all servers are slow; also the wait for an agent's first welcome.</summary>
     public static TimeSpan MaxSessionSilence => Seconds(10);
 
+    /// <summary>How far it grows on a node with a fenced pod, which needs a new session before the fence falls.</summary>
+    public TimeSpan FencedSessionSilence => (NodeLease + FenceDelay) / 2;
+
     /// <summary>The first pause before an agent or an ingress tries the next server.</summary>
     public static TimeSpan Reconnect => Milliseconds(200);
 

@@ -183,7 +183,7 @@ sealed partial class ControlPlaneSession(
         _carryingOut = AfterAsync(_carryingOut);
         while (true)
         {
-            silence.Restart(_patience.Silence);
+            silence.Restart(fences.IsAnyArmed ? _patience.SilenceBeforeFence : _patience.Silence);
             if (!await stream.MoveNext(session))
                 throw new IOException("the server ended the session");
             if (_carryingOut.IsFaulted) await _carryingOut;
