@@ -179,6 +179,7 @@ public sealed class LanHost
     internal async Task<IReadOnlyList<string>> TearDownAsync()
     {
         var left = new List<string>();
+        Resume(); // or a failure to stop would hide why the test failed
         try
         {
             if (_orchd is not null && await StopAsync() is var status and not 0) left.Add($"{Name} ended with {status}");
