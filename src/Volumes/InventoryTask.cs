@@ -57,10 +57,10 @@ sealed partial class InventoryTask(
     internal static ILookup<string, Call> CallsFor(InventorySync sync) =>
         sync
             .Updates.GroupBy(each => each.Volume.Node, (node, updates) => (Node: node, Call: Identify([.. updates])))
-            .Concat(sync.Expired.Select(each => (each.Node, Call: Purge(each))))
+            .Concat(sync.Expired.Select(each => (each.Node, Call: Purge(each, onlyExpired: true))))
             .ToLookup(each => each.Node, each => each.Call);
 
-    internal static Call Purge(KnownVolume volume) =>
+    internal static Call Purge(KnownVolume volume, bool onlyExpired = false) =>
         new()
         {
             DiscardVolume = new()
@@ -71,6 +71,7 @@ sealed partial class InventoryTask(
                 Identity = volume.Identity?.ToJson() ?? "",
                 Purge = true,
                 OnlyTrashed = volume is { Volume: null, Held.TrashedAt: not null },
+                OnlyExpired = onlyExpired,
             },
         };
 

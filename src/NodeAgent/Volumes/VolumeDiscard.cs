@@ -31,7 +31,7 @@ sealed class VolumeDiscard(Func<IEnumerable<Pod>> pods, ContentStore contents, V
         var told = request.Identity.Length > 0 ? VolumeIdentity.Parse(request.Identity) : null;
         var forGood = request.Purge || !guard.Ledger.HasTrash || told?.Ephemeral == true || VolumeSwitch.IsCopy(request.Claim);
         volumes.Directories.DeletePartial(request.Name);
-        guard.Ledger.Discard(request.Name, told, forGood, request.OnlyTrashed);
+        guard.Ledger.Discard(request.Name, told, forGood, request.OnlyTrashed, request.OnlyExpired);
         if (!volumes.Directories.Exists(request.Name)) guard.Forget(request.Name);
     }
 }

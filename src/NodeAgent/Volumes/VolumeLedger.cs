@@ -158,11 +158,19 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
     /// <summary>Moves a volume to the trash, or deletes it.</summary>
     /// <param name="told">Null from servers of an earlier release.</param>
     /// <exception cref="InvalidOperationException">A claim got it after the request was decided.</exception>
-    public void Discard(string volume, VolumeIdentity? told, bool forGood, bool onlyTrashed = false)
+    public void Discard(
+        string volume,
+        VolumeIdentity? told,
+        bool forGood,
+        bool onlyTrashed = false,
+        bool onlyExpired = false
+    )
     {
         lock (_lock)
         {
             if (onlyTrashed && directories.Exists(volume))
+                return;
+            if (onlyExpired && directories.Trash.All().Any(each => each.Name == volume && !IsOlder(each, trashTime)))
                 return;
             var stored = IdentityOf(volume);
             if (stored?.Generation > told?.Generation && (directories.Exists(volume) || directories.Trash.Has(volume)))
@@ -170,6 +178,9 @@ sealed partial class VolumeLedger(VolumeDirectories directories, TimeSpan trashT
             var identity = told?.MergeInto(stored) ?? stored;
             if (identity is not null)
                 TryWrite(volume, identity with { Bound = false });
+            // A restore or a rollback may have revived it while it stayed in the trash. Each deletion promises the whole time.
+            if (!forGood && !directories.Exists(volume))
+                directories.Trash.Renew(volume, clock.GetUtcNow());
             directories.MoveToTrash(volume, clock.GetUtcNow());
             if (forGood)
                 directories.Trash.Condemn(volume);

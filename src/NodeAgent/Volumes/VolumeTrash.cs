@@ -45,6 +45,13 @@ sealed class VolumeTrash(string claims)
             DurableFile.Rename(PathOf(entry), PathOf(entry with { Time = now }));
     }
 
+    /// <summary>Restarts its retention, if it is there.</summary>
+    public void Renew(string volume, DateTimeOffset now)
+    {
+        foreach (var entry in Entries(Kept).Where(each => each.Volume == volume && each.Time.AddSeconds(1) < now))
+            DurableFile.Rename(PathOf(entry), PathOf(entry with { Time = now }));
+    }
+
     public void Condemn(string volume)
     {
         foreach (var entry in Entries(Kept).Where(each => each.Volume == volume))

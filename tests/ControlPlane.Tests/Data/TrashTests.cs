@@ -82,6 +82,23 @@ public sealed class TrashTests : DataScenario
     }
 
     [Fact]
+    public void A_second_deletion_gets_the_whole_time_although_the_node_missed_the_rollback_before_it()
+    {
+        DeleteShop();
+        Cluster.Kill(N1);
+        Cluster.RollBack(Then);
+        Cluster.Pass(TimeSpan.FromDays(3));
+        Assert.Contains("goes to the trash for 24h", Assert.Single(Cluster.Remove(Shop)));
+        Cluster.Settle();
+
+        Cluster.Rejoin(N1);
+        Cluster.Pass(TimeSpan.FromHours(23));
+        Cluster.RollBack(Then);
+
+        Assert.Equal("first", Read());
+    }
+
+    [Fact]
     public void A_discard_that_arrives_after_the_rollback_is_rejected()
     {
         var late = ReclaimLoop.RequestFor(KnownVolume.BoundTo(Then, KeyOf(Database))!);
