@@ -26,16 +26,21 @@ public static class ClaimReconciler
             && VolumeChoice.ClassOf(state, claim)?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer)
             return Bind(state, claim, first);
         if (FirstUser(state, claim)?.Spec.NodeName is not { } node) return Plan.Nothing;
-        var host = state.Find<Node>(Node.KindName, "", node) ?? new Node { Metadata = new() { Name = node } };
-        if (offered.FirstOrDefault(each => each.IsOn(host)) is { } there) return Bind(state, claim, there);
+        if (OfferedOn(node) is { } there) return Bind(state, claim, there);
 
-        // Not while files are kept for it elsewhere: an empty directory in their place would look like their loss.
-        if (!VolumeChoice.CanBeProvisioned(state, claim) || offered.Any(each => each.Spec.ClaimRef is not null)) return Plan.Nothing;
+        // Files are kept for it elsewhere, and an empty directory in their place would look like their loss. A later pod may be beside them.
+        if (offered.Any(each => each.Spec.ClaimRef is not null))
+            return Users(state, claim).Select(pod => OfferedOn(pod.Spec.NodeName!)).FirstOrDefault(each => each?.NodeName() is not null) is { } kept
+                ? Bind(state, claim, kept) : Plan.Nothing;
+        if (!VolumeChoice.CanBeProvisioned(state, claim)) return Plan.Nothing;
         var volume = VolumeOf(state, claim, node);
         // A pod may bypass the scheduler, and a StatefulSet's claim passes no admission.
         if (volume.IsReplicated() && (ReplicaSupport.Of(state, node).Problem is not null || !ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))) return Plan.Nothing;
         if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
         return state.Find(volume.Key) is null ? Bind(state, claim, volume) : Plan.Nothing;
+
+        PersistentVolume? OfferedOn(string name) =>
+            offered.FirstOrDefault(each => each.IsOn(state.Find<Node>(Node.KindName, "", name) ?? new Node { Metadata = new() { Name = name } }));
     }
 
     /// <summary>The volumes whose claims have come or gone. One that was deleted meanwhile goes now, unless <see cref="Reclaim"/> takes it with its files.</summary>
@@ -84,9 +89,11 @@ public static class ClaimReconciler
     static string? NodeOf(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume) =>
         volume.NodeName() ?? (claim.IsShared() ? null : claim.NodeName() ?? FirstUser(state, claim)?.Spec.NodeName);
 
-    internal static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
+    internal static Pod? FirstUser(ClusterState state, PersistentVolumeClaim claim) => Users(state, claim).FirstOrDefault();
+
+    static IEnumerable<Pod> Users(ClusterState state, PersistentVolumeClaim claim) => state.In<Pod>(Pod.KindName, claim.Namespace)
         .Where(pod => pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim))
-        .OrderBy(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal).FirstOrDefault();
+        .OrderBy(pod => pod.Metadata.CreationTimestamp).ThenBy(pod => pod.Name, StringComparer.Ordinal);
 
     static Plan Observed(PersistentVolumeClaim claim, PersistentVolumeClaimStatus status, string because) =>
         claim.Status.Phase == status.Phase ? Plan.Nothing : new Plan([new UpdateStatus(claim with { Status = status })], because);

@@ -83,7 +83,7 @@ sealed class VolumePlaces(ClusterState state)
             if (claim.Spec.VolumeName is null && BindsFirst(claim, provider))
                 return new([], $"claim {key.Name} waits for a volume from {provider?.Provisioner ?? "its class"}");
             var isShared = claim.IsShared() && named is { Spec.HostPath: not null };
-            var first = isShared ? null : users.FirstOrDefault().Node;
+            var first = isShared || IsKeptElsewhere(claim) ? null : users.FirstOrDefault().Node;
             if ((claim.NodeName() ?? named?.NodeName() ?? first ?? Selected(claim)) is { } place) places.Add(place);
             else if (named is not null) allowed.Add(named.IsOn);
             else if (Free(claim).Any()) choosing.Add(claim);
@@ -126,6 +126,10 @@ sealed class VolumePlaces(ClusterState state)
         return refusals.FindAll(each => each.Reason is null) is [_, ..] open ? new([.. open.Select(each => each.Name)])
             : new([], $"no node can hold its replicated volumes: {string.Join("; ", refusals.Take(3).Select(each => each.Reason))}", IsHeld: true);
     }
+
+    /// <summary>A volume is kept for it, but not where its first pod went by <c>nodeName</c>. That pod can never start.</summary>
+    bool IsKeptElsewhere(PersistentVolumeClaim claim) =>
+        claim.Spec.VolumeName is null && !_promised.ContainsKey(claim.Key) && Free(claim).Any(volume => volume.Spec.ClaimRef is not null);
 
     bool Stays(ResourceKey claim, string pod) =>
         state.Find<Pod>(Pod.KindName, claim.Namespace, pod)?.IsBeingDeleted() != true;
