@@ -34,6 +34,7 @@ public static class Promotion
             || state.Find<Node>(Node.KindName, "", group.Node) is not { } node
             || state.Find<Node>(Node.KindName, "", standby.Node) is not { Spec.Unschedulable: false } target
             || !target.IsReady()
+            || state.Find<Namespace>(Namespace.KindName, "", group.Key.Namespace)?.IsBeingDeleted() == true
             || group.LeftBehind(state) is not null
             || group.Operations(state).Any()
             || group.Members.Any(each => ClaimState.Of(state, each.Claim) is not ClaimState.Bound)
