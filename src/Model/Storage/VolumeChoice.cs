@@ -21,7 +21,7 @@ public static class VolumeChoice
     }
 
     /// <summary>The newest volume that a claim of this name had when the cluster's state was lost.</summary>
-    static PersistentVolume? Survivor(ClusterState state, PersistentVolumeClaim claim) => state.All<PersistentVolume>(PersistentVolume.KindName)
+    public static PersistentVolume? Survivor(ClusterState state, PersistentVolumeClaim claim) => state.All<PersistentVolume>(PersistentVolume.KindName)
         .Where(volume => volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim && volume.Spec.ClaimRef?.Key == claim.Key
             && Refusal(state, claim, volume.Name) is null && WantsEarlierData(state, claim))
         .MaxBy(volume => volume.DataGeneration());

@@ -55,6 +55,72 @@ public sealed class RestoreTests : DataScenario
     }
 
     [Fact]
+    public void A_pod_goes_to_the_surviving_volume_although_an_earlier_pod_was_pinned_to_another_node()
+    {
+        Cluster.InstallRelease();
+        Write("later", Uploads);
+        Cluster.Replace(Uploads, N3);
+        Cluster.Settle();
+        Cluster.Restore(Then);
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Cluster.Apply(
+            """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: pinned, namespace: shop}
+            spec:
+              nodeName: n2
+              containers: [{name: web, image: web}]
+              volumes: [{name: data, persistentVolumeClaim: {claimName: uploads} }]
+            """
+        );
+
+        Cluster.InstallRelease();
+
+        Assert.Equal("later", Read(Uploads));
+    }
+
+    [Fact]
+    public void A_pending_claim_gets_the_newer_survivor_although_the_older_ones_node_reports_later()
+    {
+        Cluster.InstallRelease();
+        Write("older", Uploads);
+        Cluster.Kill(Cluster.NodeOf(Uploads)!);
+        Cluster.Replace(Uploads, N3, "newer");
+        Cluster.Settle();
+        Cluster.Restore(Then);
+        Cluster.Rejoin(N3);
+
+        Cluster.InstallRelease();
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+
+        Assert.Equal("newer", Read(Uploads));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_claim_gets_no_old_copy_of_data_that_was_replaced_and_then_deleted(bool oldNodeIsFirst)
+    {
+        Cluster.InstallRelease();
+        Write("older", Uploads);
+        var old = Cluster.NodeOf(Uploads)!;
+        Cluster.Kill(old);
+        Cluster.Replace(Uploads, N3, "newer");
+        Cluster.Settle();
+        Cluster.Remove(Web, KeyOf(Uploads));
+        Cluster.Settle();
+        Cluster.Restore(Then);
+
+        Cluster.Rejoin(oldNodeIsFirst ? old : N3);
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Cluster.InstallRelease();
+
+        Assert.Equal("", Read(Uploads));
+        Assert.Contains("older", old.Files.Select(File.ReadAllText));
+    }
+
+    [Fact]
     public void No_pod_starts_on_an_old_copy_that_missed_its_replacement()
     {
         RestoreAfterAMissedReplacement();

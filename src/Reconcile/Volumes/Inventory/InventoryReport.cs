@@ -77,6 +77,8 @@ public sealed class InventoryReport
             volume = null;
         if (volume is not null && (volume.NodeName() != _node || !volume.IsBuiltIn()))
             return;
+        if (IsFirstSinceRestore && !identity.Bound)
+            RetireOlderSurvivors(identity);
         var reported = NodeInventory.Of(_before, _node)?.Find(held.Name)?.Identity;
         var known =
             volume is null ? reported?.Generation
@@ -96,6 +98,30 @@ public sealed class InventoryReport
         )
             Recover(new(held.Name, _node, identity, volume, held), identity, current, isStoodInFor);
     }
+
+    // A node that was away for its volume's replacement also missed the claim's deletion, and still reports it as bound.
+    void RetireOlderSurvivors(VolumeIdentity released)
+    {
+        foreach (var volume in _state.All<PersistentVolume>(PersistentVolume.KindName).ToList())
+        {
+            if (
+                volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
+                && IsOlderCopy(VolumeIdentity.Of(volume), released)
+            )
+                Write(new Update(volume.WithAnnotation(VolumeAnnotations.Recovery, VolumeAnnotations.Outdated)));
+        }
+    }
+
+    /// <summary>The same, if the newer copy's node reports first.</summary>
+    bool HasReleasedSuccessor(VolumeIdentity identity) =>
+        NodeInventory
+            .All(_state)
+            .Where(each => RestoreEpoch.HasReported(_state, each.Node))
+            .SelectMany(each => each.Inventory.Volumes)
+            .Any(held => held.Identity is { Bound: false, Ephemeral: false } other && IsOlderCopy(identity, other));
+
+    static bool IsOlderCopy(VolumeIdentity copy, VolumeIdentity other) =>
+        copy.Lineage == other.Lineage && copy.ClaimKey() == other.ClaimKey() && copy.Generation < other.Generation;
 
     // A claim that was pending in one backup gets a volume of the same name after each restore, perhaps on another node.
     bool IsUnusedTwin(PersistentVolume volume) =>
@@ -139,6 +165,8 @@ public sealed class InventoryReport
     void Recover(KnownVolume found, VolumeIdentity identity, PersistentVolume? current, bool isStoodInFor)
     {
         var claim = _state.Find(identity.ClaimKey()) as PersistentVolumeClaim;
+        if (identity.Bound && claim?.IsBound() != true && HasReleasedSuccessor(identity))
+            identity = identity with { Bound = false };
         var wins =
             IsFirstSinceRestore
             && claim is not null
@@ -177,7 +205,8 @@ public sealed class InventoryReport
                     && claim.NodeName() is not null
                     && VolumeSwitch.Find(_state, claim.Spec.VolumeName)?.IsBuiltIn() != false
                 : VolumeChoice.WantsEarlierData(_state, claim)
-                    && (identity.Bound || identity.Lineage == claim.Metadata.Uid);
+                    && (identity.Bound || identity.Lineage == claim.Metadata.Uid)
+                    && !(VolumeChoice.Survivor(_state, claim)?.DataGeneration() > identity.Generation);
         var isSettled =
             current.Annotation(VolumeAnnotations.StandIn) is not null
             && identity.Generation < current.Metadata.CreationTimestamp?.ToUnixTimeMilliseconds()
