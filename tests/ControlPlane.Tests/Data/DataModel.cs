@@ -1,4 +1,5 @@
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.ControlPlane.Tests.Data;
@@ -35,6 +36,10 @@ sealed class DataModel(DataCluster cluster)
 
     /// <summary>The names that had no data at some point of that time.</summary>
     readonly HashSet<string> _wereEmpty = [];
+
+    /// <summary>By uid: the claims that were bound after the last data of their name was given.</summary>
+    readonly Dictionary<string, string> _boundLater = [];
+    readonly HashSet<string> _everBound = [];
     int _rows;
 
     public IEnumerable<string> Names => _given.Keys;
@@ -48,6 +53,8 @@ sealed class DataModel(DataCluster cluster)
         // A claim that is deleted while pending never had the data.
         if (claim.IsBound())
             _survivors.Remove(claim.Name);
+        if (claim.IsBound() && _everBound.Add(claim.Metadata.Uid!))
+            _boundLater[claim.Metadata.Uid!] = claim.Name;
         return expected;
     }
 
@@ -80,6 +87,7 @@ sealed class DataModel(DataCluster cluster)
     }
 
     public void RolledBack(
+        ClusterState state,
         Dictionary<string, List<Dataset>> then,
         Dictionary<string, List<Dataset>> before,
         List<string> effects
@@ -87,15 +95,22 @@ sealed class DataModel(DataCluster cluster)
     {
         foreach (var claim in Claims.Where(claim => then.ContainsKey(claim.Name) && !claim.IsBeingDeleted()))
         {
-            var past = then[claim.Name];
+            var (past, was) = (then[claim.Name], (PersistentVolumeClaim)state.Find(claim.Key)!);
             var isSaidLost = effects.Exists(each =>
                 each.Contains($"/{claim.Name} can't get its data back", StringComparison.Ordinal)
             );
-            var isIntact = past.TrueForAll(data => data is { IsDestroyed: false, Rows.Length: > 0 });
+            // A claim that stayed pending never had the survivor, which a later claim may have taken.
+            var isIntact =
+                past.TrueForAll(data => data is { IsDestroyed: false, Rows.Length: > 0 })
+                && (_everBound.Contains(was.Metadata.Uid!) || _survivors.ContainsKey(claim.Name));
             Assert.False(isIntact && isSaidLost, $"the rollback misses the data of {claim.Name}");
             // Rule 5: a claim that never had a volume has no data that its successor could continue.
-            if (claim.Spec.VolumeName is null && !_expected.ContainsKey(claim.Metadata.Uid!))
+            var isSwitched = effects.Exists(each => each.Contains($"/{claim.Name} gets ", StringComparison.Ordinal));
+            if (!isSwitched && _expected.GetValueOrDefault(claim.Metadata.Uid!)?.Intersect(past).Any() != true)
                 past = past.FindAll(data => data.Rows.Length > 0 || data.IsDestroyed);
+            // A claim that was pending then gets what it was given later.
+            if (isSwitched && !isIntact && !was.IsBound())
+                past = [.. past.Union(Of(was))];
             // Purged data leaves a bound claim as it is. Any other waits, unless it had no volume then.
             _expected[claim.Metadata.Uid!] =
                 isIntact ? past
@@ -119,18 +134,17 @@ sealed class DataModel(DataCluster cluster)
         foreach (var name in Names)
         {
             var given = _given[name];
-            var inUse = (lost.GetValueOrDefault(name) ?? _survivors.GetValueOrDefault(name))?.FindAll(data =>
-                data.Rows.Length > 0 && !data.IsDestroyed
-            );
-            _survivors.Remove(name, out var earlier);
+            var had = lost.GetValueOrDefault(name) ?? _survivors.GetValueOrDefault(name);
+            var inUse = had?.FindAll(data => data.Rows.Length > 0 && !data.IsDestroyed);
+            _survivors.Remove(name);
             if (cluster.Claim(name) is { } claim)
                 _expected[claim.Metadata.Uid!] =
-                    inUse is [var only] && only == given[^1] ? inUse
+                    inUse is [var only] && only == given[^1] && had?.Count == 1 ? inUse
+                    : claim.IsBound() && inUse is null or [] && _boundLater.ContainsKey(claim.Metadata.Uid!) ? Of(claim)
                     : claim.IsBound() && given is [.., { IsDestroyed: false } last] && inUse is null ? [last]
                     : [.. given, new(), new() { IsDestroyed = true }];
             else if (inUse is [_, ..])
-                _survivors[name] =
-                    inUse.Count == (lost.GetValueOrDefault(name) ?? earlier)?.Count ? inUse : [.. inUse, new()];
+                _survivors[name] = inUse.Count == had?.Count ? inUse : [.. inUse, new()];
             // The backup predates the claim that took this survivor, and so its deletion too.
             else if (given is [.., { IsDestroyed: false } newest] && cluster.AwaitsClaim(name))
                 _survivors[name] = [newest, new()];
@@ -173,7 +187,9 @@ sealed class DataModel(DataCluster cluster)
                 .Where(data => !data.IsDestroyed && !stored.Contains(data.Rows))
         )
         {
-            Assert.True(mayPurge && data.WasWarnedOf && !claimed.Contains(data), $"[{data.Rows}] is on no disk");
+            Assert.True(mayPurge, $"[{data.Rows}] is on no disk, and the trash was not emptied");
+            Assert.True(data.WasWarnedOf, $"[{data.Rows}] was purged without a warning");
+            Assert.False(claimed.Contains(data), $"[{data.Rows}] was purged while a claim should have it");
             data.IsDestroyed = true;
         }
 
@@ -208,5 +224,7 @@ sealed class DataModel(DataCluster cluster)
     {
         _given[name].Remove(data);
         _given[name].Add(data);
+        foreach (var (uid, _) in _boundLater.Where(each => each.Value == name))
+            _boundLater.Remove(uid);
     }
 }

@@ -52,9 +52,28 @@ public sealed class DataModelTests
     [InlineData(916206, "restore cluster")] // two restores gave a pending claim its volume on different nodes
     [InlineData(55501813, "rollback")] // twice to a claim that was deleted while pending
     [InlineData(55511592, "restore cluster")] // after a rollback from the trash of a dead node
+    [InlineData(791898992, "restore cluster")] // of a claim whose pod never ran, after older data was deleted
+    [InlineData(791906644, "rollback")] // to a claim that never had a volume, while another was pending
+    [InlineData(791905592, "delete pod")] // its replacement followed it to a node without the surviving volume
+    [InlineData(791915395, "empty trash")] // a restore had revived the trashed volume's object
+    [InlineData(791922028, "rewind")] // then a restore, while the claim had no data
+    [InlineData(791935631, "rollback")] // to a claim that was deleted before it got its survivor
     public void Sequences_with_races_that_once_failed_pass(int seed, string step)
     {
         using DataSequence sequence = new(seed, races: true);
+
+        sequence.Run(Length);
+
+        Assert.Contains(step, sequence.Done);
+    }
+
+    [Theory]
+    [InlineData(791893504, "automatic promotion")] // the primary returns just before the switch
+    [InlineData(791894898, "delete namespace")] // while a promotion becomes due
+    [InlineData(209960, "rollback")] // to a pending claim that an earlier rollback gave older data
+    public void Sequences_with_replication_that_once_failed_pass(int seed, string step)
+    {
+        using DataSequence sequence = new(seed, races: true, replicates: true);
 
         sequence.Run(Length);
 

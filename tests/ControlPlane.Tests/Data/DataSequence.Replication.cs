@@ -7,9 +7,9 @@ namespace Orchestrator.ControlPlane.Tests.Data;
 /// <summary>The steps and rules of docs/design/replication.md.</summary>
 sealed partial class DataSequence
 {
-    /// <summary>When each row was written, and when each node was last seen to be up.</summary>
+    /// <summary>When each row was written, and when each node was seen to be up.</summary>
     readonly Dictionary<string, DateTimeOffset> _written = [];
-    readonly Dictionary<string, DateTimeOffset> _heard = [];
+    readonly List<(string Node, DateTimeOffset Time)> _heard = [];
 
     /// <summary>What primaries held when they were replaced by a standby that lacked some of it.</summary>
     readonly List<string> _diverged = [];
@@ -40,8 +40,7 @@ sealed partial class DataSequence
         if (!_cluster.Replicates)
             return;
         _written[File.ReadAllText(file).Split(' ')[^2]] = _cluster.GetUtcNow();
-        foreach (var node in _cluster.Nodes.Where(node => node.IsUp))
-            _heard[node.Name] = _cluster.GetUtcNow();
+        _heard.AddRange(_cluster.Nodes.Where(node => node.IsUp).Select(node => (node.Name, _cluster.GetUtcNow())));
         var stored = _cluster.Nodes.SelectMany(node => node.Files).Select(File.ReadAllText).ToList();
         Assert.All(_diverged, rows => Assert.Contains(stored, each => each.StartsWith(rows, StringComparison.Ordinal)));
     }
@@ -64,11 +63,10 @@ sealed partial class DataSequence
         );
         if (isAutomatic && move.Status.DataTime is not null)
         {
-            var heard = _heard[move.Status.SourceNode!];
-            Assert.True(
-                _cluster.GetUtcNow() - heard >= TimeSpan.FromSeconds(DataCluster.PromoteAfterSeconds),
-                "too early"
-            );
+            // The node may return between the decision and the switch.
+            var decided = move.Metadata.CreationTimestamp;
+            var heard = _heard.Last(each => each.Node == move.Status.SourceNode && each.Time <= decided).Time;
+            Assert.True(decided - heard >= TimeSpan.FromSeconds(DataCluster.PromoteAfterSeconds), "too early");
             Assert.True(heard - allowed <= TimeSpan.FromSeconds(DataCluster.MaxLagSeconds), "beyond the maximum lag");
         }
 

@@ -169,7 +169,7 @@ sealed partial class DataSequence : IDisposable
         _log[^1] += $" to r{then.State.Revision}";
         var effects = _cluster.RollBack(then.State);
         _model.Warned(effects, before);
-        _model.RolledBack(then.Data, before, effects);
+        _model.RolledBack(then.State, then.Data, before, effects);
         if (then.State.Find(DataCluster.Release) is not null)
             Assert.NotNull(_cluster.State.Find(DataCluster.Release));
         return true;
