@@ -41,7 +41,7 @@ sealed record SeenRevisions(
         // A node's first report after a restore or rewind creates its inventory again.
         var isKnown =
             Epoch < stored.Epoch
-            || !RestoreEpoch.HasReported(state, node)
+            || (!RestoreEpoch.HasReported(state, node) && !IsLaterThanRestore(state))
             || state.Find(RestoreEpoch.InventoryKey(node))?.Metadata.CreationTimestamp > Time;
         // A Node and its inventory may have been deleted, but a removed member keeps its record.
         return (Cluster, NodeName) == (stored.Cluster, node)
@@ -53,4 +53,13 @@ sealed record SeenRevisions(
                 || (Inventory > stored.Inventory && stored.Inventory > 0)
             );
     }
+
+    // Two restores of one backup have the same epoch, so only the time of other nodes' first reports tells them apart.
+    bool IsLaterThanRestore(ClusterState state) =>
+        state
+            .Records(RestoreEpoch.InventoryPrefix)
+            .Any(inventory =>
+                !RestoreEpoch.IsBeforeRestore(state, inventory.Metadata.Revision())
+                && inventory.Metadata.CreationTimestamp < Time
+            );
 }

@@ -61,6 +61,27 @@ public sealed class RewindTests : DataScenario
         Assert.Null(Cluster.State.Find(RestoreEpoch.RewindKey));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_joined_after_a_restore_tells_a_rewind_from_a_second_restore(bool isRewound)
+    {
+        Cluster.Restore(Then);
+        Cluster.Nodes.ForEach(Cluster.Rejoin);
+        Cluster.Settle();
+        var snapshot = Cluster.State;
+        var late = Cluster.Join();
+
+        if (isRewound)
+            Cluster.Rewind(snapshot);
+        else
+            Cluster.Restore(Then);
+
+        Assert.Equal(isRewound, Rewind(late, late.Watermark!).Count > 0);
+        Cluster.Rejoin(N1);
+        Assert.Empty(Rewind(late, late.Watermark!));
+    }
+
     IReadOnlyList<Operation> Rewind(DataNode node, Watermark watermark) =>
         Cluster.NewWatermarks().Rewind(Cluster.State, node.Name, watermark, Cluster.GetUtcNow(), () => "uid");
 }
