@@ -67,7 +67,9 @@ static class WorkloadDefaults
         var strategy = spec.Ensure("updateStrategy");
         if (strategy.IsUnset("type"))
             strategy.DefaultsOf<StatefulSetUpdateStrategy>().Ensure("rollingUpdate");
-        strategy.Find("rollingUpdate")?.Default("partition", 0).Default("maxUnavailable", 1);
+        strategy.Find("rollingUpdate")?.Default("partition", 0);
+        if (strategy.Text("type") == RollingUpdate)
+            strategy.Find("rollingUpdate")?.Default("maxUnavailable", 1);
         foreach (var claim in spec.Elements("volumeClaimTemplates"))
             claim.Put("kind", "PersistentVolumeClaim").Put("apiVersion", "v1");
     }

@@ -167,6 +167,20 @@ public sealed class DecodingTests
         Assert.Equal(["metadata.x"], unknown);
     }
 
+    [Theory]
+    [InlineData("RollingUpdate", "1")]
+    [InlineData("OnDelete", null)]
+    public void Only_a_rolling_StatefulSet_gets_a_default_maxUnavailable(string type, string? expected)
+    {
+        var schema = UpstreamSchemas.Find("apps/v1", "StatefulSet")!;
+        var json = $$"""{"spec": {"updateStrategy": {"type": "{{type}}", "rollingUpdate": {"partition": 1} } } }""";
+        var decoded = ObjectDecoder.Decode(JsonNode.Parse(json)!.AsObject(), schema);
+
+        UpstreamDefaults.Apply(decoded, schema);
+
+        Assert.Equal(expected, decoded["spec"]!["updateStrategy"]!["rollingUpdate"]!["maxUnavailable"]?.ToJsonString());
+    }
+
     [Fact]
     public void Reported_fields_are_limited()
     {
