@@ -78,17 +78,21 @@ sealed partial class ReplicationFaults(
     /// <summary>An increment fails half-way, again and again, and must leave the last complete one intact.</summary>
     public async Task StandbyImageFullAsync()
     {
-        var filler = $"{database.Standby.MountPointIn(cluster)}/filler";
+        var fillers = Directory.CreateDirectory($"{database.Standby.MountPointIn(cluster)}/fillers");
         await database.AssertUninterruptedAsync(async () =>
         {
-            await FillAsync(filler, leaveBytes: BallastBytes / 4);
-            WriteBallast();
+            await OverfillAsync();
             await cluster.HoldsAsync(
                 async () =>
-                    (await cluster.TryOrchAsync("status")).Lines.Any(line =>
+                {
+                    // btrfs frees deleted snapshots later, which can make room for the ballast.
+                    if ((await database.RefreshAsync()).DataTime > _ballast?.Written)
+                        await OverfillAsync();
+                    return (await cluster.TryOrchAsync("status")).Lines.Any(line =>
                         line.Contains(Claim, StringComparison.Ordinal)
                         && line.Contains("standby", StringComparison.Ordinal)
-                    ),
+                    );
+                },
                 "orch status to name the standby"
             );
             Assert.True((await database.RefreshAsync()).LagSeconds > StaleSeconds);
@@ -96,14 +100,21 @@ sealed partial class ReplicationFaults(
         if (random.Next(2) == 0)
         {
             await database.PrimaryHost.CutPowerAsync();
-            File.Delete(filler);
+            fillers.Delete(recursive: true);
             await PromoteAfterLossAsync();
             return;
         }
 
-        File.Delete(filler);
+        fillers.Delete(recursive: true);
         await database.CatchUpAsync();
         await TakeOverAsync();
+
+        async Task OverfillAsync()
+        {
+            var earlier = fillers.GetFiles().Length;
+            await FillAsync($"{fillers.FullName}/{earlier}", leaveBytes: BallastBytes / 4);
+            WriteBallast(isRepeat: earlier > 0);
+        }
     }
 
     public async Task LeaderChangeAsync()
@@ -297,10 +308,12 @@ sealed partial class ReplicationFaults(
         await Eventually.HoldsAsync(() => StandbyReceivedBytes() > threshold, "the stream", cluster.Lan.LogTails);
     }
 
-    void WriteBallast()
+    /// <param name="isRepeat">Rewrites the same content, so that either copy has the expected hash.</param>
+    void WriteBallast(bool isRepeat = false)
     {
-        var bytes = new byte[BallastBytes];
-        random.NextBytes(bytes);
+        var bytes = isRepeat ? File.ReadAllBytes(BallastPath) : new byte[BallastBytes];
+        if (!isRepeat)
+            random.NextBytes(bytes);
         var hash = SHA256.HashData(bytes);
         using (var file = File.Create($"{BallastPath}.new"))
         {
@@ -337,7 +350,7 @@ sealed partial class ReplicationFaults(
         }
 
         if (leaveBytes > 0)
-            await Shell.RunAsync("truncate", $"--size={size - leaveBytes}", filler);
+            await Shell.RunAsync("truncate", $"--size={Math.Max(0, size - leaveBytes)}", filler);
     }
 
     [GeneratedRegex(@"\d{4}-\d\d-\d\dT[\d:.]+Z")]
