@@ -58,6 +58,7 @@ public sealed class DataModelTests
     [InlineData(791915395, "empty trash")] // a restore had revived the trashed volume's object
     [InlineData(791922028, "rewind")] // then a restore, while the claim had no data
     [InlineData(791935631, "rollback")] // to a claim that was deleted before it got its survivor
+    [InlineData(9611314, "delete namespace")] // just as its claim gets the survivor
     public void Sequences_with_races_that_once_failed_pass(int seed, string step)
     {
         using DataSequence sequence = new(seed, races: true);

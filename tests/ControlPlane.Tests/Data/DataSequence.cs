@@ -28,6 +28,7 @@ sealed partial class DataSequence : IDisposable
         (_random, _cluster) = (new(seed), new(seed, replicates: replicates));
         _model = new(_cluster);
         _cluster.OnStart = (pod, file) => Write(pod.Claims().Single().Name, file);
+        _cluster.OnRound = () => _model.Snapshot(); // a claim may be bound and deleted within one step
         _steps =
         [
             ("apply", Apply),
