@@ -43,9 +43,6 @@ sealed partial class DataCluster : TimeProvider, IDisposable
     /// <summary>Called with a pod and its file.</summary>
     public Action<Pod, string>? OnStart { get; set; }
 
-    /// <summary>Called before the agents act.</summary>
-    public Action? OnRound { get; set; }
-
     /// <summary>Called after each command.</summary>
     public Action<ClusterState>? OnWrite
     {
@@ -138,7 +135,6 @@ sealed partial class DataCluster : TimeProvider, IDisposable
 
     void Agents()
     {
-        OnRound?.Invoke();
         if (Replicates)
             Replicate();
         if (_synced == State.Revision)

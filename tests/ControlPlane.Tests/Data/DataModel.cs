@@ -157,6 +157,8 @@ sealed class DataModel(DataCluster cluster)
     {
         if (_wereEmpty.Contains(name) && _survivors.TryGetValue(name, out var survivors))
             _survivors[name] = [.. survivors, new()];
+        if (_wereEmpty.Contains(name) && inUse.Count > 0 && cluster.Claim(name) is { } restored)
+            _expected[restored.Metadata.Uid!] = [.. Of(restored), new()];
         if (_unacknowledged.GetValueOrDefault(name)?.Except(inUse).ToList() is not [_, ..] earlier)
             return;
         if (cluster.Claim(name) is { } claim)

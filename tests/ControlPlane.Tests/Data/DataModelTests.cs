@@ -59,6 +59,7 @@ public sealed class DataModelTests
     [InlineData(791922028, "rewind")] // then a restore, while the claim had no data
     [InlineData(791935631, "rollback")] // to a claim that was deleted before it got its survivor
     [InlineData(9611314, "delete namespace")] // just as its claim gets the survivor
+    [InlineData(1316347967, "restore cluster")] // of an empty claim, after a rollback that its node missed
     public void Sequences_with_races_that_once_failed_pass(int seed, string step)
     {
         using DataSequence sequence = new(seed, races: true);

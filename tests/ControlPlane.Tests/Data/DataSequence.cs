@@ -28,7 +28,6 @@ sealed partial class DataSequence : IDisposable
         (_random, _cluster) = (new(seed), new(seed, replicates: replicates));
         _model = new(_cluster);
         _cluster.OnStart = (pod, file) => Write(pod.Claims().Single().Name, file);
-        _cluster.OnRound = () => _model.Snapshot(); // a claim may be bound and deleted within one step
         _steps =
         [
             ("apply", Apply),
@@ -112,10 +111,12 @@ sealed partial class DataSequence : IDisposable
         }
 
         Done.Add(step.Name);
+        _cluster.OnWrite = _ => _model.Snapshot(); // a claim may be bound and deleted within one step
         for (var rounds = _cluster.Races?.Next(3); rounds > 0; rounds--)
             _cluster.Step();
         _cluster.CommitBindings();
         _cluster.Settle();
+        _cluster.OnWrite = null;
         foreach (var name in _model.Names)
         {
             if (_cluster.FileOf(name) is not { } file)
