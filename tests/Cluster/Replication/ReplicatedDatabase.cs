@@ -61,7 +61,11 @@ sealed class ReplicatedDatabase(TestCluster cluster, CommitLog commits, Action<s
     /// <summary>Reads the standby's data time again. An earlier report stays binding.</summary>
     public async Task<VolumeView> RefreshAsync()
     {
-        var standby = await VolumeAsync("Standby");
+        // It is unknown for a moment after the standby's node or the leader has restarted.
+        var standby = await cluster.GetAsync(
+            async () => await VolumeAsync("Standby") is { DataTime: not null } known ? known : null,
+            "the standby's data time"
+        );
         Assert.Equal(Standby.Name, standby.Name);
         Require(Assert.NotNull(standby.DataTime));
         return standby;

@@ -160,12 +160,20 @@ sealed partial class ReplicationFaults(
     {
         await database.AssertUninterruptedAsync(async () =>
         {
+            // Only the leader and the standby know the data time, so cutting off both leaves the lag unknown.
+            var hidesLag = host == database.StandbyHost && host == await cluster.SomeLeaderAsync();
             await MidStreamAsync();
             await cluster.Lan.ConnectAsync(host, connected: false);
             await cluster.MissedAsync(host);
             await cluster.HoldsAsync(
-                async () => (await database.RefreshAsync()).LagSeconds > StaleSeconds,
-                "the lag to grow"
+                async () =>
+                    hidesLag
+                        ? (await cluster.TryOrchAsync("status")).Output.Contains(
+                            "it has no usable standby",
+                            StringComparison.Ordinal
+                        )
+                        : (await database.RefreshAsync()).LagSeconds > StaleSeconds,
+                "the stale standby to be reported"
             );
             await database.CommitAsync();
             await cluster.Lan.ConnectAsync(host, connected: true);
@@ -321,7 +329,7 @@ sealed partial class ReplicationFaults(
             file.Flush(flushToDisk: true);
         }
 
-        File.Move($"{BallastPath}.new", BallastPath);
+        File.Move($"{BallastPath}.new", BallastPath, overwrite: isRepeat);
         _ballast = (hash, DateTimeOffset.UtcNow);
     }
 
