@@ -28,6 +28,7 @@ static class RolledOutImages
             return past;
         var revision = then.OwnedBy(past.Metadata.Uid ?? "")
             .Where(each => TemplateOf(each) is { } kept && IsRevisionOf(kept, TemplateOf(past)))
+            .Concat(past.Metadata.Controller() is null ? [] : [past]) // a Deployment's ReplicaSet is a revision itself
             .Select(WorkloadRevision.Of)
             .OfType<WorkloadRevision>()
             .MaxBy(each => each.Number);

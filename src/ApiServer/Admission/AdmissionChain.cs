@@ -24,8 +24,22 @@ public sealed record AdmissionContext(Func<string> NewUid, Ipv6Plan? Ipv6 = null
 /// <summary>A draft after admission. With any problem nothing is written.</summary>
 public sealed record Decision(IReadOnlyList<WriteStep> Steps, IReadOnlyList<WriteProblem> Problems)
 {
-    public IReadOnlyList<Operation> Operations { get; } =
-    [.. Steps.SelectMany(step => step.Operation is { } own ? step.Before.Append(own) : step.Before)];
+    public IReadOnlyList<Operation> Operations { get; } = [.. Steps.SelectMany(OperationsOf)];
+
+    static IEnumerable<Operation> OperationsOf(WriteStep step) =>
+        step switch
+        {
+            { Operation: Create create, Dependents: [_, ..] } =>
+            [
+                .. step.Before,
+                create,
+                .. step.Dependents.Select(each => new Create(
+                    each.Metadata.OwnerReferences is [] ? each.WithOwners([Owners.ReferenceTo(create.Resource)]) : each
+                )),
+            ],
+            { Operation: { } own } => step.Before.Append(own),
+            _ => step.Before,
+        };
 }
 
 /// <summary>Mutates and validates every write, whichever API or controller it comes from.</summary>

@@ -99,6 +99,11 @@ public sealed record WriteStep(int Index, Operation? Operation)
     /// <summary>Preconditions and side effects, committed ahead of the operation.</summary>
     public IReadOnlyList<Operation> Before { get; init; } = [];
 
+    /// <summary>
+    /// Created with the object and not admitted, as if by its controller. It becomes the owner of those that have none.
+    /// </summary>
+    public IReadOnlyList<Resource> Dependents { get; init; } = [];
+
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The client saw the object's finalizers and managed fields, so what it sends of them counts.</summary>

@@ -26,7 +26,8 @@ public sealed partial class ClusterService
             Resource Pin(Resource past, Resource? live, Action<string> warn) =>
                 images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
             var decision = Rollbacks.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
-                (past, live) => Pin(past, live, pinned.Add), draft.Now);
+                (past, live) => Pin(past, live, pinned.Add), draft.Now, (scope with { Kind = null, Name = "" }).Takes);
+            pinned.AddRange(decision.Rollouts.Values.SelectMany(each => each.Warnings));
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) }, DataEffects = { decision.Claims.Effects } };
             if (!draft.Caller.IsAdministrator && Rollbacks.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
                     (past, live) => Pin(past, live, static _ => { }), draft.Now).Steps.Count > decision.Steps.Count)

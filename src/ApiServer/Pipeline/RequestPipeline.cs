@@ -255,6 +255,7 @@ public sealed class RequestPipeline(
         {
             next += step.Before.Count(HasResult);
             stored.Add(step.Operation is { } own && HasResult(own) ? applied.Resources[next++] : step.Resource);
+            next += step.Dependents.Count;
         }
 
         return stored;

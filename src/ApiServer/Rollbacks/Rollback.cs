@@ -37,10 +37,16 @@ public static class Rollback
     /// <param name="Because">For <see cref="Action.Left"/>: why nothing is done.</param>
     internal sealed record Step(Action Action, Resource? Before, Resource? After, string Because = "");
 
-    internal sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims)
+    internal sealed record Decision(IReadOnlyList<Step> Steps, IReadOnlyList<Operation> Operations, ClaimRollback Claims,
+        IReadOnlyDictionary<ResourceKey, RestoredRollout> Rollouts)
     {
         public IEnumerable<WriteStep> WriteSteps() =>
-            Operations.Select((operation, index) => new WriteStep(index, operation) { IsRestored = true, RestoresFieldManagers = true })
+            Operations.Select((operation, index) => new WriteStep(index, operation)
+                {
+                    IsRestored = true,
+                    RestoresFieldManagers = true,
+                    Dependents = operation is Create create ? Rollouts[create.Resource.Key].Dependents : [],
+                })
                 .Concat(Claims.Reservations.Count == 0 ? [] : [new WriteStep(Operations.Count, null) { Before = Claims.Reservations }]);
     }
 
@@ -55,12 +61,14 @@ public static class Rollback
         && !NamespaceDefaults.IsOne(resource.Key) && !KubernetesService.IsPart(resource) && !resource.Metadata.Labels.ContainsKey(DefaultPolicy.Label);
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
+    /// <param name="mayRead">Whether the caller may read an object of that time, wanted or not.</param>
     internal static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
-        Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default)
+        Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default, Func<Resource, bool>? mayRead = null)
     {
         pin ??= static (past, _) => past;
         var steps = new List<Step>();
         var operations = new List<Operation>();
+        var rollouts = new Dictionary<ResourceKey, RestoredRollout>();
         var claims = new ClaimRollback(then, now, time, newUid);
 
         // Before and after are seen from today: what is gone since was there before.
@@ -82,7 +90,7 @@ public static class Rollback
                 case { Before: null, After: { } lost }:
                     var created = Anew(lost is PersistentVolumeClaim claim ? claims.Resolve(claim, null) : pin(lost, null), newUid(), time);
                     steps.Add(new Step(Action.Created, null, created));
-                    operations.Add(new Create(created));
+                    Recreate(created);
                     break;
                 case { Before: { } added, After: null }:
                     steps.Add(new Step(Action.Deleted, added, null));
@@ -99,7 +107,7 @@ public static class Rollback
         KeepClaims(then, now, operations);
 
         // A namespace comes before what is in it.
-        return new Decision(steps, [.. operations.OrderBy(operation => operation is Create { Resource: Namespace } ? 0 : 1)], claims);
+        return new Decision(steps, [.. operations.OrderBy(operation => operation is Create { Resource: Namespace } ? 0 : 1)], claims, rollouts);
 
         void Change(Resource live, Resource old)
         {
@@ -122,7 +130,13 @@ public static class Rollback
             steps.Add(new Step(Action.Configured, live, anew));
             operations.Add(new Expect(live.Key, live.Metadata.Revision()));
             operations.Add(new Delete(live.Key, live.Metadata.Uid));
-            operations.Add(new Create(anew));
+            Recreate(anew);
+        }
+
+        void Recreate(Resource created)
+        {
+            operations.Add(new Create(created));
+            rollouts[created.Key] = RestoredRollout.Of(then.Find(created.Key) ?? created, then, now, mayRead ?? (_ => true), set => pin(set, null), newUid);
         }
     }
 

@@ -68,7 +68,7 @@ sealed class BackupView(
 
     public void RequireData() => Require(VolumeOperationPlugin.ReadData(IsSameNamespace ? selection.Namespace : ""));
 
-    bool MayReadSaved(Resource saved) =>
+    public bool MayReadSaved(Resource saved) =>
         _visibility.Lists(saved.Key.Kind, "")
         || (
             _visibility.Shows(saved.Key)

@@ -19,6 +19,9 @@ sealed record RestoreStep(Outcome Outcome, Resource Object, string Note, params 
 {
     /// <summary>The object in the cluster, if it differs.</summary>
     public Resource? Live { get; init; }
+
+    /// <summary>Those of the object that it creates.</summary>
+    public IReadOnlyList<Resource> Dependents { get; init; } = [];
 }
 
 /// <summary>Decides what a partial restore writes. It deletes nothing, and finds nothing to do once it is applied. Pure.</summary>
@@ -75,7 +78,12 @@ sealed class RestorePlan
         Images =
         [
             .. SavedImage
-                .Of(view, Steps.Where(step => step.Outcome != Outcome.Skip).Select(step => step.Object))
+                .Of(
+                    view,
+                    Steps
+                        .Where(step => step.Outcome != Outcome.Skip)
+                        .SelectMany(step => step.Dependents.Prepend(step.Object))
+                )
                 .Where(image => index.Resolve(image.Repository, image.Reference) is null),
         ];
     }
@@ -134,7 +142,21 @@ sealed class RestorePlan
         );
         if (IsTiedToRestoringVolume(saved))
             return new(Outcome.Defer, wanted, "its pods are tied to a node, so it is created after its data is back");
-        return new(Outcome.Create, wanted, note, new Create(Rollback.Anew(wanted, _newUid(), _time)));
+
+        // Dependents skip admission, which they passed only under the policies of their own namespace.
+        var rollout = RestoredRollout.Of(
+            saved,
+            _view.Then,
+            IsCopy ? ClusterState.Empty : _view.Now,
+            each => !IsCopy && _view.MayReadSaved(each),
+            set => RolledOutImages.Pin(set, null, _view.Then, _withImages, Warnings.Add),
+            _newUid
+        );
+        Warnings.AddRange(rollout.Warnings);
+        return new(Outcome.Create, wanted, note, new Create(Rollback.Anew(wanted, _newUid(), _time)))
+        {
+            Dependents = rollout.Dependents,
+        };
     }
 
     RestoreStep Existing(Resource wanted, Resource live, string note)

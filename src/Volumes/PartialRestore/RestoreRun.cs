@@ -109,7 +109,7 @@ sealed class RestoreRun(
             }
 
             batch.Add(step);
-            bytes += ModelJson.Encode(step.Object).Length;
+            bytes += step.Dependents.Prepend(step.Object).Sum(each => ModelJson.Encode(each).Length);
         }
 
         yield return batch;
@@ -124,12 +124,13 @@ sealed class RestoreRun(
     )
     {
         var writes = steps
-            .SelectMany(step => step.Operations)
+            .SelectMany(step => step.Operations, (step, operation) => (Operation: operation, step.Dependents))
             .Select(
-                (operation, index) =>
-                    new WriteStep(index, operation)
+                (each, index) =>
+                    new WriteStep(index, each.Operation)
                     {
-                        IsRestored = operation is not Create { Resource: VolumeRestore },
+                        IsRestored = each.Operation is not Create { Resource: VolumeRestore },
+                        Dependents = each.Dependents,
                         RestoresFieldManagers = true,
                     }
             );

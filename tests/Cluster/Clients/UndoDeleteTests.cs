@@ -82,6 +82,37 @@ public sealed class UndoDeleteTests(SharedCluster shared)
         Task HelmAsync(string line) => Shell.RunAsync(ns.Command("helm", $"{line} --wait {TestNamespace.TimeoutFlag}"));
     }
 
+    [CondaFact("kubectl")]
+    public async Task A_Deployment_that_was_deleted_during_a_failing_rollout_serves_its_earlier_revision_again()
+    {
+        await using var ns = await TestNamespace.CreateAsync(Cluster, "stuck");
+        await ns.KubectlAsync("create deployment web --image=hello:1 --replicas=2");
+        await ns.RolledOutAsync("web");
+        await ns.KubectlAsync(
+            "patch deployment web -p",
+            """{"spec":{"template":{"spec":{"nodeSelector":{"no":"node"}}}}}"""
+        );
+        await ns.WaitAsync("deployment/web", "jsonpath={.status.replicas}=3");
+        var then = (
+            await Cluster.OrchAsync(
+                "get",
+                "deployment/web",
+                "-n",
+                ns.Name,
+                "-o",
+                "jsonpath={.metadata.resourceVersion}"
+            )
+        ).Output.Trim();
+        await ns.KubectlAsync("delete deployment web --cascade=foreground");
+
+        var rollback = await Cluster.OrchAsync("rollback", "deployment/web", "-n", ns.Name, "--to", then);
+
+        Assert.Contains("is restored at that stage (revisions 1, 2)", rollback.Error);
+        await ns.WaitAsync("deployment/web", "jsonpath={.status.availableReplicas}=2");
+        await ns.KubectlAsync("rollout undo deployment/web");
+        await ns.RolledOutAsync("web");
+    }
+
     Task ListsAsync(string text) =>
         Cluster.HoldsAsync(
             async () => (await OrchAsync("volume list")).Output.Contains(text, StringComparison.Ordinal),

@@ -180,6 +180,34 @@ public sealed class CollectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restored_revision_runs_the_image_that_it_was_rolled_out_with()
+    {
+        var first = await _client.PushAsync("web", "1", new("first"));
+        await DeployAsync("web:1", "first");
+        var working = await RevisionAsync("first", 1);
+        await _client.PushAsync("web", "1", new("second"));
+        var deployment = await DeployAsync("web:1", "second");
+        var stuck = await RevisionAsync("second", 2);
+        RollbackRequest request = new()
+        {
+            Kind = Deployment.KindName,
+            Namespace = "default",
+            Name = "web",
+            To = new() { Revision = _servers.Index.State.Revision },
+        };
+        await _servers.WriteAsync(new Delete(deployment.Key), new Delete(working.Key), new Delete(stuck.Key));
+
+        await new Cluster.ClusterClient(_servers.Channel()).RollbackAsync(request);
+
+        Assert.Equal(
+            [$"web:1@{first.Digest}", "web:1"],
+            _servers
+                .Index.State.All<ReplicaSet>(ReplicaSet.KindName)
+                .Select(set => set.Spec.Template.Spec.Containers[0].Image)
+        );
+    }
+
+    [Fact]
     public async Task At_the_quota_garbage_is_collected_first_and_then_a_push_is_rejected()
     {
         static SampleImage Large(char fill) => new(new string(fill, QuotaBytes * 4 / 10));
