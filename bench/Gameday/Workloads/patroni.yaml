@@ -79,7 +79,7 @@ spec:
           resources:
             requests: {cpu: 200m, memory: 128Mi}
           # Patroni 3.0's /readiness passes for whoever holds the leader lock, also during crash recovery, and while
-          # commits block for lack of a synchronous standby.
+          # commits block for lack of a synchronous standby. One that is cut off stays in pg_stat_replication for 60 s.
           readinessProbe:
             exec:
               command:
@@ -88,7 +88,10 @@ spec:
                 - -Xc
                 - >-
                   do 'begin assert exists (select from pg_stat_wal_receiver where status = ''streaming'')
-                  or exists (select from pg_stat_replication where sync_state = ''sync''); end'
+                  or exists (select from pg_stat_replication where sync_state = ''sync'');
+                  assert not exists (select from pg_stat_activity where wait_event = ''SyncRep''
+                  and query_start < now() - interval ''2 s''); end'
+            periodSeconds: 7
             timeoutSeconds: 5
           volumeMounts:
             - {name: data, mountPath: /data}
