@@ -69,7 +69,7 @@ hold() { # SECONDS WHAT COMMAND...: waits, in the guests' time, until the comman
   local until=$((SECONDS + $1 * dilation)) what=$2
   shift 2
   while ! "$@" >"$started/last" 2>&1; do
-    if [ $SECONDS -ge $until ]; then
+    if grep -H -m 1 'Kernel panic' "$started"/*.log || [ $SECONDS -ge $until ]; then
       echo "NOT SEEN: $what"
       cat "$started/last"
       return 1

@@ -26,7 +26,7 @@ static class VirtualMachine
             if (systemd) Orun.Run("/bin/bash", RepoRoot.Below("tests", "Runtime.Tests", "UnifiedCgroups", "systemd-root.sh"), root).Succeeds();
             const string start = """
                 cd "$1" && find . | cpio --quiet -o -H newc > ../$(basename "$1").cpio &&
-                qemu-system-x86_64 -accel tcg -cpu max -m 512 -nographic -no-reboot -nic none -kernel "$2" -initrd ../$(basename "$1").cpio -append "console=ttyS0 loglevel=1 panic=-1 systemd.show_status=0 $3"
+                qemu-system-x86_64 -accel tcg -cpu max -m 512 -nographic -no-reboot -nic none -kernel "$2" -initrd ../$(basename "$1").cpio -append "console=ttyS0 loglevel=1 panic=-1 no_timer_check systemd.show_status=0 $3"
                 """;
             var console = Orun.Run("/bin/sh", "-c", start, "sh", root, kernel, boot).Succeeds().Output.ReplaceLineEndings("\n");
             var begin = console.IndexOf("BEGIN\n", StringComparison.Ordinal);
