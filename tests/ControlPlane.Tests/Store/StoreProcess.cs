@@ -92,6 +92,8 @@ sealed class StoreProcess : IAsyncDisposable
         }
         catch (Exception cause) when (cause is ChannelClosedException or TimeoutException)
         {
+            // Standard output can end before standard error has been read.
+            if (cause is ChannelClosedException) await _reading.WaitAsync(StartTimeout);
             throw new IOException($"the member did not start; it said: {Errors}", cause);
         }
     }
