@@ -16,13 +16,11 @@ sealed partial class HostDisk(string path)
 
     string Image => $"{path}.ext4";
 
-    /// <summary>Written without a flush just before the shutdown, to prove that such writes are lost.</summary>
-    string Canary => $"{path}/unflushed";
-
     public async Task CreateAsync(int mebibytes)
     {
         await Shell.RunAsync("mkfs.ext4", "-q", "-m", "0", "-E", "lazy_journal_init", Image, $"{mebibytes}M");
         await MountAsync();
+        await VerifyLossAsync();
         Directory.Delete($"{path}/lost+found");
         await Shell.RunAsync("chmod", "700", path);
     }
@@ -31,7 +29,6 @@ sealed partial class HostDisk(string path)
     public void Shutdown()
     {
         using var root = Open(path, CloseOnExec);
-        File.WriteAllText(Canary, "lost");
         if (root.IsInvalid || Ioctl(root, ShutdownRequest, WithoutFlush) != 0)
             throw new IOException($"shutdown of {path}: errno {Marshal.GetLastPInvokeError()}");
     }
@@ -45,11 +42,25 @@ sealed partial class HostDisk(string path)
         foreach (var bind in binds.Lines)
             await DetachAsync(bind);
         await Eventually.HoldsAsync(async () => (await LoopDevicesAsync()).Count == 0, $"{device} to be released");
-
         await MountAsync();
-        if (File.Exists(Canary) && File.ReadAllText(Canary) == "lost")
-            throw new InvalidOperationException($"{path} kept a write that was not flushed");
-        File.Delete(Canary);
+    }
+
+    /// <summary>Proves that a shutdown loses unflushed writes. It retries, because any process's sync(2) saves them.</summary>
+    async Task VerifyLossAsync()
+    {
+        var canary = $"{path}/unflushed";
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            File.WriteAllText(canary, "lost");
+            Shutdown();
+            await RemountAsync();
+            var isKept = File.Exists(canary) && File.ReadAllText(canary) == "lost";
+            File.Delete(canary);
+            if (!isKept)
+                return;
+        }
+
+        throw new InvalidOperationException($"{path} keeps writes that were not flushed");
     }
 
     /// <summary>Removing the mount point also detaches its copies in other mount namespaces (mount_namespaces(7)).</summary>
