@@ -33,6 +33,9 @@ public sealed class SlowClientTests
     /// <summary>Of a hundred others, 99 are answered in this time. On a quiet machine it is some milliseconds.</summary>
     static readonly TimeSpan High = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Kestrel's grace period, after which it may drop a client that reads nothing.</summary>
+    static readonly TimeSpan ReadGrace = TimeSpan.FromSeconds(5);
+
     [Fact]
     public async Task Who_sends_headers_byte_by_byte_is_hung_up_on()
     {
@@ -47,15 +50,16 @@ public sealed class SlowClientTests
 
     [Fact]
     public Task Who_does_not_read_an_answer_is_borne() =>
-        OthersAreServedAsync($"GET /endless HTTP/1.1\r\nHost: {Host}\r\n\r\n", static crowd => crowd.AtPod == Clients && crowd.IsStill);
+        OthersAreServedAsync($"GET /endless HTTP/1.1\r\nHost: {Host}\r\n\r\n", static crowd => crowd.AtPod >= Clients && crowd.WasStill, ReadGrace);
 
-    static async Task OthersAreServedAsync(string beginning, Func<Crowd, bool> isComplete)
+    static async Task OthersAreServedAsync(string beginning, Func<Crowd, bool> isComplete, TimeSpan? dropAfter = null)
     {
         await using var web = await Pod.Named("web");
-        using Crowd crowd = new();
+        using Crowd crowd = new(dropAfter);
         await using var ingress = await RunningIngress.StartAsync(Given.Table([Given.Exact(Host, "/"), Given.Prefix(Host, "/", "crowd")], Given.Backend("web", web.Address), Given.Backend("crowd", crowd.PodAddress)), options => options with { MostOfOneClient = MostClients * 2 });
         await Eventually.HoldsAsync(async () => await ingress.TextAsync(Host) == "web", "others are served");
         var before = GC.GetTotalMemory(forceFullCollection: true);
+        using var leaving = crowd; // before the ingress ends, which would wait for it
         await crowd.ComeAsync(ingress.Address.Port, Encoding.ASCII.GetBytes(beginning));
         List<TimeSpan> times = [];
         await Eventually.HoldsAsync(async () =>
@@ -63,11 +67,10 @@ public sealed class SlowClientTests
             var begun = Stopwatch.GetTimestamp();
             Assert.Equal("web", await ingress.TextAsync(Host));
             times.Add(Stopwatch.GetElapsedTime(begun));
-            crowd.GoOn();
+            await crowd.GoOnAsync();
             return isComplete(crowd) && times.Count >= Others && times.Count(time => time > High) <= times.Count / 100;
         }, "the crowd is complete, and others have their answers soon", () => $"{crowd.Left} are left, {crowd.AtPod} have come to the pod; {times.Count(time => time > High)} of {times.Count} answers were late");
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MostBytes + (Clients * MostBytesOfEach));
-        crowd.Dispose(); // or the ingress, which ends now, would wait for it
     }
 
     /// <summary>The slow clients, and a pod for them that answers without end. Neither keeps anything in memory.</summary>
@@ -79,12 +82,19 @@ public sealed class SlowClientTests
 
         readonly TcpListener _pod = new(IPAddress.Loopback, 0);
         readonly Queue<Socket> _clients = new();
+        readonly TimeSpan? _dropAfter;
+        (int Port, byte[] Beginning, long At) _arrival;
         int _atPod;
         long _sent;
         long _seen = -1;
+        bool _wasStill;
 
-        public Crowd()
+        /// <param name="dropAfter">From when the ingress may drop clients. New ones replace them, so the crowd keeps its size.</param>
+        public Crowd(TimeSpan? dropAfter)
         {
+            _dropAfter = dropAfter;
+            UseEthernetSegments(_pod.Server);
+            _pod.Server.SendBufferSize = 16 << 10; // for the same reason
             _pod.Start();
             PodAddress = _pod.LocalEndpoint.ToString()!; // it listens
             _ = AcceptAsync();
@@ -98,22 +108,17 @@ public sealed class SlowClientTests
         /// <summary>Those whose requests have come to the pod.</summary>
         public int AtPod => Volatile.Read(ref _atPod);
 
-        /// <summary>The pod could send no more since the last time.</summary>
-        public bool IsStill => Interlocked.Exchange(ref _seen, Volatile.Read(ref _sent)) == Volatile.Read(ref _sent);
+        /// <summary>The pod could once send no more between two looks. Replaced clients may keep it busy afterwards.</summary>
+        public bool WasStill => _wasStill |= Interlocked.Exchange(ref _seen, Volatile.Read(ref _sent)) == Volatile.Read(ref _sent);
 
         public async Task ComeAsync(int port, byte[] beginning)
         {
-            for (var i = 0; i < Clients; i++)
-            {
-                Socket client = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveBufferSize = 4096 };
-                _clients.Enqueue(client);
-                await client.ConnectAsync(IPAddress.Loopback, port);
-                client.Send(beginning);
-            }
+            _arrival = (port, beginning, Stopwatch.GetTimestamp());
+            for (var i = 0; i < Clients; i++) await AddClientAsync();
         }
 
         /// <summary>Some send one more byte; who was answered, though not asked to read, is gone.</summary>
-        public void GoOn()
+        public async Task GoOnAsync()
         {
             for (var i = Math.Min(AtATime, _clients.Count); i > 0; i--)
             {
@@ -121,8 +126,16 @@ public sealed class SlowClientTests
                 if (AtPod == 0 && client.Poll(0, SelectMode.SelectRead)) client.Dispose();
                 else
                 {
-                    client.Send("x"u8);
-                    _clients.Enqueue(client);
+                    try
+                    {
+                        client.Send("x"u8);
+                        _clients.Enqueue(client);
+                    }
+                    catch (SocketException) when (Stopwatch.GetElapsedTime(_arrival.At) >= _dropAfter)
+                    {
+                        client.Dispose();
+                        await AddClientAsync();
+                    }
                 }
             }
         }
@@ -131,6 +144,22 @@ public sealed class SlowClientTests
         {
             _pod.Dispose();
             foreach (var client in _clients) client.Dispose();
+        }
+
+        async Task AddClientAsync()
+        {
+            Socket client = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveBufferSize = 4096 };
+            UseEthernetSegments(client);
+            _clients.Enqueue(client);
+            await client.ConnectAsync(IPAddress.Loopback, _arrival.Port);
+            client.Send(_arrival.Beginning);
+        }
+
+        /// <summary>The kernel sizes buffers by the segment. With loopback's 64 KiB, the crowd would use up the machine's TCP memory.</summary>
+        static void UseEthernetSegments(Socket socket)
+        {
+            const int Tcp = 6, MaxSegment = 2;
+            socket.SetRawSocketOption(Tcp, MaxSegment, BitConverter.GetBytes(1460));
         }
 
         async Task AcceptAsync()
