@@ -55,6 +55,7 @@ public static class ControlPlaneHosting
             .AddSingleton(silo)
             .AddSingleton<SiloHost>()
             .AddHostedService(static provider => provider.GetRequiredService<SiloHost>())
+            .AddSingleton<ILeaseHost>(static provider => provider.GetRequiredService<SiloHost>())
             .AddSingleton<NodeSessions>()
             .AddSingleton<MajorityContact>()
             .AddSingleton<NodeCalls>()

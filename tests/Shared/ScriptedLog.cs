@@ -14,9 +14,14 @@ sealed class ScriptedLog(IReplicatedState state) : IStateLog
     public static IPEndPoint Here { get; } = new(IPAddress.Loopback, 1);
 
     /// <summary>A store of one member on such a log.</summary>
-    public static Task<ClusterStore> OpenStoreAsync(int historyRevisions = 100) => ClusterStore.OpenAsync(
+    public static Task<ClusterStore> OpenStoreAsync(int historyRevisions = 100, Action<ScriptedLog>? opened = null) => ClusterStore.OpenAsync(
         new StoreOptions("/nowhere", Here, [new(Here, new Uri("http://127.0.0.1:1"))]) { HistoryRevisions = historyRevisions, OperationTimeout = TimeSpan.FromSeconds(5) },
-        _ => throw new InvalidOperationException("there is no other server"), TimeProvider.System, () => Guid.NewGuid().ToString(), state => Task.FromResult<IStateLog>(new ScriptedLog(state)));
+        _ => throw new InvalidOperationException("there is no other server"), TimeProvider.System, () => Guid.NewGuid().ToString(), state =>
+        {
+            ScriptedLog log = new(state);
+            opened?.Invoke(log);
+            return Task.FromResult<IStateLog>(log);
+        });
 
     /// <summary>What happens to each proposal, first come first served; afterwards all succeed.</summary>
     public Queue<Fate> Fates { get; } = new();

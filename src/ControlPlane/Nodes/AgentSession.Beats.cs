@@ -28,8 +28,7 @@ sealed partial class AgentSession
     async Task AnswerAsync(NodeSession session, PodFeed feed, Beat beat, CancellationToken token)
     {
         var renewing = RenewAsync(session, feed, beat, token);
-        await ((Task)renewing).WaitAsync(SlowRenewal + (store.RoundTrip * 4), clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (renewing is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: false } && _inVain < MostInVain && _reassuring.IsCompleted)
+        if (!(await CompletesSoonAsync(renewing, token) && await renewing) && _inVain < MostInVain && _reassuring.IsCompleted)
         {
             await _reassuring;
             _reassuring = ReassureAsync(token); // not awaited: a slow quorum read would delay the next heartbeats
@@ -38,11 +37,27 @@ sealed partial class AgentSession
         _inVain = await renewing ? 0 : _inVain + 1;
     }
 
-    /// <summary>True when the lease was renewed; without that the beat gets no answer, and the agent's own clock tells it when the lease is over.</summary>
+    async Task<bool> CompletesSoonAsync(Task task, CancellationToken token)
+    {
+        await task.WaitAsync(SlowRenewal + (store.RoundTrip * 4), clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return task.IsCompleted;
+    }
+
+    /// <summary>True when the grain has renewed the lease, and the heartbeat was acknowledged.</summary>
     async Task<bool> RenewAsync(NodeSession session, PodFeed feed, Beat beat, CancellationToken token)
     {
-        switch (await sessions.BeatAsync(session.Node, session.Epoch, token))
+        if (!await sessions.HasQuorumAsync(token)) return NotRenewed("the quorum does not respond");
+
+        // The fence is counted from the log alone, so a grain on a hung server need not cost this node its fenced pods.
+        var renewing = sessions.BeatAsync(session.Node, session.Epoch, token);
+        var isUnreachable = !await CompletesSoonAsync(renewing, token) || await renewing == BeatAnswer.Unavailable;
+        var early = isUnreachable && _inVain < MostInVain ? RevisionIfCurrent(session) : null;
+        if (early is not null) await AcknowledgeAsync(session, feed, beat, early.Value, token);
+
+        switch (await renewing)
         {
+            case BeatAnswer.Renewed when early is not null:
+                return true;
             case BeatAnswer.Renewed:
                 if (await CountedOnAsync(session.Node, token) is not { } revision)
                 {
@@ -50,21 +65,35 @@ sealed partial class AgentSession
                     return false;
                 }
 
-                await feed.TellUpToAsync(revision, token); // else the agent would start again what was given away meanwhile
-                var roundTrip = (int)Math.Max(AgentRoundTrip.TotalMilliseconds, store.RoundTrip.TotalMilliseconds);
-                await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence, RoundTripMilliseconds = roundTrip, TestRound = metrics.Outcomes.Round } }, token);
-                if (_presented is not null && Watermarks.OnHeartbeat(store.Current, session.Node, clock.GetUtcNow()) is { } watermark)
-                    await _outgoing.Writer.WriteAsync(new ServerMessage { Watermark = watermark }, token);
+                await AcknowledgeAsync(session, feed, beat, revision, token);
                 return true;
             case BeatAnswer.Superseded:
                 Superseded(session.Node, session.Epoch);
                 throw new RpcException(new Status(StatusCode.Aborted, $"node {session.Node} has opened a newer session"));
             case BeatAnswer.Unavailable:
-                if (_inVain == 0) LeaseUnavailable(session.Node, "its session or the quorum does not respond");
-                return sessions.CanRenew ? false : throw NoLeases();
+                return NotRenewed("its session does not respond");
             default:
                 throw new System.Diagnostics.UnreachableException();
         }
+
+        bool NotRenewed(string because)
+        {
+            if (_inVain == 0) LeaseUnavailable(session.Node, because);
+            return sessions.CanRenew ? false : throw NoLeases();
+        }
+    }
+
+    /// <summary>The node's revision, if the log has this as its session and does not have the node as silent.</summary>
+    long? RevisionIfCurrent(NodeSession session) =>
+        store.Current.Find<Node>(Node.KindName, "", session.Node) is { } node && node.Status.SessionEpoch == session.Epoch && !NodeHealth.IsSilent(node) ? node.Metadata.Revision() : null;
+
+    async Task AcknowledgeAsync(NodeSession session, PodFeed feed, Beat beat, long revision, CancellationToken token)
+    {
+        await feed.TellUpToAsync(revision, token); // else the agent would start again what was given away meanwhile
+        var roundTrip = (int)Math.Max(AgentRoundTrip.TotalMilliseconds, store.RoundTrip.TotalMilliseconds);
+        await _outgoing.Writer.WriteAsync(new ServerMessage { Beat = new Beat { Sequence = beat.Sequence, RoundTripMilliseconds = roundTrip, TestRound = metrics.Outcomes.Round } }, token);
+        if (_presented is not null && Watermarks.OnHeartbeat(store.Current, session.Node, clock.GetUtcNow()) is { } watermark)
+            await _outgoing.Writer.WriteAsync(new ServerMessage { Watermark = watermark }, token);
     }
 
     /// <summary>

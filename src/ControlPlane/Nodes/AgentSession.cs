@@ -141,7 +141,8 @@ sealed partial class AgentSession(
         if (result is Conflict or AlreadyExists or NotFound) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
         if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is lagging; connect to another one"); // an old list would end some and revive others
-        await sessions.OpenAsync(said.Name, applied.Revision, token);
+        var opening = sessions.OpenAsync(said.Name, applied.Revision, token);
+        if (await CompletesSoonAsync(opening, token)) await opening; // else the first heartbeat tells the grain the same
         await _outgoing.Writer.WriteAsync(new ServerMessage
         {
             Welcome = new Welcome { SessionEpoch = applied.Revision, Server = options.ServerName, LeaseSeconds = options.NodeLease.TotalSeconds },

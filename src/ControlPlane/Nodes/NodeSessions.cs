@@ -6,7 +6,7 @@ using Orchestrator.ServerCore.Peering;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>The node sessions on all servers, through their grains, or those of the only server. While the silo is down nothing is concluded about any node.</summary>
-sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneOptions options)
+sealed class NodeSessions(ILeaseHost silo, MajorityContact majority, ControlPlaneOptions options)
 {
     /// <summary>Whether leases can be renewed through this server.</summary>
     public bool CanRenew => silo.Local is not null || silo.Grains is not null;
@@ -24,9 +24,11 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
         }, token);
     }
 
+    /// <summary>Without a recent quorum read, no heartbeat may be acknowledged.</summary>
+    public Task<bool> HasQuorumAsync(CancellationToken token) => majority.StandsAsync(token);
+
     public async Task<BeatAnswer> BeatAsync(string node, long epoch, CancellationToken token)
     {
-        if (!await majority.StandsAsync(token)) return BeatAnswer.Unavailable;
         var renewed = silo.Local?.Renew(node, epoch, options.ApiAddress.ToString())
             ?? await AskAsync(node, async session => (bool?)await session.Beat(epoch, options.ApiAddress.ToString()), token);
         return renewed switch
@@ -59,7 +61,7 @@ sealed class NodeSessions(SiloHost silo, MajorityContact majority, ControlPlaneO
         if (silo.Grains is not { } grains) return default;
         try
         {
-            return await ask(grains.GetGrain<INodeSession>(node)).WaitAsync(options.Timing.LeaseCall, token);
+            return await ask(grains(node)).WaitAsync(options.Timing.LeaseCall, token);
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException or ObjectDisposedException or InvalidOperationException)
         {

@@ -17,7 +17,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// This server's Orleans silo, in a host of its own inside the process: when it fails or is declared dead by the others, it is built anew, and neither
 /// the Raft member nor the API notices. A cluster's only server starts none until another is added: it is costly for an idle server.
 /// </summary>
-sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IHostApplicationLifetime life, ILoggerFactory logs) : BackgroundService
+sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IHostApplicationLifetime life, ILoggerFactory logs) : BackgroundService, ILeaseHost
 {
     /// <summary>Grains whose places a silo remembers; there is one for each node. Orleans makes room for a million at once, twice: 18 MB that each full collection goes through.</summary>
     const int KnownGrains = 10_000;
@@ -32,25 +32,22 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     static readonly TimeSpan LoadInterval = TimeSpan.FromSeconds(30);
 
     readonly ILogger _log = logs.CreateLogger<SiloHost>();
-    volatile IGrainFactory? _grains;
+    volatile Func<string, INodeSession>? _grains;
     volatile IClusterMembershipService? _members;
     volatile LocalLeases? _local;
     long _availableSince;
     readonly TaskCompletionSource _shared = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The leases of a server that started alone. Permanently null once its silo has started.</summary>
     public LocalLeases? Local => _local;
 
     /// <summary>Completes when <see cref="Local"/> is out of use. No other server may vote before, or it would see other leases.</summary>
     public Task Shared => _shared.Task;
 
-    /// <summary>Null while the silo is not up.</summary>
-    public IGrainFactory? Grains => _grains;
+    public Func<string, INodeSession>? Grains => _grains;
 
     /// <summary>How long leases have been renewable through this server; zero while they are not.</summary>
     public TimeSpan Uptime => _local is null && _grains is null ? TimeSpan.Zero : clock.GetElapsedTime(Volatile.Read(ref _availableSince));
 
-    /// <summary>Whether there was a server of this name, and the others have declared it dead.</summary>
     public bool IsDead(string server) =>
         _members?.CurrentSnapshot.Members.Values.Where(member => member.Name == server).ToList() is [_, ..] silos && silos.TrueForAll(silo => silo.Status == SiloStatus.Dead);
 
@@ -93,7 +90,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
 
         await Task.WhenAll(copies).WaitAsync(token);
         if (local is null) Volatile.Write(ref _availableSince, clock.GetTimestamp());
-        _grains = grains; // first, so that readers always find one of the two
+        _grains = node => grains.GetGrain<INodeSession>(node); // first, so that readers always find one of the two
         _local = null;
         local?.Dispose();
         _shared.TrySetResult();

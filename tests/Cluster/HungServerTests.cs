@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster;
+
+/// <summary>The daemon of the first server is frozen while its containers run. It leads, and holds most sessions.</summary>
+[Collection("alone")]
+[Trait("Run", "alone")] // the other nodes race their fences, with the default timing
+public sealed class HungServerTests
+{
+    /// <summary>One split vote fits. After a second, the fences fall by design (docs/limits.md).</summary>
+    static readonly TimeSpan LongestElection = TimeSpan.FromSeconds(5);
+
+    [Fact]
+    public async Task A_host_whose_daemon_hangs_loses_its_pods_and_the_others_none()
+    {
+        List<TimeSpan> elections = [];
+        while (elections.Count < 3)
+        {
+            await using var cluster = await TestCluster.StartAsync();
+            await cluster.ApplyAsync(Given.StatefulSet("kept", replicas: 3, version: "1"));
+            var before = await PodView.ReadyAsync(cluster, "kept", 3);
+            Assert.Equal(3, before.Select(pod => pod.Node).Distinct().Count());
+            var processes = OtherProcesses(cluster);
+
+            var sinceHang = Stopwatch.StartNew();
+            cluster.Hosts[0].Pause();
+            var write = await cluster.TryOrchAtAsync(cluster.Hosts[1], "create", "configmap", "after-the-election");
+            elections.Add(sinceHang.Elapsed);
+            if (elections[^1] > LongestElection)
+                continue;
+
+            write.Succeeded();
+            await AssertOnlyItsPodMovesAsync(cluster, before, processes);
+            return;
+        }
+
+        Assert.Fail($"every election was slow: {string.Join(", ", elections)}");
+    }
+
+    static async Task AssertOnlyItsPodMovesAsync(
+        TestCluster cluster,
+        IReadOnlyList<PodView> before,
+        HashSet<(int, string)> processes
+    )
+    {
+        var hung = cluster.Hosts[0];
+        var moved = before.Single(pod => pod.Node == hung.Name);
+        await cluster.HoldsAsync(
+            async () => await FoundAsync(moved.Name) is { Ready: true } pod && pod.Uid != moved.Uid,
+            "its pod elsewhere"
+        ); // later than fences fall where no server renews leases
+        foreach (var pod in before.Where(pod => pod != moved))
+        {
+            var now = await FoundAsync(pod.Name);
+            Assert.True(pod == now, $"{pod} became {now}\n{cluster.Lan.LogTails()}");
+        }
+
+        Assert.Superset(processes, OtherProcesses(cluster));
+
+        hung.Resume();
+        await cluster.HoldsAsync(async () => await cluster.ReadyNodesAsync() == 3, "the node's return");
+        await cluster.HoldsAsync(
+            () => Task.FromResult(hung.Containers(moved.Uid).Count == 0),
+            "the end of the pod that was replaced"
+        );
+
+        async Task<PodView?> FoundAsync(string name) =>
+            (await PodView.OfAppAsync(cluster, "kept")).SingleOrDefault(pod => pod.Name == name);
+    }
+
+    static HashSet<(int, string)> OtherProcesses(TestCluster cluster) =>
+        [.. cluster.Hosts.Skip(1).SelectMany(host => host.FirstProcesses())];
+}
