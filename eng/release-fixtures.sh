@@ -9,7 +9,7 @@ bin=$(realpath "$2")
 cd "$(dirname "$0")/.."
 
 source eng/install.sh
-need jq nodejs openssl curl busybox-static restic btrfs-progs wireguard-tools wireguard-go
+need iproute2 nftables jq nodejs openssl curl busybox-static restic btrfs-progs e2fsprogs wireguard-tools wireguard-go
 need_test_programs
 
 inputs=tests/Compatibility/Recording
@@ -20,6 +20,7 @@ source tests/Compatibility/Recording/cluster.sh
 source tests/Compatibility/Recording/interfaces.sh
 source tests/Compatibility/Recording/machine.sh
 source tests/Compatibility/Recording/features.sh
+source tests/Compatibility/Recording/applications.sh
 [ ! -e "$work" ] || { echo "$work exists; is another recording running?" >&2; exit 1; }
 
 dotnet build tests/Compatibility -c Release -v quiet -nologo
@@ -34,6 +35,10 @@ clean_up
 
 set_up
 record_features
+clean_up
+
+set_up
+record_applications
 
 mkdir "$target"
 cp "$out"/* "$target"

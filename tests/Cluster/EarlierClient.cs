@@ -65,6 +65,29 @@ sealed class EarlierClient(TestCluster cluster, string program)
         return kubectl;
     }
 
+    /// <summary>Deploys an application and its preview, and runs its image in another namespace too.</summary>
+    /// <returns>Their hosts; none for a release without <c>orch deploy</c>.</returns>
+    public async Task<string[]> DeployWithPreviewAsync()
+    {
+        if (!(await TryAsync(["deploy", "--help"])).Output.Contains("--preview", StringComparison.Ordinal))
+            return [];
+        var folder = Directory.CreateDirectory($"{cluster.Lan.Directory}/shop").FullName;
+        await File.WriteAllTextAsync($"{folder}/Dockerfile", "FROM hello:1\nEXPOSE 8080\n");
+        await File.WriteAllTextAsync($"{folder}/.env", "PASSWORD=deployed\n");
+        await RunAsync(["deploy", "--host=shop.example", "--issuer=none", "--monitor=0"], folder: folder);
+        await RunAsync(["deploy", "--preview=pr-1"], folder: folder);
+        await cluster.ApplyAsync(Given.Site("borrowed", replicas: 1, image: "orch.internal/shop/web", graceSeconds: 1));
+        await PodView.ReadyAsync(cluster, "borrowed", 1);
+        await cluster.HoldsAsync(
+            async () =>
+                (await cluster.ListAsync("pods", "-n", "shop")).Count
+                    + (await cluster.ListAsync("pods", "-n", "shop--pr-1")).Count
+                == 2,
+            "only the pods of the releases"
+        );
+        return ["shop.example", "pr-1.shop.example", "borrowed.example"];
+    }
+
     /// <summary>Its backup restores in an empty directory, with the released options.</summary>
     public async Task BackUpAndRestoreAsync()
     {
@@ -83,13 +106,13 @@ sealed class EarlierClient(TestCluster cluster, string program)
         (await host.Namespace.TryAsync([Programs.Orchd, .. restore])).Succeeded();
     }
 
-    async Task<ShellResult> RunAsync(IReadOnlyList<string> arguments, string? input = null) =>
-        (await TryAsync(arguments, input)).Succeeded();
+    async Task<ShellResult> RunAsync(IReadOnlyList<string> arguments, string? input = null, string folder = ".") =>
+        (await TryAsync(arguments, input, folder)).Succeeded();
 
-    Task<ShellResult> TryAsync(IReadOnlyList<string> arguments, string? input = null)
+    Task<ShellResult> TryAsync(IReadOnlyList<string> arguments, string? input = null, string folder = ".")
     {
         var command = cluster.OrchCommand(arguments).Select(word => word == Programs.Orch ? program : word).ToList();
         Assert.Contains(program, command);
-        return Shell.TryAsync(input, command);
+        return Shell.TryAsync(input, ["env", "-C", folder, .. command]);
     }
 }

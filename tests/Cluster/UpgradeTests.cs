@@ -28,6 +28,7 @@ public sealed class UpgradeTests
         await cluster.ApplyAsync(secret.Manifest);
         await secret.IsServedAsync();
         var user = await new EarlierClient(cluster, EarlierOrch).DeployAsAUserAsync();
+        var deployed = await new EarlierClient(cluster, EarlierOrch).DeployWithPreviewAsync();
         var containers = cluster.Hosts.SelectMany(host => host.FirstProcesses()).Order().ToList();
         var written = 0;
 
@@ -52,6 +53,16 @@ public sealed class UpgradeTests
         await cluster.HoldsAsync(async () => (await cluster.TryOrchAsync("cluster", "encryption")).ExitCode == 0, "all servers to encrypt");
         await new EarlierClient(cluster, EarlierOrch).BackUpAndRestoreAsync();
         if (user is not null) await cluster.Lan.Outer.RunAsync([.. user, "exec", "of-user-0", "--", "/bin/hostname"]);
+        if (deployed.Length > 0)
+        {
+            // What ran before the upgrade may still start its image, and the application can be deployed again.
+            await cluster.OrchAsync("rollout", "restart", "deployment/borrowed");
+            await cluster.OrchAsync("rollout", "status", "deployment/borrowed", "--timeout", "120");
+            await File.AppendAllTextAsync($"{cluster.Lan.Directory}/shop/.env", "VERSION=2\n");
+            foreach (var flags in (string[][])[[], ["--preview=pr-1"]]) await Shell.RunAsync(["env", "-C", $"{cluster.Lan.Directory}/shop", .. cluster.OrchCommand(["deploy", .. flags])]);
+        }
+
+        foreach (var site in deployed) await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(leader, site) == "200", site);
         await secret.IsServedAsync();
         Assert.Empty(await secret.FilesWithItAsync());
 

@@ -18,10 +18,16 @@ public sealed record Release(string Name)
     /// <summary>From 0.3 on, a release has features.tar.gz.</summary>
     public static TheoryData<string> NamesWithFeatures => [.. File.ReadLines(Path.Combine(Root, "order.txt")).Skip(2)];
 
+    /// <summary>From 0.4 on, it has applications.tar.gz and replicas.tar.gz.</summary>
+    public static TheoryData<string> NamesWithApplications =>
+        [.. File.ReadLines(Path.Combine(Root, "order.txt")).Skip(3)];
+
     /// <summary>The time at which tests run controllers and agent, so that the fixtures do not age.</summary>
     public DateTimeOffset RecordedAt => DateTimeOffset.Parse(Lines("recorded-at.txt")[0], CultureInfo.InvariantCulture);
 
-    public string Text(string file) => File.ReadAllText(Path.Combine(Root, Name, file));
+    public string PathOf(string file) => Path.Combine(Root, Name, file);
+
+    public string Text(string file) => File.ReadAllText(PathOf(file));
 
     public string[] Lines(string file)
     {
@@ -34,7 +40,7 @@ public sealed record Release(string Name)
     internal ReleaseFiles Extract(string archiveName = "files.tar.gz")
     {
         var directory = Directory.CreateTempSubdirectory("orch-release-").FullName;
-        using var file = File.OpenRead(Path.Combine(Root, Name, archiveName));
+        using var file = File.OpenRead(PathOf(archiveName));
         using var archive = new GZipStream(file, CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, directory, overwriteFiles: false);
         return new ReleaseFiles(directory);

@@ -40,6 +40,6 @@ public sealed class RouteTableTests
         }
 
         Assert.Contains("web.example", Assert.Single(table.Certificates).Hosts);
-        Assert.Equal("acme.example", Assert.Single(table.Challenges).Host);
+        Assert.Equal("acme.example", Assert.Single(table.Challenges, each => each.Token == "fixture-token").Host);
     }
 }

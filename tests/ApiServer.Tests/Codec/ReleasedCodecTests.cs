@@ -72,11 +72,7 @@ public sealed class ReleasedCodecTests
             var manifest = MinimalObjects.Of(kind);
             for (var seed = 0; seed < CasesFor(kind) * 4; seed++)
             {
-                var edited = StorableObjects.Edited(
-                    manifest,
-                    WithoutGatedFields(new ObjectGenerator(new(seed), 0.5).Generate(kind)),
-                    seed
-                );
+                var edited = StorableObjects.Edited(manifest, new ObjectGenerator(new(seed), 0.5).Generate(kind), seed);
                 var (then, now, where) = (
                     Released.ReadManifest(edited),
                     Current.ReadManifest(edited),
@@ -93,47 +89,6 @@ public sealed class ReleasedCodecTests
 
         AssertNoDifferences();
         Assert.InRange(accepted, 1000, int.MaxValue);
-    }
-
-    /// <summary>The release stored these without effect, and so without validating or defaulting them.</summary>
-    static JsonObject WithoutGatedFields(JsonObject document)
-    {
-        Prune(document);
-        StatefulRollingUpdateOf(document)?.Remove("maxUnavailable");
-        return document;
-
-        static void Prune(JsonNode? node)
-        {
-            if (node is JsonObject fields)
-            {
-                fields.Remove("hostnameOverride");
-                fields.Remove("tolerance");
-                foreach (var volume in (fields["volumes"] as JsonArray ?? []).OfType<JsonObject>())
-                    volume.Remove("image");
-            }
-
-            foreach (var child in node as JsonArray ?? (node as JsonObject)?.Select(each => each.Value) ?? [])
-                Prune(child);
-        }
-    }
-
-    static JsonObject? StatefulRollingUpdateOf(JsonNode document) =>
-        (string?)document["kind"] == "StatefulSet"
-            ? document["spec"]?["updateStrategy"]?["rollingUpdate"] as JsonObject
-            : null;
-
-    /// <summary>The one default that the release did not have. It is outside the template.</summary>
-    static string? WithoutDefaultMaxUnavailable(string? json)
-    {
-        if (
-            json is not ['{', ..]
-            || JsonNode.Parse(json) is not { } document
-            || StatefulRollingUpdateOf(document) is not { } rolling
-        )
-            return json;
-        if (rolling["maxUnavailable"]?.ToJsonString() == "1")
-            rolling.Remove("maxUnavailable");
-        return document.ToJsonString();
     }
 
     static int CasesFor(ResourceDefinition kind) => Cases.Or(1, 10) * (FieldTable.Of(kind).IsUnstructured ? 4 : 30);
@@ -166,7 +121,7 @@ public sealed class ReleasedCodecTests
 
     void Compare(string where, string? released, string? current)
     {
-        if (released == current || WithoutDefaultMaxUnavailable(released) == WithoutDefaultMaxUnavailable(current))
+        if (released == current)
             return;
         var start = Math.Max(0, released.AsSpan().CommonPrefixLength(current) - 80);
         _differences.Add($"{where}\n  released {Excerpt(released)}\n  current  {Excerpt(current)}");

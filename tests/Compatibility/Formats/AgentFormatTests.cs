@@ -48,8 +48,11 @@ public sealed class AgentFormatTests
 
         var scanned = LedgerOf(recorded).Rescan();
 
-        recorded.AssertWhole(reported, scanned.ToJson());
-        recorded.AssertWhole(reported, NodeInventory.Of(recorded.State, "s1")!.ToJson());
+        var stored = NodeInventory.Of(recorded.State, "s1")!;
+        recorded.AssertWhole(reported, stored.ToJson());
+        // The agent's options, its clock and its free space are in no file.
+        var volumes = scanned.Volumes.Select(each => each with { Expired = stored.Find(each.Name)?.Expired });
+        recorded.AssertWhole(reported, (stored with { Volumes = [.. volumes], Evicted = scanned.Evicted }).ToJson());
         foreach (var held in scanned.Volumes)
             recorded.AssertWhole(
                 recorded.Text($"data/agent/claims/.identity/{held.Name}.json"),

@@ -6,7 +6,7 @@ using Record = Orchestrator.Model.Meta.Record;
 
 namespace Orchestrator.Compatibility.Formats;
 
-/// <summary>A private copy of a release's features.tar.gz, with the state in its store.</summary>
+/// <summary>A private copy of one of a release's archives, with the state in its store.</summary>
 sealed class RecordedFeatures(Release release, ReleaseFiles files, ClusterState state) : IDisposable
 {
     /// <summary>Where it was recorded. Some formats contain or hash a path.</summary>
@@ -18,10 +18,14 @@ sealed class RecordedFeatures(Release release, ReleaseFiles files, ClusterState 
 
     public ClusterState State => state;
 
-    public static async Task<RecordedFeatures> OpenAsync(string name, string store = "data/store")
+    public static async Task<RecordedFeatures> OpenAsync(
+        string name,
+        string store = "data/store",
+        string archive = "features.tar.gz"
+    )
     {
         Release release = new(name);
-        var files = release.Extract("features.tar.gz");
+        var files = release.Extract(archive);
         try
         {
             return new(release, files, (await files.OpenStoreAsync(store)).State);

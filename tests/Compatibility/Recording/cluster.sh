@@ -4,7 +4,7 @@
 name=orch-fixtures # of the network namespace, the parent cgroup and the directories
 work=/var/lib/$name
 archive=$work/archive # files to pack beside the data directory
-export ORCHD_POD_LOG_DIR=none
+export ORCHD_POD_LOG_DIR=none ORCH_YES=1
 places=(--data-dir "$work/data" --run-dir "/run/$name/s1" --cgroup-root "/$name/s1")
 agent_places=(--data-dir "$work/n2" --run-dir "/run/$name/n2" --cgroup-root "/$name/n2")
 declare -A pid=()
@@ -57,6 +57,12 @@ add_agent_host() {
   ip -n "$name-n2" link set lo up
 }
 
+join_agent() {
+  start agent nsenter --net="/run/netns/$name-n2" "$bin/orchd" agent --name n2 --advertise 10.88.0.2 --join 10.88.0.1 \
+    --token "$(orch token create --role agent -q)" "${agent_places[@]}"
+  wait_for "the second node" node_is_ready n2
+}
+
 remove_host() { # NETWORK_NAMESPACE OPTION...
   [ -e "/run/netns/$1" ] || return 0
   nsenter --net="/run/netns/$1" "$bin/orchd" reset "${@:2}" </dev/null >/dev/null || echo "orchd reset failed" >&2
@@ -69,6 +75,7 @@ clean_up() {
   remove_host "$name-n2" "${agent_places[@]}"
   remove_host "$name" "${places[@]}" --kubelet-dir "$work/kubelet"
   for each in /sys/fs/cgroup/*/"$name" "/sys/fs/cgroup/$name"; do [ ! -d "$each" ] || rmdir "$each"; done
+  [ ! -d "$work/append-only" ] || chattr -a "$work/append-only"
   rm -rf "$work" "/run/${name:?}"
 }
 

@@ -51,9 +51,7 @@ record_features() {
   add_agent_host
   start_feature_server
   connect
-  start agent nsenter --net="/run/netns/$name-n2" "$bin/orchd" agent --name n2 --advertise 10.88.0.2 --join 10.88.0.1 \
-    --token "$(orch token create --role agent -q)" "${agent_places[@]}"
-  wait_for "the second node" node_is_ready n2
+  join_agent
   wait_for "pod encryption" prints n2 orch get nodes -l node.orchestrator/pod-encryption=wireguard
   import_image
   deploy_features

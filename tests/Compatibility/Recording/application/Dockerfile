@@ -1,0 +1,2 @@
+FROM hello:1
+COPY Dockerfile /built-from
