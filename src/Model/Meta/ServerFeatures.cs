@@ -75,6 +75,9 @@ public static class ServerFeatures
     /// <summary>Runs mutating policies, and acts on image volumes, hostnameOverride, tolerance and maxUnavailable.</summary>
     public const string MutatingPolicies = "mutating-policies";
 
+    /// <summary>Ties images, volumes, hosts and users to a namespace's uid, and isolates copies.</summary>
+    public const string Ownership = "ownership";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -96,6 +99,7 @@ public static class ServerFeatures
         VolumeReplication,
         Deploy,
         MutatingPolicies,
+        Ownership,
     ];
 
     // Every write asks, and the records seldom change.
