@@ -55,7 +55,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>Every non-public member that the ingress calls.</summary>
-    internal static readonly IReadOnlyList<PrivateMember> PrivateMembers = [StrictHeads.Accessor, InlineCompletions.Accessor];
+    internal static readonly IReadOnlyList<PrivateMember> PrivateMembers = [StrictHeads.Accessor, InlineCompletions.Accessor, CertificateChains.Accessor];
 
     readonly WebApplication _app = Build(options, routes, sites, challenges, counts, awaited, logs);
 

@@ -1,4 +1,6 @@
+using System.Collections.ObjectModel;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
@@ -19,6 +21,25 @@ static class CertificateChains
             DisableCertificateDownloads = true,
         };
 
+    /// <summary>
+    /// The public API builds a chain of its own from the machine's roots. So it drops a cross-signed root that this
+    /// machine trusts and older clients need.
+    /// </summary>
+    public static readonly PrivateMember Accessor = new(
+        "SslStreamCertificateContext's constructor",
+        "a chain is sent without the certificates that this machine trusts",
+        static () =>
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            using var scratch = new CertificateRequest("CN=probe", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+                DateTimeOffset.UnixEpoch,
+                DateTimeOffset.UnixEpoch.AddDays(1)
+            );
+            AsGiven(scratch, []);
+        }
+    );
+
+    /// <summary>Its peers get the chain as it is written.</summary>
     /// <exception cref="CryptographicException">They are no certificate with its key.</exception>
     public static SslStreamCertificateContext Load(string chain, string key)
     {
@@ -27,7 +48,9 @@ static class CertificateChains
         var certificate = X509CertificateLoader.LoadPkcs12(fresh.Export(X509ContentType.Pkcs12), null);
         X509Certificate2Collection intermediates = [];
         intermediates.ImportFromPem(chain);
-        return SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+        return Accessor.IsAvailable
+            ? AsGiven(certificate, [.. intermediates.Skip(1)])
+            : SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
     }
 
     /// <param name="authorities">PEM.</param>
@@ -55,4 +78,21 @@ static class CertificateChains
             return (malformed.Message, 0);
         }
     }
+
+    static SslStreamCertificateContext AsGiven(X509Certificate2 leaf, X509Certificate2[] rest)
+    {
+        var context = NewContext(leaf, new(rest), null);
+        SetNoOcspFetch(context, true); // as "offline" does: the certificate's owner chooses that URL
+        return context;
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
+    static extern SslStreamCertificateContext NewContext(
+        X509Certificate2 target,
+        ReadOnlyCollection<X509Certificate2> intermediates,
+        SslCertificateTrust? trust
+    );
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    static extern void SetNoOcspFetch(SslStreamCertificateContext context, bool noOcspFetch);
 }

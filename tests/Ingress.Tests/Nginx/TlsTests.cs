@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -64,7 +65,7 @@ public sealed class TlsTests
             IngressOf(
                 "web",
                 ["/a"],
-                ["auth-tls-secret=ca", "auth-tls-pass-certificate-to-upstream=true"],
+                ["auth-tls-secret=ca", "auth-tls-pass-certificate-to-upstream=true", "ssl-redirect=false"],
                 spec: Pki.Tls() + Default
             ),
             IngressOf("beside", ["/b"], []),
@@ -202,6 +203,68 @@ public sealed class TlsTests
                     ]
                 )
             ).Output;
+    }
+
+    [Theory]
+    [InlineData("-tls1_2")]
+    [InlineData("-tls1_3")]
+    public async Task OpenSSL_gets_a_chain_exactly_as_its_Secret_has_it(string version)
+    {
+        // As Let's Encrypt's: the last certificate is a newer root, signed by an older one.
+        var (oldRoot, newRoot) = (Pki.Issue("CN=old root"), Pki.Issue("CN=new root"));
+        CertificateRequest request = new(newRoot.SubjectName, newRoot.PublicKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        var crossSigned = request.Create(
+            oldRoot,
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1),
+            [1]
+        );
+        var leaf = Pki.Issue("CN=site", newRoot, Host);
+        await using var site = await StartAsync();
+        var trusted = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(trusted, oldRoot.ExportCertificatePem());
+            // One leaf throughout, so that nothing that is cached by the leaf can pass.
+            foreach (
+                var chain in (X509Certificate2[][])
+                    [
+                        [leaf, newRoot],
+                        [leaf, crossSigned],
+                        [leaf],
+                        [leaf, Authority, crossSigned, oldRoot],
+                    ]
+            )
+            {
+                var pems = Array.ConvertAll(chain, each => each.ExportCertificatePem());
+                await site.ApplyAsync(
+                    SecretOf("tls", ("tls.crt", string.Join('\n', pems)), Pki.Keys(leaf)[1]),
+                    IngressOf("web", ["/"], [], spec: Pki.Tls())
+                );
+                string[] command =
+                [
+                    .. $"openssl s_client -showcerts {version} -servername {Host} -CAfile {trusted} -connect".Split(
+                        ' '
+                    ),
+                    site.Ingress.TlsAddress.Authority,
+                ];
+
+                var output = (await Shell.TryAsync("", command)).Output;
+
+                X509Certificate2Collection sent = [];
+                sent.ImportFromPem(output);
+                Assert.Equal(pems, sent.Select(each => each.ExportCertificatePem()));
+                Assert.Equal(
+                    chain.Contains(crossSigned),
+                    output.Contains("Verification: OK", StringComparison.Ordinal)
+                );
+            }
+        }
+        finally
+        {
+            File.Delete(trusted);
+        }
     }
 
     /// <summary>Responds with the subject of the client's certificate, and the protocol.</summary>
