@@ -27,7 +27,11 @@ sealed class BlobEndpoints(
         // Whoever pushes asks with HEAD which blobs to skip.
         var isPushing =
             request.IsHead && Authorization.Allows(store.Current, request.Caller, RegistryAccess.Push(repository));
-        if (blob is null || (isPushing && !await registry.HasBlobAsync(repository, digest, request.Token)))
+        if (
+            blob is null
+            || !(request.IsMachine || RegistryAccess.Pullable(store.Current, request.Caller).Shows(blob))
+            || (isPushing && !await registry.HasBlobAsync(repository, digest, request.Token))
+        )
             throw RegistryException.BlobUnknown(repository, digest);
         await SendAsync(request, digest, blob.Size, offset => replicas.OpenAsync(blob, offset, request.Token));
     }

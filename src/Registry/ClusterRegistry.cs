@@ -75,21 +75,14 @@ sealed class ClusterRegistry(
         ContentDigest digest,
         string? from,
         CancellationToken token
-    ) =>
-        LinkAsync(
-            repository,
-            digest,
-            from,
-            source => Authorization.Allows(store.Current, caller, RegistryAccess.Pull(source)),
-            token
-        );
+    ) => LinkAsync(repository, digest, from, RegistryAccess.Pullable(store.Current, caller).Shows, token);
 
     /// <inheritdoc cref="MountAsync"/>
     public async Task<bool> LinkAsync(
         string repository,
         ContentDigest digest,
         string? from,
-        Func<string, bool> mayPull,
+        Func<BlobEntry, bool> mayPull,
         CancellationToken token
     )
     {
@@ -108,9 +101,7 @@ sealed class ClusterRegistry(
         );
 
         BlobEntry? SourceIn(RegistryIndex index) =>
-            index
-                .Blobs(from)
-                .FirstOrDefault(blob => blob.Digest == digest && blob.Replicated && mayPull(blob.Repository));
+            index.Blobs(from).FirstOrDefault(blob => blob.Digest == digest && blob.Replicated && mayPull(blob));
     }
 
     /// <summary>Reads a blob to its end, and stores it if it has this digest.</summary>
@@ -153,7 +144,8 @@ sealed class ClusterRegistry(
         ContentDigest digest,
         byte[] content,
         string? contentType,
-        CancellationToken token
+        CancellationToken token,
+        IReadOnlyList<string>? owners = null
     )
     {
         if (tags.FirstOrDefault(tag => !RepositoryNames.IsTag(tag)) is { } bad)
@@ -170,7 +162,7 @@ sealed class ClusterRegistry(
             incoming.Path,
             (transaction, blob) =>
             {
-                transaction.PutManifest(blob, outline, tags, runsOn);
+                transaction.PutManifest(blob, outline, tags, runsOn, owners);
                 if (transaction.Index.AnyBlob(repository, digest) is { Replicated: false })
                     transaction.Remove(blob); // the manifest's own entry keeps the file from now on
             },

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
+using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Oci;
 using Orchestrator.ServerCore.Security;
@@ -32,12 +33,15 @@ sealed class ImageRegistryService(
         RpcErrors.Translated(async () =>
         {
             var repository =
-                request.Name.Length == 0 ? null : Authorized(context, request.Name, RegistryAccess.Pull).Repository;
+                request.Name.Length == 0
+                    ? null
+                    : Authorized(context, request.Name, RegistryAccess.RequirePull).Repository;
             if (repository is null)
-                Authorization.Require(store.Current, context.User(), RegistryAccess.List);
+                RegistryAccess.RequireList(store.Current, context.User());
             var index = await log.ReadAsync(context.CancellationToken);
             var usage = ImageUsage.Of(index.State);
-            var tags = index.Tags(repository).ToList();
+            var visible = RegistryAccess.Listable(index.State, context.User());
+            var tags = index.Tags(repository).Where(visible.Shows).ToList();
             var reply = new ListImagesReply { UsedBytes = index.UsedBytes(), QuotaBytes = files.QuotaBytes };
             foreach (var tag in tags)
                 if (index.Resolve(tag.Repository, tag.Tag) is { } manifest)
@@ -54,7 +58,7 @@ sealed class ImageRegistryService(
             foreach (
                 var manifest in index
                     .Manifests(repository)
-                    .Where(each => !named.Contains((each.Repository, each.Digest)))
+                    .Where(each => !named.Contains((each.Repository, each.Digest)) && visible.Shows(each))
             )
                 reply.Images.Add(Summary(index, usage, manifest, null));
             return reply;
@@ -63,10 +67,13 @@ sealed class ImageRegistryService(
     public override Task<ImageSummary> Get(GetImageRequest request, ServerCallContext context) =>
         RpcErrors.Translated(async () =>
         {
-            var (repository, reference) = Authorized(context, request.Name, RegistryAccess.Pull);
+            var (repository, reference) = Authorized(context, request.Name, RegistryAccess.RequirePull);
             var index = await log.ReadAsync(context.CancellationToken);
-            var manifest = index.Resolve(repository, reference)
-                ?? throw RegistryException.ManifestUnknown(repository, reference);
+            if (
+                index.Resolve(repository, reference) is not { } manifest
+                || !RegistryAccess.Pullable(index.State, context.User()).Shows(manifest)
+            )
+                throw RegistryException.ManifestUnknown(repository, reference);
             return Summary(index, ImageUsage.Of(index.State), manifest, index.Tag(repository, reference));
         });
 
@@ -78,12 +85,14 @@ sealed class ImageRegistryService(
         RpcErrors.Translated(async () =>
         {
             var (token, repository) = (context.CancellationToken, request.Repository);
-            Authorization.Require(store.Current, context.User(), RegistryAccess.Pull(repository));
+            RegistryAccess.RequirePull(store.Current, context.User(), repository);
             var digest = RegistryRoute.DigestOf(request.Digest);
             var index = await log.ReadAsync(token);
-            var entry = (ContentEntry?)index.Manifest(repository, digest)
-                ?? index.Blob(repository, digest)
-                ?? throw RegistryException.BlobUnknown(repository, digest);
+            var visible = RegistryAccess.Pullable(index.State, context.User());
+            ContentEntry entry =
+                index.Manifest(repository, digest) is { } manifest && visible.Shows(manifest) ? manifest
+                : index.Blob(repository, digest) is { } blob && visible.Shows(blob) ? blob
+                : throw RegistryException.BlobUnknown(repository, digest);
             await using var content = await replicas.OpenAsync(entry, 0, token);
             var buffer = new byte[ChunkBytes];
             // A write has serialized the message when it returns, so the buffer can be shared.
@@ -98,7 +107,10 @@ sealed class ImageRegistryService(
     public override Task<PruneImagesReply> Remove(RemoveImageRequest request, ServerCallContext context) =>
         RpcErrors.Translated(() =>
             removal.RemoveAsync(
-                Authorized(context, request.Name, RegistryAccess.Delete),
+                context.User(),
+                Authorized(context, request.Name, static (state, user, repository) =>
+                    Authorization.Require(state, user, RegistryAccess.Delete(repository))
+                ),
                 request.Force,
                 user =>
                     Authorization.Allows(store.Current, context.User(), new("list", "", "pods", user.Namespace))
@@ -170,10 +182,10 @@ sealed class ImageRegistryService(
             return reply;
         });
 
-    ImageReference Authorized(ServerCallContext context, string name, Func<string, RequestAttributes> access)
+    ImageReference Authorized(ServerCallContext context, string name, Action<ClusterState, Caller, string> require)
     {
         var image = ImageReference.Parse(name, new(store.Current));
-        Authorization.Require(store.Current, context.User(), access(image?.Repository ?? ""));
+        require(store.Current, context.User(), image?.Repository ?? "");
         try
         {
             return image ?? new(RepositoryNames.Of(ImageName.Parse(name)), ""); // one of the two says what is wrong
@@ -195,6 +207,7 @@ sealed class ImageRegistryService(
             SizeBytes = index.ContentOf(manifest).Sum(entry => entry.Size),
             PushedUnixSeconds = (tag?.Changed ?? manifest.Pushed).ToUnixTimeSeconds(),
             Architectures = { manifest.Architectures ?? [] },
+            OfEarlierNamespace = ImageOwnership.IsOfEarlierNamespace(index.State, manifest),
             InUse =
                 (tag is null ? null : usage.UserOf(tag.Repository, tag.Tag)) is not null
                 || index.WithEntries([manifest]).Any(each => usage.UserOf(each.Repository, each.Digest) is not null),

@@ -1,3 +1,4 @@
+using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Oci;
@@ -10,6 +11,7 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, Registry
     /// <summary>Removes a tag, or a manifest with its tags, and then what only that image needed.</summary>
     /// <param name="describe">Names an object that needs the image, as far as the caller may know it.</param>
     public async Task<PruneImagesReply> RemoveAsync(
+        Caller caller,
         ImageReference image,
         bool force,
         Func<Resource, string> describe,
@@ -21,8 +23,11 @@ sealed class ImageRemoval(RegistryLog log, RegistryCollector collector, Registry
             transaction =>
             {
                 var before = transaction.Index;
-                var manifest = before.Resolve(repository, reference)
-                    ?? throw RegistryException.ManifestUnknown(repository, reference);
+                if (
+                    before.Resolve(repository, reference) is not { } manifest
+                    || !RegistryAccess.MayDelete(before.State, caller, manifest)
+                )
+                    throw RegistryException.ManifestUnknown(repository, reference);
                 var isTag = !ContentDigest.TryParse(reference, out _);
                 var usage = ImageUsage.Of(before.State);
                 var user = isTag ? usage.UserOf(repository, reference) : usage.UserOf(before, manifest);

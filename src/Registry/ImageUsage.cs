@@ -61,11 +61,17 @@ sealed class ImageUsage
             .Append(UserOf(manifest.Repository, manifest.Digest))
             .FirstOrDefault(user => user is not null);
 
-    public static ImageUsage Of(ClusterState state)
+    public static IEnumerable<Resource> WorkloadsIn(ClusterState state, string @namespace) =>
+        Kinds.SelectMany(kind => state.In<Resource>(kind, @namespace));
+
+    /// <param name="namespace">Null for all.</param>
+    public static ImageUsage Of(ClusterState state, string? @namespace = null)
     {
         ImageUsage usage = new();
         var index = new RegistryIndex(state);
-        foreach (var resource in Kinds.SelectMany(state.All<Resource>))
+        foreach (
+            var resource in @namespace is null ? Kinds.SelectMany(state.All<Resource>) : WorkloadsIn(state, @namespace)
+        )
             usage.Add(resource, index);
         return usage;
     }

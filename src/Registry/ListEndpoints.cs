@@ -12,16 +12,19 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
 
     public async Task CatalogAsync(RegistryRequest request)
     {
-        var repositories = Page(request, (await log.ReadAsync(request.Token)).Repositories());
+        var index = await log.ReadAsync(request.Token);
+        var visible = index.Manifests().Where(RegistryAccess.Listable(index.State, request.Caller).Shows);
+        var repositories = Page(request, visible.Select(manifest => manifest.Repository).Distinct());
         await request.WriteAsync("application/json", JsonSerializer.SerializeToUtf8Bytes(new { repositories }));
     }
 
     public async Task TagsAsync(RegistryRequest request)
     {
         var (index, name) = (await log.ReadAsync(request.Token), request.Repository);
-        if (!index.Manifests(name).Any() && !index.Blobs(name).Any())
+        var visible = RegistryAccess.Pullable(index.State, request.Caller);
+        if (!index.Manifests(name).Any(visible.Shows) && !index.Blobs(name).Any(visible.Shows))
             throw new RegistryException(404, "NAME_UNKNOWN", $"the cluster's registry has no repository {name}");
-        var tags = Page(request, index.Tags(name).Select(tag => tag.Tag));
+        var tags = Page(request, index.Tags(name).Where(visible.Shows).Select(tag => tag.Tag));
         await request.WriteAsync("application/json", JsonSerializer.SerializeToUtf8Bytes(new { name, tags }));
     }
 
@@ -30,8 +33,10 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
         var subject = RegistryRoute.DigestOf(request.Route.Name);
         // A media type has no spaces, but some clients leave its plus sign unescaped.
         var (type, last) = (request.Query("artifactType")?.Replace(' ', '+'), request.Query("last"));
-        var referrers = (await log.ReadAsync(request.Token))
+        var index = await log.ReadAsync(request.Token);
+        var referrers = index
             .Manifests(request.Repository)
+            .Where(RegistryAccess.Pullable(index.State, request.Caller).Shows)
             .Where(each => each.Subject == subject && string.CompareOrdinal($"{each.Digest}", last) > 0);
         JsonArray descriptors = [];
         var bytes = 0;

@@ -22,6 +22,7 @@ sealed class ManifestEndpoints(ClusterStore store, RegistryLog log, BlobReplicas
         // A push skips a manifest that HEAD finds, so one that lacks a part on all servers is reported as missing.
         if (
             manifest is null
+            || !(request.IsMachine || RegistryAccess.Pullable(store.Current, request.Caller).Shows(manifest))
             || (request is { IsHead: true, IsMachine: false } && !await IsWholeAsync(manifest, request.Token))
         )
             throw RegistryException.ManifestUnknown(repository, reference);
@@ -67,8 +68,11 @@ sealed class ManifestEndpoints(ClusterStore store, RegistryLog log, BlobReplicas
         await log.RemoveAsync(
             transaction =>
             {
-                var manifest = transaction.Index.Resolve(repository, reference)
-                    ?? throw RegistryException.ManifestUnknown(repository, reference);
+                if (
+                    transaction.Index.Resolve(repository, reference) is not { } manifest
+                    || !RegistryAccess.MayDelete(transaction.Index.State, request.Caller, manifest)
+                )
+                    throw RegistryException.ManifestUnknown(repository, reference);
                 if (isTag)
                     transaction.MoveTag(repository, reference, null);
                 else

@@ -141,14 +141,14 @@ sealed partial class RegistryApi(
             case Right.Push:
                 registry.RequirePush(caller, repository);
                 break;
+            case Right.List:
+                RegistryAccess.RequireList(store.Current, caller);
+                break;
+            case Right.Pull:
+                RegistryAccess.RequirePull(store.Current, caller, repository);
+                break;
             default:
-                Authorization.Require(
-                    store.Current,
-                    caller,
-                    right == Right.List ? RegistryAccess.List
-                        : right == Right.Pull ? RegistryAccess.Pull(repository)
-                        : RegistryAccess.Delete(repository)
-                );
+                Authorization.Require(store.Current, caller, RegistryAccess.Delete(repository));
                 break;
         }
     }

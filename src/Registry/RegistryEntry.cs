@@ -40,6 +40,7 @@ abstract record RegistryEntry(string Repository)
         name.StartsWith(BlobEntry.Kind, StringComparison.Ordinal) ? typeof(BlobEntry)
         : name.StartsWith(ManifestEntry.Kind, StringComparison.Ordinal) ? typeof(ManifestEntry)
         : name.StartsWith(TagEntry.Kind, StringComparison.Ordinal) ? typeof(TagEntry)
+        : name.StartsWith(OwnersEntry.Kind, StringComparison.Ordinal) ? typeof(OwnersEntry)
         : null;
 
     sealed class DigestConverter : JsonConverter<ContentDigest>
@@ -94,6 +95,11 @@ sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, 
     /// </summary>
     public IReadOnlyList<string>? Architectures { get; init; }
 
+    /// <summary>
+    /// Below orch.internal, the uids of the namespaces that it was pushed for. Null if an earlier release wrote it.
+    /// </summary>
+    public IReadOnlyList<string>? Owners { get; init; }
+
     public override ResourceKey Key() => KeyOf(Kind, Repository, Digest);
 }
 
@@ -116,4 +122,15 @@ sealed record TagEntry(string Repository, string Tag, ContentDigest? Digest, Dat
     public long OrderIn(RegistryIndex index) => PushRevision ?? index.State.Find(Key())?.Metadata.Revision() ?? 0;
 
     public override ResourceKey Key() => KeyOf(Kind, Repository, Tag);
+}
+
+/// <summary>
+/// The first two namespaces of one name that had images. It outlives the images, because nodes keep their copies.
+/// </summary>
+/// <param name="Repository">The namespaces' name.</param>
+sealed record OwnersEntry(string Repository, IReadOnlyList<string> Owners) : RegistryEntry(Repository)
+{
+    public const string Kind = Prefix + "owners/";
+
+    public override ResourceKey Key() => KeyOf(Kind, Repository, "uids");
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Time;
@@ -35,6 +36,8 @@ static class RegistryHosting
             .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<RegistryCollector>())
             .AddSingleton<ManifestArchitectures>()
             .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<ManifestArchitectures>())
+            .AddSingleton<ILeaderTask, ImageOwnerTask>()
+            .AddSingleton<IAdmissionPlugin, ImageAdmission>()
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()

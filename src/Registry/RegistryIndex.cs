@@ -44,8 +44,9 @@ sealed class RegistryIndex(ClusterState state)
 
     public IEnumerable<TagEntry> RememberedTags() => All<TagEntry>(TagEntry.Kind, null);
 
-    /// <summary>Those with a manifest, sorted.</summary>
-    public IEnumerable<string> Repositories() => Manifests().Select(manifest => manifest.Repository).Distinct();
+    /// <inheritdoc cref="OwnersEntry"/>
+    public IReadOnlyList<string> OwnersOfName(string @namespace) =>
+        Find<OwnersEntry>(OwnersEntry.Kind, @namespace, "uids")?.Owners ?? [];
 
     /// <summary>One entry for each file that the servers must keep.</summary>
     public IEnumerable<ContentEntry> Files() =>

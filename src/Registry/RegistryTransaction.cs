@@ -70,11 +70,7 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
             if (entry is null && reference.IsForeign)
                 return;
             if (entry is null)
-                throw new RegistryException(
-                    400,
-                    "MANIFEST_BLOB_UNKNOWN",
-                    $"the manifest refers to {reference.Digest}, which repository {repository} lacks; push it first"
-                );
+                throw Lacks(repository, reference.Digest);
             if (entry.Size != reference.Size)
                 throw new RegistryException(
                     400,
@@ -85,34 +81,51 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
         }
     }
 
+    /// <param name="owners">Of a restored image. Null gives it to the namespace that its name has.</param>
     /// <exception cref="RegistryException">The repository lacks something that the manifest refers to.</exception>
     public void PutManifest(
         ContentEntry content,
         ManifestOutline outline,
         IReadOnlyList<string> tags,
-        IReadOnlyList<string>? architectures
+        IReadOnlyList<string>? architectures,
+        IReadOnlyList<string>? owners = null
     )
     {
         var (repository, digest, size) = content;
         var referenced = ReferencedBy(Index, repository, outline);
         var entries = referenced.OfType<ManifestEntry>().ToList();
+        var name = NamespaceImages.NamespaceOf(repository);
+        var isOwned = name.Length > 0 && ServerFeatures.AllHave(state, ServerFeatures.Ownership);
+        if (
+            isOwned
+            && owners is null
+            && ImageOwnership.NamespaceNamed(state, name)
+                is { Metadata: { Uid: { } uid, DeletionTimestamp: null } } home
+        )
+        {
+            if (ImageOwnership.ForeignPart(Index, home, repository, referenced) is { } part)
+                throw Lacks(repository, part.Digest);
+            owners = [uid];
+        }
+
         foreach (var entry in referenced)
             Put(entry with { Reserved = null });
-        Put(
-            new ManifestEntry(repository, digest, size, outline.MediaType, now)
-            {
-                Blobs = [.. referenced.OfType<BlobEntry>().Select(blob => blob.Digest).Distinct()],
-                Manifests = [.. entries.Select(entry => entry.Digest).Distinct()],
-                Depth = entries.Select(entry => entry.Depth + 1).DefaultIfEmpty().Max(),
-                Subject = outline.Subject,
-                Architectures = architectures,
-                Reserved =
-                    tags.Count > 0
-                    || (outline.Subject is { } subject && Index.Manifest(repository, subject) is not null)
-                        ? null
-                        : now,
-            }
-        );
+        var manifest = new ManifestEntry(repository, digest, size, outline.MediaType, now)
+        {
+            Blobs = [.. referenced.OfType<BlobEntry>().Select(blob => blob.Digest).Distinct()],
+            Manifests = [.. entries.Select(entry => entry.Digest).Distinct()],
+            Depth = entries.Select(entry => entry.Depth + 1).DefaultIfEmpty().Max(),
+            Subject = outline.Subject,
+            Architectures = architectures,
+            Reserved =
+                tags.Count > 0 || (outline.Subject is { } subject && Index.Manifest(repository, subject) is not null)
+                    ? null
+                    : now,
+        };
+        if (isOwned)
+            ImageOwnership.Put(this, manifest, owners ?? [ImageOwnership.Next]);
+        else
+            Put(manifest);
         foreach (var tag in tags)
             MoveTag(repository, tag, digest);
     }
@@ -171,6 +184,13 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
         );
         Remove(blob);
     }
+
+    static RegistryException Lacks(string repository, ContentDigest digest) =>
+        new(
+            400,
+            "MANIFEST_BLOB_UNKNOWN",
+            $"the manifest refers to {digest}, which repository {repository} lacks; push it first"
+        );
 
     // An image is whole or absent.
     static void RejectIfReferenced(ContentDigest digest, IEnumerable<ManifestEntry> parents)

@@ -23,6 +23,8 @@ static class RolledOutImages
     /// <inheritdoc cref="ApiServer.Grpc.IClusterImages.AsRolledOut"/>
     public static Resource Pin(Resource past, Resource? live, ClusterState then, ClusterState now, Action<string> warn)
     {
+        if (past is Namespace home)
+            return ImageOwnership.Restored(home, live as Namespace, then, now);
         // Where no pod is replaced, pinning would only cause a rollout.
         if (ImageUsage.SpecOf(past) is not { } spec || (live is not null && (live is Pod || HasSamePods(past, live))))
             return past;

@@ -9,6 +9,14 @@ public static class Authorization
     public static bool Allows(ClusterState state, Caller caller, RequestAttributes access) =>
         caller.IsAdministrator || IsPublic(access) || GrantFor(state, caller, access) is not null;
 
+    /// <summary>The same, as if this ClusterRole were not bound in the whole cluster.</summary>
+    public static bool AllowsWithout(string role, ClusterState state, Caller caller, RequestAttributes access) =>
+        caller.IsAdministrator
+        || RbacPolicy
+            .GrantsTo(state, caller, access.Namespace)
+            .Where(grant => grant.Binding.Namespace.Length > 0 || grant.Role.Name != role)
+            .Any(grant => RbacPolicy.RulesOf(state.Find(grant.Role)).Any(rule => rule.Allows(access)));
+
     /// <summary>Also notes the decision in the request's audit event.</summary>
     /// <exception cref="ApiException">401 or 403.</exception>
     public static void Require(ClusterState state, Caller caller, RequestAttributes access)

@@ -5,6 +5,7 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
@@ -38,8 +39,8 @@ sealed class BuildsService(
             await context.WriteResponseHeadersAsync([]);
             var start = (await requestStream.MoveNext(token) ? requestStream.Current.Start : null) ?? new BuildStart();
             var tags = Authorize(user, start);
-            start.User = user.Name;
             var state = await store.ReadAsync(token);
+            start.User = CacheOwner(state, user, tags.First().Key);
             var platforms = BuildPlatforms.Of(state, start, tags.First().Key);
             start.Platform = platforms.Current is { } architecture ? $"linux/{architecture}" : "";
             var (call, node) = await StartAsync(state, platforms.Nodes, token);
@@ -77,6 +78,15 @@ sealed class BuildsService(
 
             return true;
         });
+
+    /// <summary>A node keeps a cache for each user's name, which may return with a later namespace of the same name.</summary>
+    internal static string CacheOwner(ClusterState state, Caller user, string repository) =>
+        ImageOwnership.NamespaceNamed(state, NamespaceImages.NamespaceOf(repository)) is { } home
+        && new RegistryIndex(state).OwnersOfName(home.Name) is [var first, ..]
+        && first != home.Metadata.Uid
+        && !Authorization.Allows(state, user, RegistryAccess.Push(""))
+            ? $"{user.Name} (namespace {home.Metadata.Uid})"
+            : user.Name;
 
     /// <returns>The tags by repository.</returns>
     ILookup<string, string> Authorize(Caller user, BuildStart start)
@@ -210,6 +220,8 @@ sealed class BuildsService(
             if (ImageName.Parse(image).ClusterRepository is not { } named)
                 return true;
             RegistryIndex index = new(state);
+            if (ImageOwnership.IsEnforced(state) && ImageOwnership.Parse(image, index) is var (owned, reference))
+                return RegistryAccess.Pullable(state, user).Shows(owned, index.Resolve(owned, reference));
             // The node may also have a copy under the name as it is written.
             return ((string[])[named, index.RepositoryFor(named)]).All(repository =>
                 Authorization.Allows(state, user, RegistryAccess.Pull(repository)) || !index.Blobs(repository).Any()

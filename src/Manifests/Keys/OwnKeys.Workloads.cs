@@ -82,6 +82,13 @@ public static partial class OwnKeys
                         "This was measured when the rollout failed."
                     ),
                     Annotation(
+                        "images",
+                        "ReplicaSet",
+                        Cluster,
+                        "`NAME@DIGEST`, a list",
+                        "Its pods ran these outside images when the next revision began."
+                    ),
+                    Annotation(
                         "monitor-routes",
                         "Deployment",
                         User,
@@ -101,6 +108,18 @@ public static partial class OwnKeys
                         Client,
                         "`REPLICASET=STEP`",
                         "`orch rollout promote` has moved this canary beyond this step."
+                    ),
+                ]
+            ),
+            new(
+                "images.orchestrator",
+                [
+                    Annotation(
+                        "from",
+                        "Namespace",
+                        User,
+                        "a list of `NAMESPACE` or `NAMESPACE/NAME`, to which the cluster adds `@UID`",
+                        "The namespace may use these images below `orch.internal`."
                     ),
                 ]
             ),

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts.Backups;
+using Orchestrator.Model.Meta;
 using Orchestrator.Oci;
 using Orchestrator.Registry;
 
@@ -34,12 +35,22 @@ sealed class ImageRestore(ClusterRegistry registry, RegistryLog log, BlobFiles f
                 manifest.Digest,
                 bytes.ToArray(),
                 manifest.MediaType,
-                token
+                token,
+                OwnersOf(manifest, saved)
             );
             if (image.IsTagged && manifest.Digest == image.Manifest.Digest)
                 await log.AddAsync(transaction => TagIfFree(transaction, image, outline), token);
         }
     }
+
+    // Not the namespace that has the name now, which may be another team's.
+    static IReadOnlyList<string> OwnersOf(ManifestEntry manifest, RegistryIndex saved) =>
+        manifest.Owners
+        ??
+        [
+            ImageOwnership.NamespaceNamed(saved.State, NamespaceImages.NamespaceOf(manifest.Repository))?.Metadata.Uid
+                ?? ImageOwnership.Unknown,
+        ];
 
     static string PathOf(ContentEntry entry) => $"/{RegistryBackup.NameOf(entry.Digest)}";
 
@@ -51,7 +62,7 @@ sealed class ImageRestore(ClusterRegistry registry, RegistryLog log, BlobFiles f
             || transaction.Index.Manifest(image.Repository, image.Manifest.Digest) is not { } stored
         )
             return false;
-        transaction.PutManifest(stored, outline, [image.Reference], stored.Architectures);
+        transaction.PutManifest(stored, outline, [image.Reference], stored.Architectures, stored.Owners);
         return true;
     }
 }

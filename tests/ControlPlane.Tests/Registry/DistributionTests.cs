@@ -167,7 +167,7 @@ public sealed class DistributionTests : IAsyncLifetime
         );
         var huge = new Content(new byte[ManifestOutline.MaxBytes + 1]);
         Assert.Equal((413, "SIZE_INVALID"), (await _client.SendAsync("PUT", "other/manifests/2", huge)).Error);
-        Assert.Equal(["other"], _servers.Index.Repositories());
+        Assert.Equal(["other"], _servers.Index.Manifests().Select(each => each.Repository).Distinct());
     }
 
     [Fact]

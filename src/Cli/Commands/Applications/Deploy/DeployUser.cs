@@ -13,7 +13,7 @@ static class DeployUser
 
     public static string[] Roles => ["edit", "orchestrator:deployer"];
 
-    /// <summary>For base images. It discloses nothing more, since any pod may run any image.</summary>
+    /// <summary>For base images. In the whole cluster it reaches only those that belong to no namespace.</summary>
     public static string[] ClusterRoles => ["orchestrator:image-puller"];
 
     /// <summary>Gives the namespace a Pod Security level. Without one, a privileged pod could replace every image on its node.</summary>
