@@ -91,7 +91,12 @@ public sealed record RegistryError(string? Code, string? Message);
 /// <summary>What a name stands for on this node.</summary>
 /// <param name="Imported">It was brought by hand: no registry is known to have it.</param>
 /// <param name="FromCluster">It came from the cluster's registry, so no outside registry may replace it.</param>
-public sealed record NamedImage(string Name, string ManifestDigest, bool Imported = false, bool FromCluster = false);
+public sealed record NamedImage(string Name, string ManifestDigest, bool Imported = false, bool FromCluster = false)
+{
+    /// <summary>Hashes of the pods' logins that pulled it, with spaces between. Null if it needed none of those.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Logins { get; init; }
+}
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, MaxDepth = 32)]
 [JsonSerializable(typeof(ManifestDocument))]

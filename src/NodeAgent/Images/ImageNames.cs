@@ -19,9 +19,9 @@ sealed class ImageNames(string root, Action<string>? onDamaged = null)
 
     public NamedImage? Find(ImageName name) => File.Exists(PathOf(name)) ? Load(PathOf(name)) : null;
 
-    public void Set(ImageName name, Digest manifest, bool imported = false, bool fromCluster = false)
+    public void Set(ImageName name, Digest manifest, bool imported = false, bool fromCluster = false, string? logins = null)
     {
-        NamedImage image = new(name.ToString(), manifest.ToString(), imported, fromCluster);
+        NamedImage image = new(name.ToString(), manifest.ToString(), imported, fromCluster) { Logins = logins };
         var content = JsonSerializer.SerializeToUtf8Bytes(image, ImageJson.Default.NamedImage);
         lock (_writing)
         {

@@ -40,7 +40,8 @@ sealed class ImagePuller(
     }
 
     /// <summary>From each mirror and then the registry, with the pod's logins and then the node's.</summary>
-    public async Task<ImageContent> FromOutsideAsync(
+    /// <returns>Also the content of the Secret whose login was accepted; null if it was none of them.</returns>
+    public async Task<(ImageContent Image, string? Login)> FromOutsideAsync(
         ImageName name,
         IReadOnlyList<(string Secret, string DockerConfig)> secrets,
         PullProgress progress,
@@ -53,7 +54,7 @@ sealed class ImagePuller(
             var (host, repository, source) = mirror is null
                 ? (name.Registry, name.Repository, "")
                 : (mirror.Url.Authority, mirror.RepositoryOf(name), $"mirror {mirror.Url.Authority}: ");
-            await foreach (var (origin, login) in LoginsAsync(host, repository, secrets, failures, cancel))
+            await foreach (var (origin, login, secret) in LoginsAsync(host, repository, secrets, failures, cancel))
             {
                 var registry = mirror is null ? _registries.Open(name, login) : _registries.Open(mirror, name, login);
                 var image = await failures.TryAsync(source + origin, () =>
@@ -71,7 +72,7 @@ sealed class ImagePuller(
                             : null
                     );
                 if (image is not null)
-                    return image;
+                    return (image, secret);
                 if (failures.Last is not (ImageFault.Unauthorized or ImageFault.NotFound))
                     break; // another login would not help
             }
@@ -83,7 +84,7 @@ sealed class ImagePuller(
     public void Dispose() => _registries.Dispose();
 
     /// <summary>Lazy, so that a credential helper runs only if no Secret did it. Null is anonymous access.</summary>
-    async IAsyncEnumerable<(string Origin, RegistryCredential? Login)> LoginsAsync(
+    async IAsyncEnumerable<(string Origin, RegistryCredential? Login, string? Secret)> LoginsAsync(
         string host,
         string repository,
         IReadOnlyList<(string Secret, string DockerConfig)> secrets,
@@ -97,13 +98,13 @@ sealed class ImagePuller(
             foreach (
                 var login in await failures.TryAsync(origin, () => Task.FromResult(Match(secret.DockerConfig))) ?? []
             )
-                yield return (origin, login);
+                yield return (origin, login, secret.DockerConfig);
         }
 
         var own = await failures.TryAsync("", () => _registries.LoginsAsync(host, repository, cancel)) ?? [];
         foreach (var login in own)
-            yield return ("with the node's login: ", login);
-        yield return (own.Count + secrets.Count > 0 ? "without a login: " : "", null);
+            yield return ("with the node's login: ", login, null);
+        yield return (own.Count + secrets.Count > 0 ? "without a login: " : "", null, null);
 
         IReadOnlyList<RegistryCredential> Match(string text)
         {

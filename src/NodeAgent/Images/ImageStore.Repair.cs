@@ -106,7 +106,7 @@ public sealed partial class ImageStore
             return await _puller.FromClusterAsync(_cluster.Open(name), name, image.Manifest, new(), cancel);
         return IsFromCluster(image.Name)
             ? throw new ImageException(ImageFault.NotFound, "a blob is damaged, and no reachable server has the image")
-            : await _puller.FromOutsideAsync(name, image.Secrets, new(), cancel);
+            : (await _puller.FromOutsideAsync(name, image.Secrets, new(), cancel)).Image;
     }
 
     /// <summary>False also if no server can tell.</summary>

@@ -1,3 +1,4 @@
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Oci;
 
@@ -8,6 +9,9 @@ sealed record PullRequest(IReadOnlyList<(string Secret, string DockerConfig)> Se
 {
     /// <summary>For a container that has run before, and so should not wait for servers.</summary>
     public bool IsRestart { get; init; }
+
+    /// <summary>The id of the image that such a container ran.</summary>
+    public string? Running { get; init; }
 }
 
 // Which manifest a name stands for: the cluster's registry decides, then the node's copy, then outside registries.
@@ -32,8 +36,22 @@ public sealed partial class ImageStore
         CancellationToken cancel
     )
     {
+        if (known?.IsOpenTo(request) == false)
+            known = null;
         if (known is not null && name.Digest is not null && (policy != ImagePullPolicy.Always || known.FromCluster))
             return Digest.Parse(known.ManifestDigest);
+        // A rollback names the digest that the tag had, and the copy under the tag may be the only one.
+        if (
+            name is { Tag: not null, Digest: { } pinned }
+            && policy != ImagePullPolicy.Always
+            && known is null
+            && _names.Find(name with { Digest = null }) is { FromCluster: false } tagged
+            && tagged.IsOpenTo(request)
+            && tagged.ManifestDigest == $"{pinned}"
+            && TryReadContent(pinned) is { } content
+            && content.Layers.All(layer => _blobs.Contains(layer.Blob))
+        )
+            return pinned;
         Digest? inCluster = null;
         try
         {
@@ -73,12 +91,23 @@ public sealed partial class ImageStore
     {
         var before = _names.Find(name);
         using var turn = await _pulling.AcquireAsync(name, cancel);
-        if (policy != ImagePullPolicy.Always && _names.Find(name) is { } meanwhile && meanwhile != before)
+        if (
+            policy != ImagePullPolicy.Always
+            && _names.Find(name) is { } meanwhile
+            && meanwhile != before
+            && meanwhile.IsOpenTo(request)
+        )
             return Digest.Parse(meanwhile.ManifestDigest);
         try
         {
-            var image = await _puller.FromOutsideAsync(name, request.Secrets, request.Progress, cancel);
-            _names.Set(name, image.Manifest);
+            // A mirror or a host of that name would learn it, and could decide what the namespace runs.
+            if (name.Registry.Equals(NamespaceImages.Host, StringComparison.OrdinalIgnoreCase))
+                throw new ImageException(
+                    ImageFault.NotFound,
+                    "the cluster's registry does not have it; build or push it"
+                );
+            var (image, login) = await _puller.FromOutsideAsync(name, request.Secrets, request.Progress, cancel);
+            _names.Set(name, image.Manifest, logins: CopyAccess.After(_names.Find(name), image.Manifest, login));
             return image.Manifest;
         }
         catch (ImageException) when (known is { Imported: true })

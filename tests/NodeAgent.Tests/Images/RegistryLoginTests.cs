@@ -32,6 +32,36 @@ public sealed class RegistryLoginTests : IDisposable
     }
 
     [Fact]
+    public async Task The_copy_of_a_private_image_is_only_for_pods_whose_login_may_pull_it()
+    {
+        await using var registry = await StartAsync("Basic");
+        using var images = Store();
+        WriteAuth("{}");
+        var name = $"{registry.Host}/web:1";
+        (string, string)[] Login(string password) =>
+            [("login", $$"""{"auths": {"{{registry.Host}}": {"username": "user", "password": "{{password}}"} } }""")];
+        var pulled = await images.EnsureAsync(name, ImagePullPolicy.IfNotPresent, Login("pass"), default);
+
+        foreach (var image in (string[])[name, $"{name}@{pulled.Content.Manifest}"])
+        foreach (var policy in (ImagePullPolicy[])[ImagePullPolicy.IfNotPresent, ImagePullPolicy.Never])
+        foreach (
+            var secrets in ((string, string)[][])
+                [
+                    [],
+                    Login("wrong"),
+                ]
+        )
+            await Assert.ThrowsAsync<ImageException>(() => images.EnsureAsync(image, policy, secrets, default));
+
+        // Never asks no registry, and a rollback names the tag with its digest.
+        foreach (var image in (string[])[name, $"{name}@{pulled.Content.Manifest}"])
+            Assert.Equal(
+                pulled.Layers,
+                (await images.EnsureAsync(image, ImagePullPolicy.Never, Login("pass"), default)).Layers
+            );
+    }
+
+    [Fact]
     public async Task A_credential_helper_is_run_for_the_nodes_file_and_never_for_a_Secret()
     {
         await using var registry = await StartAsync("Bearer");
