@@ -88,6 +88,18 @@ public sealed class ImagePlatforms
             ? rest
             : named;
 
+    /// <summary>Whether the cluster's registry has an image's tag, and the digest that it had for a revision if it has moved since.</summary>
+    /// <param name="revision">A ReplicaSet's uid, a slash and its number.</param>
+    public static (bool IsStored, string? RolledOut) FindTag(ClusterState state, string image, string revision)
+    {
+        var (repository, tag) = Split(image);
+        return
+            state.Find<Record>(Record.KindName, "", $"{TagPrefix}{RepositoryFor(state, repository)} {tag}")
+                is { } record
+            ? (true, (string?)JsonNode.Parse(record.Data)?["Revisions"]?[revision])
+            : (false, null);
+    }
+
     // As ImageName.ClusterRepository, which a pure project can't use. A malformed name just finds no record.
     static (string Repository, string Reference) Split(string image)
     {

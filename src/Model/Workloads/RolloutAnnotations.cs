@@ -28,6 +28,9 @@ public static class RolloutAnnotations
     /// <summary>On a ReplicaSet, beside <see cref="Failed"/>: what was measured, if the reason alone does not tell.</summary>
     public const string FailureDetail = "rollout.orchestrator/failure-detail";
 
+    /// <summary>On a replaced ReplicaSet: the outside images that its ready pods ran, as NAME@DIGEST with commas between.</summary>
+    public const string Images = "rollout.orchestrator/images";
+
     /// <summary>
     /// On a Deployment: Ingresses of its namespace, with commas between. Until a new revision is complete, it is rolled back if their
     /// error rate jumps, or if a container exits after it has begun to serve.

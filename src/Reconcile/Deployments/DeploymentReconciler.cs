@@ -6,6 +6,7 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.Reconcile.ReplicaSets;
 
 namespace Orchestrator.Reconcile.Deployments;
 
@@ -42,7 +43,7 @@ public static class DeploymentReconciler
                 Metadata = set.Metadata with
                 {
                     Labels = Labels(set, set == revisions.Newest ? content.HashForOlderServers() : null),
-                    Annotations = content.WithDigest(set, Notes(deployment, revisions, set, trial, observed.IsComplete, now)),
+                    Annotations = content.WithDigest(set, Notes(state, deployment, revisions, set, trial, observed.IsComplete, now)),
                 },
                 Spec = set.Spec with { Replicas = replicas, MinReadySeconds = deployment.Spec.MinReadySeconds },
             };
@@ -96,7 +97,7 @@ public static class DeploymentReconciler
         new(deployment.Metadata.Annotations) { [RolloutAnnotations.Revision] = number.ToString(CultureInfo.InvariantCulture) };
 
     /// <summary>What stands on a ReplicaSet: its revision, why it was made, whether it was complete once, whether it has failed.</summary>
-    static IReadOnlyDictionary<string, string> Notes(Deployment deployment, Revisions revisions, ReplicaSet set, Trial? trial, bool complete, DateTimeOffset now)
+    static IReadOnlyDictionary<string, string> Notes(ClusterState state, Deployment deployment, Revisions revisions, ReplicaSet set, Trial? trial, bool complete, DateTimeOffset now)
     {
         var notes = new Dictionary<string, string>(set.Metadata.Annotations);
         if (set != revisions.Newest)
@@ -104,9 +105,11 @@ public static class DeploymentReconciler
             notes.Remove(RolloutAnnotations.Failed);
             notes.Remove(RolloutAnnotations.FailureDetail);
             Trial.Forget(notes);
+            if (!notes.ContainsKey(RolloutAnnotations.Images) && PinnedImages.Note(state, deployment, set) is { } images) return new Dictionary<string, string>(notes) { [RolloutAnnotations.Images] = images };
             return notes.Count == set.Metadata.Annotations.Count ? set.Metadata.Annotations : notes;
         }
 
+        notes.Remove(RolloutAnnotations.Images);
         notes[RolloutAnnotations.Revision] = revisions.Number.ToString(CultureInfo.InvariantCulture);
         if (deployment.Metadata.Annotations.TryGetValue(RolloutAnnotations.ChangeCause, out var cause)) notes[RolloutAnnotations.ChangeCause] = cause;
         if (revisions.IsRolledBack) notes[RolloutAnnotations.Failed] = revisions.Failure!; // a rollback has a cause

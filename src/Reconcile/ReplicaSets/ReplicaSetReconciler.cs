@@ -44,7 +44,7 @@ public static class ReplicaSetReconciler
         var missing = Math.Min(BatchSize, wanted - staying.Count);
         var refusal = missing > 0 || substitutes.Uncovered.Count > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, owner.Namespace)) : null;
         for (var i = 0; i < missing && refusal is null; i++)
-            operations.Add(new Create(NewPods.Of(state, set.Spec.Template, owner, NewName(), ids)));
+            operations.Add(new Create(NewPods.Of(state, PinnedImages.TemplateOf(state, set), owner, NewName(), ids)));
         if (missing > 0) because.Add($"{staying.Count} of {wanted} pods: {(refusal is null ? $"creates {missing}" : refusal)}");
 
         var surplus = staying.Count - wanted;
@@ -57,7 +57,7 @@ public static class ReplicaSetReconciler
         {
             foreach (var original in substitutes.Uncovered.Take(refusal is null ? BatchSize - missing : 0))
             {
-                operations.Add(new Create(NewPods.Of(state, set.Spec.Template, owner, NewName(), ids).Annotated((Substitution.Annotation, original.Name))));
+                operations.Add(new Create(NewPods.Of(state, PinnedImages.TemplateOf(state, set), owner, NewName(), ids).Annotated((Substitution.Annotation, original.Name))));
                 because.Add($"creates a substitute for {original.Name} on silent node {original.Spec.NodeName}");
             }
 

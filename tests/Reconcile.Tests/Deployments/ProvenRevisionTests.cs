@@ -37,6 +37,36 @@ public sealed class ProvenRevisionTests
         Assert.Equal(1, state.Find<ReplicaSet>(ReplicaSet.KindName, "default", good.Name)!.Spec.Replicas); // it is kept
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replaced_revision_gets_new_pods_with_the_image_that_it_ran(bool isInClusterRegistry)
+    {
+        const string Worked = "sha256:1111";
+        var state = Reconciled(Given.State(Deployment("web:1", replicas: 1)));
+        var good = state.All<ReplicaSet>(ReplicaSet.KindName).Single();
+        Assert.Equal("web:1", NextImage(state));
+        var pod = Given.Pod("web-1", (ReplicaSet.KindName, good.Name));
+        pod = pod with
+        {
+            Metadata = pod.Metadata with { OwnerReferences = [Owners.ReferenceTo(good)] },
+            Spec = good.Spec.Template.Spec,
+            Status = pod.Status with { ContainerStatuses = [new ContainerStatus { Name = "main", Ready = true, ImageId = $"docker.io/library/web@{Worked}" }] },
+        };
+        state = state.With(isInClusterRegistry
+            ? new Model.Meta.Record { Metadata = new() { Name = "registry-tag/web 1" }, Data = $$"""{"Digest":"sha256:2222","Revisions":{"{{good.Metadata.Uid}}/1":"{{Worked}}"} }""" }
+            : pod);
+
+        var template = Its(state).Spec.Template;
+        template = template with { Metadata = template.Metadata with { Annotations = new Dictionary<string, string> { [RolloutAnnotations.RestartedAt] = "now" } } };
+        state = Reconciled(state.With(Its(state) with { Spec = Its(state).Spec with { Template = template } }));
+
+        Assert.Equal($"web:1@{Worked}", NextImage(state.Without(pod.Key)));
+
+        string NextImage(ClusterState now) => Orchestrator.Reconcile.ReplicaSets.ReplicaSetReconciler.Reconcile(now, (ReplicaSet)now.Find(good.Key)!, Given.Now, new Ids(1))
+            .Operations.OfType<Create>().Select(each => ((Pod)each.Resource).Spec.Containers[0].Image).Single();
+    }
+
     static string? Progress(ClusterState state) => Its(state).Status.Conditions.Find(DeploymentConditions.Progressing)?.Reason;
 
     /// <summary>As it is when there is nothing left to do but by pods.</summary>
