@@ -68,7 +68,6 @@ metadata:
   name: web
   annotations:
     cert-manager.io/cluster-issuer: letsencrypt
-    ingress.orchestrator/ssl-redirect: "true"
 spec:
   tls:
     - {hosts: [shop.example.com], secretName: web-tls}

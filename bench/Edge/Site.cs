@@ -142,7 +142,7 @@ sealed class Site : IAsyncDisposable
             ---
             apiVersion: networking.k8s.io/v1
             kind: Ingress
-            metadata: {name: bench}
+            metadata: {name: bench, annotations: {ingress.orchestrator/ssl-redirect: "false"} }
             spec:
               tls: [{hosts: [bench.example], secretName: bench}]
               rules: [{host: bench.example, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: bench, port: {number: 80}}}}]}}]

@@ -191,6 +191,43 @@ public sealed class GatewayApiTests
         Assert.StartsWith("default/web+grpcroute/", site.Table.Routes.Single().Id);
     }
 
+    [Theory]
+    [InlineData("addresses: [{type: IPAddress, value: 10.88.0.77}]", "AddressNotUsable")]
+    [InlineData("addresses: [{type: NamedAddress, value: private}]", "Invalid")]
+    [InlineData("infrastructure: {parametersRef: {group: '', kind: ConfigMap, name: private}}", "Invalid")]
+    [InlineData("addresses: [{type: IPAddress}]", "Programmed")]
+    public async Task A_gateway_serves_nothing_unless_it_is_served_where_it_asks(string asked, string reason)
+    {
+        await using var site = await StartAsync(
+            GatewayOf().Replace("listeners", $"{asked}, listeners", StringComparison.Ordinal),
+            ServiceOf("web"),
+            RouteOf("{backendRefs: [{name: web, port: 80}]}")
+        );
+
+        await site.ExpectAsync(("/", reason == "Programmed" ? "web /" : "404"));
+        var status = Updated(site.State).OfType<Gateway>().Single().Status;
+        Assert.Equal(reason, status.Conditions.Find(GatewayStatus.Programmed)?.Reason);
+    }
+
+    [Fact]
+    public async Task A_backend_of_another_kind_is_not_the_Service_of_its_name()
+    {
+        await using var site = await StartAsync(
+            GatewayOf(),
+            ServiceOf("web"),
+            RouteOf(
+                """
+                {backendRefs: [{group: multicluster.x-k8s.io, kind: ServiceImport, name: web, port: 80}]},
+                {matches: [{path: {value: /own}}], backendRefs: [{group: '', kind: Service, name: web, port: 80}]}
+                """
+            )
+        );
+
+        await site.ExpectAsync(("/", "500"), ("/own", "web /own"));
+        Assert.Equal("InvalidKind", ResolvedRefs(site));
+        Assert.Empty(site.Warnings);
+    }
+
     static Contracts.SiteCertificate Site { get; } = SiteTests.Certificate("shop/tls", Host);
 
     static string GatewayOf(string listener = "{name: a, port: 80, protocol: HTTP}") =>

@@ -32,7 +32,7 @@ static class Manifests
         ---
         apiVersion: networking.k8s.io/v1
         kind: Ingress
-        metadata: {name: NAME}
+        metadata: {name: NAME, annotations: {ingress.orchestrator/ssl-redirect: "false"}}
         spec:
           tls: [TLS]
           rules: [{host: NAME.example, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: NAME, port: {number: 80}}}}]}}]

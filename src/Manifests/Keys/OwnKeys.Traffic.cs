@@ -78,8 +78,8 @@ public static partial class OwnKeys
                         "ssl-redirect",
                         "Ingress",
                         User,
-                        "`true` or `false` (default)",
-                        "Requests without TLS are redirected to HTTPS."
+                        "`true` (default) or `false`",
+                        "Requests without TLS for the hosts under `tls` are redirected to HTTPS."
                     ),
                     Annotation(
                         "timeout-seconds",

@@ -21,6 +21,7 @@ public sealed record Gateway() : Resource<GatewaySpec, GatewayStatus>("gateway.n
 }
 
 [KnownUpstream("addresses", "backendTLS", "infrastructure", "allowedListeners", "tls")]
+[ExtensionFields("addresses")]
 [UpstreamRestriction("tls", Part = "frontend")]
 public sealed record GatewaySpec : Extensible
 {
@@ -72,6 +73,7 @@ public enum GatewayTlsMode
 }
 
 [KnownUpstream("group", "kind")]
+[ExtensionFields("group", "kind")]
 public sealed record GatewaySecret : Extensible
 {
     public required string Name { get; init; }

@@ -26,6 +26,7 @@ public sealed record MirrorFraction : Extensible
 }
 
 [KnownUpstream("group", "kind")]
+[ExtensionFields("group", "kind")]
 public sealed record MirrorBackendRef : Extensible
 {
     public required string Name { get; init; }
@@ -41,5 +42,6 @@ public sealed record MirrorBackendRef : Extensible
             Name = Name,
             Namespace = Namespace,
             Port = Port,
+            OtherFields = OtherFields,
         };
 }

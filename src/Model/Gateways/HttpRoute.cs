@@ -22,6 +22,7 @@ public sealed record HttpRouteSpec : Extensible
 }
 
 [KnownUpstream("group", "kind", "port")]
+[ExtensionFields("group", "kind")]
 public sealed record ParentRef : Extensible
 {
     public required string Name { get; init; }
@@ -96,6 +97,7 @@ public enum HttpValueMatchType
 }
 
 [KnownUpstream("group", "kind")]
+[ExtensionFields("group", "kind")]
 public sealed record HttpBackendRef : Extensible
 {
     /// <summary>A service.</summary>

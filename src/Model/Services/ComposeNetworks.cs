@@ -8,6 +8,9 @@ public static class ComposeNetworks
     public const string ProjectLabel = "compose.orchestrator/project";
     public const string ServiceLabel = "compose.orchestrator/service";
 
+    /// <summary>Ends the name of the ConfigMap that marks a project as one of <c>orch deploy</c>.</summary>
+    public const string DeployStateSuffix = ".deploy.state";
+
     /// <summary>A pod has one such label for each of its networks.</summary>
     public const string LabelPrefix = "network.compose.orchestrator/";
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Autoscaling;
+using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
@@ -18,6 +19,11 @@ public sealed partial class Vocabulary
         (nameof(Volume), ImageVolume.Field),
         (nameof(StatefulSetRollingUpdate), StatefulSetRollingUpdate.MaxUnavailableField),
         (nameof(ScalingRules), ScalingRules.ToleranceField),
+        // Nearly always the defaults, which tools spell out.
+        .. from type in (string[])
+            [nameof(GatewaySecret), nameof(ParentRef), nameof(HttpBackendRef), nameof(MirrorBackendRef)]
+        from name in (string[])["group", "kind"]
+        select (type, name),
     ];
 
     /// <summary>

@@ -163,6 +163,18 @@ public sealed class CertificatePlan
                 is { } foreign
         )
             return HostOwners.Refusal(foreign);
+        // One that was issued is renewed, and a Gateway's may be for any team's host.
+        if (
+            isTrustedByOthers
+            && Secret is null
+            && !state.In<Gateway>(Gateway.KindName, Certificate.Namespace).Any()
+            && new DeployedHosts(state) is var deployed
+            && names
+                .Hosts.Select(host => deployed.Refusal(Certificate.Namespace, host, isDeploying: false, state))
+                .FirstOrDefault(each => each is not null)
+                is { } taken
+        )
+            return taken;
         return Issuer.Acme is null ? null
             : Spec.Usages.IsCa || names.Hosts.Count == 0 || names.Ips.Count + names.Uris.Count + names.Emails.Count > 0
                 ? "an ACME issuer takes only DNS names, and issues no CA"

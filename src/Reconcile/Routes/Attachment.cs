@@ -18,10 +18,11 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
     /// <summary>Null for a gateway of another class, which is somebody else's.</summary>
     public static Attachment? Of(ClusterState state, HttpRoute route, ParentRef parent)
     {
-        if (!ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)) return null;
+        if (!ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi) || !parent.RefersTo(ControllerSwitches.GatewayApi, Gateway.KindName)) return null;
         var @namespace = parent.Namespace ?? route.Namespace;
         if (state.Find<Gateway>(Gateway.KindName, @namespace, parent.Name) is not { } gateway) return Refused("NoMatchingParent", $"gateway {@namespace}/{parent.Name} not found");
         if (!gateway.IsOurs) return null;
+        if (GatewayAddresses.Refusal(state, gateway) is var (_, unserved)) return Refused("NoMatchingParent", $"gateway {gateway.Name}: {unserved}");
         var named = gateway.Spec.Listeners.Where(listener => parent.SectionName is null || listener.Name == parent.SectionName).ToList();
         if (named.Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no listener {parent.SectionName}");
         if (PortOf(state, route, parent) is { } port && (named = named.FindAll(listener => listener.Port == port)).Count == 0) return Refused("NoMatchingParent", $"gateway {gateway.Name} has no such listener on port {port}");

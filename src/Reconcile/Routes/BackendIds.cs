@@ -12,6 +12,7 @@ namespace Orchestrator.Reconcile.Routes;
 static class BackendIds
 {
     const string KeptPods = "+cookie", Asked = "+health-", Waits = "+wait", Unused = "*0";
+    const string OtherKind = "!"; // so that it shares no backend with the Service of that name
     const char Next = ',', Setting = '+';
 
     /// <summary>A port of a service, as Ingresses name it.</summary>
@@ -30,7 +31,7 @@ static class BackendIds
         return $"{route.Namespace}/{names}{Of(settings)}{(route.IsGrpc() ? "+grpc" : "")}";
 
         string PortOf(HttpBackendRef service) => FormattableString.Invariant(
-            $"{service.Name}{((service.Namespace ?? route.Namespace) == route.Namespace ? "" : "." + service.Namespace)}:{service.Port}");
+            $"{service.Name}{(GatewayBackends.IsService(service) ? "" : OtherKind)}{((service.Namespace ?? route.Namespace) == route.Namespace ? "" : "." + service.Namespace)}:{service.Port}");
     }
 
     /// <summary>The services that requests for it go to; none for a name that nobody has given.</summary>

@@ -23,13 +23,16 @@ sealed class GatewayBackends(
     public static bool IsAllowed(ClusterState state, HttpRoute route, HttpBackendRef reference) =>
         ReferenceGrants.Allow(state, route, Service.KindName, reference.Namespace, reference.Name);
 
+    public static bool IsService(HttpBackendRef reference) => reference.RefersTo("", Service.KindName);
+
     /// <summary>Null if it does not exist, or the route may not use it.</summary>
     public static (Service Service, ServicePort Port)? Find(
         ClusterState state,
         HttpRoute route,
         HttpBackendRef reference
     ) =>
-        IsAllowed(state, route, reference)
+        IsService(reference)
+        && IsAllowed(state, route, reference)
         && state.Find<Service>(Service.KindName, reference.Namespace ?? route.Namespace, reference.Name) is { } service
         && service.Spec.Ports.FirstOrDefault(port => port.Port == reference.Port && port.Protocol == PortProtocol.TCP)
             is { } port

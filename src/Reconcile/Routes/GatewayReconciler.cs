@@ -47,31 +47,37 @@ public static class GatewayReconciler
 
     static GatewayStatus Status(ClusterState state, Gateway gateway, IReadOnlyList<GatewayAddress> addresses, DateTimeOffset now)
     {
-        var problems = gateway.Spec.Listeners.SelectMany(listener => ListenerStatus.Unresolved(state, gateway, listener)).Select(each => each.Message).Distinct().ToList();
+        var problems = gateway.Spec.Listeners.SelectMany(listener => ListenerStatus.Unresolved(state, gateway, listener)).Where(each => each.Reason != ListenerStatus.InvalidKinds).Select(each => each.Message).Distinct().ToList();
         var unserved = gateway.Spec.Listeners.Where(listener => !IngressPorts.AnyServes(state, listener)).Select(IngressPorts.Refusal).ToList();
         var servesAny = gateway.Spec.Listeners.Count > unserved.Count;
         if (gateway.Spec.WhyUnsupported() is { } why) unserved.Insert(0, why);
         if (!servesAny) problems.Add("no listener can be served");
+        var refusal = GatewayAddresses.Refusal(state, gateway);
+        if (refusal is var (_, unusable)) problems.Insert(0, unusable);
         return new GatewayStatus
         {
-            Addresses = addresses,
+            Addresses = refusal is null ? addresses : [],
             Conditions = gateway.Status.Conditions
-                .With(unserved.Count > 0
+                .With(refusal is (not "AddressNotUsable" and var reason, var message)
+                    ? Holds(state, gateway, GatewayStatus.Accepted, false, reason, message, now)
+                    : unserved.Count > 0
                     ? Holds(state, gateway, GatewayStatus.Accepted, servesAny, "ListenersNotValid", string.Join("; ", unserved), now)
                     : Holds(state, gateway, GatewayStatus.Accepted, true, "Accepted", null, now))
-                .With(Holds(state, gateway, GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
+                .With(Holds(state, gateway, GatewayStatus.Programmed, problems.Count == 0, problems.Count == 0 ? "Programmed" : refusal?.Reason is "AddressNotUsable" ? "AddressNotUsable" : "Invalid", problems.Count == 0 ? null : string.Join("; ", problems), now)),
         };
     }
 
     static HttpRouteStatus Status(ClusterState state, HttpRoute route, string blocked, DateTimeOffset now)
     {
-        var unresolved = route.Spec.Rules.SelectMany(GatewayBackends.ReferencesOf)
+        var references = route.Spec.Rules.SelectMany(GatewayBackends.ReferencesOf).ToLookup(GatewayBackends.IsService);
+        var unresolved = references[true]
             .Where(reference => GatewayBackends.Find(state, route, reference) is null)
             .ToLookup(reference => GatewayBackends.IsAllowed(state, route, reference));
         var missing = unresolved[false].Select(each => ReferenceGrants.Refusal(route, Service.KindName, each.Namespace, each.Name))
             .Concat(unresolved[true].Select(each => string.Create(CultureInfo.InvariantCulture, $"there is no service {each.Name} with a port {each.Port}")))
+            .Concat(references[false].Select(each => $"backend {each.Name} is not a Service, and no other kind is supported"))
             .Distinct().ToList();
-        var reason = unresolved.Contains(false) ? "RefNotPermitted" : "BackendNotFound";
+        var reason = references.Contains(false) ? "InvalidKind" : unresolved.Contains(false) ? "RefNotPermitted" : "BackendNotFound";
         return new HttpRouteStatus
         {
             Parents =

@@ -46,7 +46,7 @@ static class GatewayRoutes
         // Whoever names a host comes first: the others are for the rest.
         var named = Named(state);
         hosts.RemoveWhere(host => IsNamed(named, host));
-        var certificates = OwnGateways(state).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts, ports));
+        var certificates = OwnGateways(state).Where(gateway => GatewayAddresses.Refusal(state, gateway) is null).OrderBy(gateway => gateway.Metadata.CreationTimestamp).SelectMany(gateway => CertificatesOf(state, gateway, hosts, ports));
         return (routes, backends.All, [.. certificates.OrderBy(each => each.Hosts.Contains(""))]);
     }
 

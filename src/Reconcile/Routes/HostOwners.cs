@@ -26,20 +26,22 @@ static class HostOwners
 
     public static bool Allow(ClusterState state, string @namespace, string host)
     {
-        const int MaxHostLength = 255;
         var owners = Of(state);
-        if (owners.Count == 0)
-            return true;
-        host = host.TrimEnd().TrimEnd('.');
-        if (owners.Contains(host))
-            return owners[host].Contains(@namespace);
+        return owners.Count == 0
+            || NamesFor(host.TrimEnd().TrimEnd('.')).FirstOrDefault(owners.Contains) is not { } name
+            || owners[name].Contains(@namespace);
+    }
+
+    /// <summary>The host, and then the wildcards that cover it, the most specific first.</summary>
+    public static IEnumerable<string> NamesFor(string host)
+    {
+        const int MaxHostLength = 255;
+        yield return host;
         for (var at = Math.Max(0, host.Length - MaxHostLength); at < host.Length; at++)
         {
-            if (host[at] == '.' && "*" + host[at..] is var wildcard && owners.Contains(wildcard))
-                return owners[wildcard].Contains(@namespace);
+            if (host[at] == '.')
+                yield return "*" + host[at..];
         }
-
-        return true;
     }
 
     /// <summary>A wildcard certificate is also valid for the hosts that others own directly below it.</summary>
@@ -87,7 +89,7 @@ static class HostOwners
 
     static string ParentOf(string host) => host.TrimEnd('.').Split('.', 2)[^1];
 
-    static IEnumerable<string> Named(Resource route) =>
+    public static IEnumerable<string> Named(Resource route) =>
         route switch
         {
             Ingress ingress => ingress

@@ -22,8 +22,4 @@ public static class IngressClasses
             // Released versions ignored the annotation, and many manifests have this value.
             var name => name == Ingress.NginxClass && ingress.Spec.IngressClassName is null,
         };
-
-    /// <summary>Whether it was written for ingress-nginx, and an operator has given that class to us.</summary>
-    public static bool HasNginxDefaults(ClusterState state, Ingress ingress) =>
-        ingress.ClassName() == Ingress.NginxClass && state.Find<Unstructured>(Kind, "", Ingress.NginxClass) is not null;
 }

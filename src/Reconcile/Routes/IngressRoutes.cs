@@ -122,13 +122,12 @@ sealed class IngressRoutes(ClusterState state, IReadOnlyList<Ingress> ingresses,
         };
         if (isDefault && RouteRestrictions.OfService(state, ingress.Namespace, backend.Service.Name).Any())
             route = route.AsBlocked();
-        // A host without a certificate is served as if nothing had been asked: over TLS nobody would answer.
-        var redirects =
-            settings.RedirectsToTls || (nginx.SslRedirect ?? IngressClasses.HasNginxDefaults(state, ingress));
-        if (
-            !route.IsBlocked
-            && (nginx.ForceSslRedirect || (redirects && shared.HasTlsEntry(host) && hasCertificate(host)))
-        )
+        var redirects = ingress.Metadata.Annotations.ContainsKey(IngressSettings.TlsRedirectKey)
+            ? settings.RedirectsToTls || nginx.SslRedirect == true
+            : nginx.SslRedirect != false;
+        // An earlier release served a host without a certificate in cleartext, and its upgrade stops no site.
+        var needsTls = hasCertificate(host) || OwnershipStart.Precedes(state, ingress);
+        if (!route.IsBlocked && (nginx.ForceSslRedirect || (redirects && shared.HasTlsEntry(host) && needsTls)))
             _routes.Add(
                 route with
                 {

@@ -12,6 +12,9 @@ namespace Orchestrator.Reconcile.Routes;
 /// <summary>A Gateway's <c>status.listeners</c>, which stays among the undeclared fields for earlier releases. Source: Gateway API, ListenerStatus.</summary>
 static class ListenerStatus
 {
+    /// <summary>The listener still serves the kinds that are supported.</summary>
+    public const string InvalidKinds = "InvalidRouteKinds";
+
     const string Field = "listeners";
 
     /// <summary>The Gateway API's limit.</summary>
@@ -40,7 +43,9 @@ static class ListenerStatus
     {
         foreach (var reference in listener.Tls?.CertificateRefs ?? [])
         {
-            if (!ReferenceGrants.Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name))
+            if (!reference.RefersTo("", Secret.KindName))
+                yield return ("InvalidCertificateRef", $"certificate {reference.Name} is not a Secret");
+            else if (!ReferenceGrants.Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name))
                 yield return (
                     "RefNotPermitted",
                     ReferenceGrants.Refusal(gateway, Secret.KindName, reference.Namespace, reference.Name)
@@ -51,6 +56,18 @@ static class ListenerStatus
                 yield return (
                     "InvalidCertificateRef",
                     $"secret {reference.Name} is of type {secret.Type}, not {SecretTypes.Tls}"
+                );
+        }
+
+        foreach (var kind in listener.AllowedRoutes?.Kinds ?? [])
+        {
+            if (
+                kind
+                is not { Kind: HttpRoute.KindName or GrpcRoutes.KindName, Group: null or ControllerSwitches.GatewayApi }
+            )
+                yield return (
+                    InvalidKinds,
+                    $"listener {listener.Name} allows the kind {kind.Kind}, which is not supported"
                 );
         }
     }
@@ -93,7 +110,13 @@ static class ListenerStatus
         return
         [
             Unless(GatewayStatus.Accepted, "PortUnavailable", unserved),
-            Unless(GatewayStatus.Programmed, "Invalid", unserved ?? unresolved),
+            Unless(
+                GatewayStatus.Programmed,
+                "Invalid",
+                unserved
+                    ?? GatewayAddresses.Refusal(state, gateway)?.Message
+                    ?? (reason == InvalidKinds ? null : unresolved)
+            ),
             Unless(RouteParentStatus.ResolvedRefs, reason, unresolved),
         ];
 

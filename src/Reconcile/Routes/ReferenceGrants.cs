@@ -26,7 +26,8 @@ static class ReferenceGrants
 
     /// <summary>Null if it does not exist, or may not be used.</summary>
     public static Secret? SecretOf(ClusterState state, Gateway gateway, GatewaySecret reference) =>
-        Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name)
+        reference.RefersTo("", Secret.KindName)
+        && Allow(state, gateway, Secret.KindName, reference.Namespace, reference.Name)
             ? state.Find<Secret>(Secret.KindName, reference.Namespace ?? gateway.Namespace, reference.Name)
             : null;
 

@@ -19,8 +19,22 @@ public static class RouteAdmission
         if (routes.Count == 0)
             yield break;
         var applied = BlockWarnings.Applied(state, requested);
+        DeployedHosts deployed = new(state);
         foreach (var route in routes)
         {
+            var added = HostOwners
+                .Named(AsRoute(route)!) // chosen above
+                .Except(AsRoute(state.Find(route.Key)) is { } live ? HostOwners.Named(live) : [])
+                .Where(host => HostOwners.Allow(applied, route.Namespace, host));
+            foreach (var host in added)
+            {
+                if (
+                    deployed.Refusal(route.Namespace, host, DeployedHosts.IsDeployed(applied, route), applied) is
+                    { } why
+                )
+                    yield return (route.Key, why);
+            }
+
             var before = HostOwners.Foreign(applied, AsRoute(state.Find(route.Key)));
             foreach (var host in HostOwners.Foreign(applied, AsRoute(route)).Except(before))
                 yield return (route.Key, HostOwners.Refusal(host));

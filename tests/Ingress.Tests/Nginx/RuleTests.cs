@@ -70,13 +70,13 @@ public sealed class RuleTests
 
     [Theory]
     [InlineData("office", null, null, "404")]
-    [InlineData("orch", null, null, "web /")]
-    [InlineData("nginx", null, null, "web /")]
+    [InlineData("orch", null, null, "308 https://app.example/")]
+    [InlineData("nginx", null, null, "308 https://app.example/")]
     [InlineData("nginx", null, "k8s.io/ingress-nginx", "404")]
     [InlineData("nginx", null, IngressClasses.Controller, "308 https://app.example/")]
     [InlineData(null, "nginx", null, "404")]
     [InlineData(null, "nginx", IngressClasses.Controller, "308 https://app.example/")]
-    [InlineData("office", "orch", null, "web /")]
+    [InlineData("office", "orch", null, "308 https://app.example/")]
     public async Task A_class_is_served_if_it_is_ours(
         string? annotated,
         string? named,

@@ -120,6 +120,26 @@ public sealed class IngressTests
         Assert.All(RouteReconciler.Compute(State(Service("shop", "web"), asking)).Routes, route => Assert.Null(route.Does.Redirect));
     }
 
+    [Theory]
+    [InlineData(null, true, -1, true)]
+    [InlineData("false", true, 1, false)]
+    [InlineData(null, false, 1, true)]
+    [InlineData(null, false, -1, false)]
+    public void A_host_under_tls_is_served_in_cleartext_only_on_request_or_as_before_the_upgrade(string? annotation, bool hasCertificate, int daysSinceUpgrade, bool isRedirected)
+    {
+        var ingress = Ingress("shop", "web", age: 1, "a.example");
+        ingress = ingress with
+        {
+            Metadata = ingress.Metadata with { Annotations = annotation is null ? new Dictionary<string, string>() : new Dictionary<string, string> { [IngressSettings.TlsRedirectKey] = annotation } },
+            Spec = ingress.Spec with { Tls = [new IngressTls { Hosts = ["a.example"], SecretName = hasCertificate ? "cert" : "missing" }] },
+        };
+        Model.Meta.Record upgraded = new() { Metadata = new() { Name = OwnershipStart.Key.Name, CreationTimestamp = ingress.Metadata.CreationTimestamp?.AddDays(-daysSinceUpgrade) } };
+
+        var routes = RouteReconciler.Compute(State(Service("shop", "web"), Tls("shop", "cert", "chain"), ingress).With(upgraded)).Routes;
+
+        Assert.Equal(isRedirected, routes[0] is { Only.Tls: false, Does.Redirect.Scheme: "https" });
+    }
+
     [Fact]
     public void What_a_service_speaks_and_where_its_pods_tell_of_their_health_is_known_to_the_ingress()
     {
