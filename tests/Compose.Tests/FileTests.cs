@@ -85,7 +85,7 @@ public sealed class FileTests
         var result = project.Convert();
 
         Assert.Equal(
-            isInline ? "web" : "shop-web-files",
+            isInline ? "web" : "orch.internal/shop/shop-web-files",
             (string?)result.Manifest("Deployment", "web")["spec"]!["template"]!["spec"]!["containers"]![0]!["image"]
         );
         Assert.Equal(
@@ -106,6 +106,58 @@ public sealed class FileTests
             ["NetworkPolicy", "Secret", "Service", "Deployment"],
             project.Convert().Converted.Objects.Select(each => each.Resource.Kind)
         );
+    }
+
+    [Fact]
+    public void A_private_file_beside_a_link_goes_into_a_Secret_and_not_into_the_image()
+    {
+        using TestProject project = new(Web + "    volumes: [./tls:/tls:ro]\n-- tls/site.crt --\npublic\n");
+        File.SetUnixFileMode(project.Write("tls/identity", "key"), UnixFileMode.UserRead);
+        File.CreateSymbolicLink(Path.Combine(project.Directory, "tls", "current"), "identity");
+
+        var result = project.Convert();
+
+        Assert.Equal(
+            ["identity"],
+            result
+                .Converted.Services[0]
+                .Files!.Files.Where(each => each.IsMountPoint)
+                .Select(each => Path.GetFileName(each.Path))
+        );
+        Assert.Single(result.Converted.Objects, each => each.Resource.Kind == "Secret");
+        Assert.Equal(
+            ["/tls", "/tls/identity"],
+            result.Manifest("Deployment", "web")["spec"]!["template"]!["spec"]!["containers"]![0]!["volumeMounts"]!
+                .AsArray()
+                .Select(each => (string?)each?["mountPath"])
+        );
+    }
+
+    [Fact]
+    public void What_a_project_builds_is_named_below_its_namespace()
+    {
+        using TestProject project = new(
+            """
+            services:
+              db: {build: {context: ., tags: ["Registry.test:5000/db"]}, image: "postgres:15"}
+              replica: {image: "postgres:15"}
+              old: {image: "postgres:14"}
+              web: {build: .}
+            """
+        );
+
+        var services = project.Convert().Converted.Services.ToDictionary(each => each.Name);
+
+        Assert.Equal(
+            ["orch.internal/shop/postgres:15", "orch.internal/shop/registry.test__5000/db"],
+            services["db"].Build!.Tags
+        );
+        Assert.Equal(
+            ["orch.internal/shop/postgres:15", "postgres:14", "orch.internal/shop/shop-web"],
+            ((string[])["replica", "old", "web"]).Select(name => services[name].Image)
+        );
+        Assert.DoesNotContain("postgres:15", services["db"].Build!.OtherBuilds);
+        Assert.Contains("postgres:15", services["web"].Build!.OtherBuilds);
     }
 
     [Fact]

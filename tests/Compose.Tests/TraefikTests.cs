@@ -129,6 +129,46 @@ public sealed class TraefikTests
         );
     }
 
+    [Theory]
+    [InlineData(
+        "",
+        "./traefik.yml:/etc/traefik/traefik.yml",
+        "traefik.yml",
+        "providers: {docker: {exposedByDefault: false}}"
+    )]
+    [InlineData(
+        "",
+        "./conf:/etc/traefik",
+        "conf/traefik.toml",
+        "[providers.docker]\n  exposedByDefault = false # safe"
+    )]
+    [InlineData(
+        "a.test/,auth",
+        "./t.yml:/traefik.yml",
+        "t.yml",
+        "entryPoints: {web: {address: ':80', http: {middlewares: [m@docker]}}}"
+    )]
+    [InlineData(
+        "a.test/,blocked",
+        "./t.toml:/traefik.toml",
+        "t.toml",
+        "[entryPoints.web]\naddress = ':80'\nhttp.middlewares = [\n \"sso@file\", # all\n]"
+    )]
+    [InlineData("a.test/", "./t.toml:/traefik.toml", "t.toml", "[providers.docker]\n[log]\nfields = {a = 1}")]
+    [InlineData(
+        "a.test/,blocked",
+        "./t.toml:/traefik.toml",
+        "t.toml",
+        "[providers]\ndocker = {exposedByDefault = false}"
+    )]
+    [InlineData("a.test/,blocked", "/srv/traefik.yml:/etc/traefik/traefik.yml", "unused", "")]
+    public void Traefiks_configuration_file_counts_and_one_that_cannot_be_read_blocks_the_routes(
+        string routes,
+        string mount,
+        string file,
+        string text
+    ) => AssertRoutes(routes, [Rule, Auth], $"proxy: {{image: traefik, volumes: ['{mount}']}}\n-- {file} --\n{text}\n");
+
     static void AssertRoutes(string routes, string[] labels, string other)
     {
         var list = string.Join(", ", labels.Select(label => $"'traefik.http.{label}'"));

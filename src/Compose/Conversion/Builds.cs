@@ -12,8 +12,7 @@ static partial class Builds
     public static (string Image, ImageBuild? Build, FilesImage? Files) Convert(PodDraft pod)
     {
         var (source, project) = (pod.Source, pod.Project);
-        var own =
-            $"{ComposeNames.ObjectName(project.Name)}-{(pod.Service.IsOneOff ? ComposeNames.ObjectName(project.Project.OneOff?.Service ?? "") : pod.Service.ObjectName)}";
+        var own = BuiltImages.DefaultName(project, pod.Service);
         var image = source["image"].Text ?? own;
         if (image.Length > MaxNameLength || !ImageName().IsMatch(image))
             source["image"]
@@ -21,7 +20,11 @@ static partial class Builds
                     $"\"{image}\" is not an image's name; write [REGISTRY/]NAME[:TAG][@DIGEST], with NAME in lower case"
                 );
         var build = source["build"].Exists ? Read(pod, source["build"], image) : null;
-        var files = pod.ImageFiles.Count > 0 ? new FilesImage($"{own}-files", pod.ImageFiles) : null;
+        image = project.Built.Stored(image);
+        var filesTag = pod.Service.IsLegacy
+            ? $"{own}-files"
+            : BuiltImages.InNamespace(project.Target.Namespace, $"{own}-files");
+        var files = pod.ImageFiles.Count > 0 ? new FilesImage(filesTag, pod.ImageFiles) : null;
         var policy = source["pull_policy"];
         if (policy.Text is not (null or "always" or "missing" or "build" or "never"))
             policy.Warn("has no effect: the image is pulled if the node does not have it");
@@ -73,8 +76,13 @@ static partial class Builds
                 secrets[id ?? secret.Name] = content;
         }
 
-        return new(directory, [.. build["tags"].Texts.Prepend(image).Distinct()])
+        List<string> tags = [.. build["tags"].Texts.Prepend(image).Select(project.Built.Stored).Distinct()];
+        return new(directory, tags)
         {
+            // Its own name in a FROM means the outside image that it extends.
+            OtherBuilds = project
+                .Built.Names.Where(each => each.Key != each.Value && !tags.Contains(each.Value))
+                .ToDictionary(),
             Dockerfile = dockerfile,
             DockerfileText = build["dockerfile_inline"].Text,
             Target = build["target"].Text,
@@ -94,7 +102,7 @@ static partial class Builds
     {
         var text = context.Text ?? "";
         if (text.Split(':', 2) is ["service", var name] && project.Services.TryGetValue(name, out var other))
-            return $"docker-image://{other.Source["image"].Text ?? $"{ComposeNames.ObjectName(project.Name)}-{other.ObjectName}"}";
+            return $"docker-image://{project.Built.Stored(BuiltImages.WrittenName(project, other))}";
         if (isBuilt && SlashPath.IsRooted(text))
             project.Files.Guard(context.Place, context.Path, () =>
                 _ = Exists(project.Files, context, text, FileKind.Directory)

@@ -31,7 +31,8 @@ public static partial class ComposeNames
     public static string StateOf(string project) => $"{ObjectName(project)}.compose.state";
 
     /// <summary>The same for <c>orch deploy</c>.</summary>
-    public static string DeployStateOf(string project) => $"{ObjectName(project)}.deploy.state";
+    public static string DeployStateOf(string project) =>
+        ObjectName(project) + Model.Services.ComposeNetworks.DeployStateSuffix;
 
     /// <summary>Leaves room for suffixes within the 63 characters of a DNS label.</summary>
     const int MaxName = 48;

@@ -31,6 +31,9 @@ public sealed record ConvertedService(string Name, string Image, IReadOnlyList<R
     /// <summary>False if the image's name is derived from the service's.</summary>
     public bool NamesImage { get; init; }
 
+    /// <summary>Its image as the file names it. One that the project builds is stored below the namespace.</summary>
+    public string WrittenImage { get; init; } = Image;
+
     public ImageBuild? Build { get; init; }
 
     public FilesImage? Files { get; init; }
@@ -92,6 +95,9 @@ public sealed record ImageBuild(string Context, IReadOnlyList<string> Tags)
     /// <summary>Further contexts by name: a directory, or <c>docker-image://NAME</c>.</summary>
     public required IReadOnlyDictionary<string, string> Contexts { get; init; }
 
+    /// <summary>The stored names of the images that other services build, by their names in the file.</summary>
+    public required IReadOnlyDictionary<string, string> OtherBuilds { get; init; }
+
     public bool NoCache { get; init; }
 
     public bool Pull { get; init; }
@@ -107,7 +113,11 @@ public sealed record FilesImage(string Tag, IReadOnlyList<MountedFile> Files)
 }
 
 /// <param name="Source">Where it is on this machine.</param>
-public sealed record MountedFile(string Path, string Source, FileEntry Entry);
+public sealed record MountedFile(string Path, string Source, FileEntry Entry)
+{
+    /// <summary>It is empty in the image, and a Secret is mounted over it.</summary>
+    public bool IsMountPoint { get; init; }
+}
 
 /// <summary>Where a project goes.</summary>
 public sealed record ConversionTarget(string Namespace)

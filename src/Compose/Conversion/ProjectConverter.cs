@@ -86,6 +86,7 @@ public static class ProjectConverter
         return new(pod.Service.Name, image, Workloads.Convert(pod, isEligible, ports.TakesNodePorts))
         {
             NamesImage = source["image"].Text is not null,
+            WrittenImage = BuiltImages.WrittenName(pod.Project, pod.Service),
             Build = build,
             Files = files,
             Architectures = architectures,

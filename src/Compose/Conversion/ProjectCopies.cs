@@ -23,13 +23,16 @@ static class ProjectCopies
 
     const int MaxFiles = 100_000;
 
+    /// <summary>Of one mount in an image. Each is a Secret and a mount of its own.</summary>
+    const int MaxPrivateFiles = 32;
+
     const UnixFileMode Permissions = (UnixFileMode)0b111_111_111;
 
     public static void Mount(PodDraft pod, Setting mount, string path, FileEntry entry, bool readOnly)
     {
         var shown = pod.Project.Files.Display(path);
         var found = Walk(pod.Project.Files.Reader, new("", path, entry)).Take(MaxFiles + 1).ToList();
-        var bytes = found.Where(each => each.Entry.Kind == FileKind.File).Sum(each => each.Entry.Length);
+        var bytes = BytesOf(found);
         if (entry.Kind == FileKind.Special)
         {
             mount.Error($"{shown} is a socket, pipe or device, which can't be copied to the cluster");
@@ -49,13 +52,41 @@ static class ProjectCopies
         if (bytes <= MaxInlineBytes && pod.Project.InlineBytes + bytes <= MaxProjectInlineBytes && FitsObject(found))
         {
             pod.Project.InlineBytes += bytes;
-            InObject(pod, mount, found, readOnly);
+            InObject(pod, mount, Volumes.TargetOf(mount), found, readOnly);
             return;
         }
 
-        var volume = pod.Mount(mount, Volumes.TargetOf(mount), ("emptyDir", []), readOnly);
+        // Whoever may pull an image need not be a reader of Secrets, and nodes keep their copies.
+        var secret = pod.Service.IsLegacy ? [] : PrivateAmong(found);
+        if (!FitSecrets(secret))
+        {
+            mount.Error(
+                $"{shown} has more than {MaxPrivateFiles} private files or {MaxInlineBytes >> 10} KiB of them, such as {pod.Project.Files.Display(secret[0].Source)}, "
+                    + "and those go into no image; make them readable by all, or use a named volume"
+            );
+            return;
+        }
+
+        var target = Volumes.TargetOf(mount);
+        if (secret is [{ Path: "" }])
+        {
+            InObject(pod, mount, target, secret, readOnly);
+            return;
+        }
+
+        var volume = pod.Mount(mount, target, ("emptyDir", []), readOnly);
         pod.Copy(volume, $"{FilesImage.Directory}/{volume}");
-        pod.ImageFiles.AddRange(found.Select(each => each with { Path = SlashPath.Join(volume, each.Path) }));
+        pod.ImageFiles.AddRange(
+            found.Select(each =>
+                each with
+                {
+                    Path = SlashPath.Join(volume, each.Path),
+                    IsMountPoint = secret.Contains(each),
+                }
+            )
+        );
+        foreach (var file in secret)
+            InObject(pod, mount, SlashPath.Join(target, file.Path), [file], readOnly);
         if (pod.Project.Target.Cluster is null)
             mount.Warn(
                 $"{shown} fits no ConfigMap, so it goes into an image; {(pod.Project.Binds.IsWritten(path) ? "add :ro and " : "")}run `orch compose build` before you apply these manifests"
@@ -64,7 +95,20 @@ static class ProjectCopies
 
     public static bool IsTooLarge(IFileReader reader, string path, FileEntry entry) =>
         Walk(reader, new("", path, entry)).Take(MaxFiles + 1).ToList() is var found
-        && (found.Count > MaxFiles || found.Sum(each => each.Entry.Length) > MaxBytes);
+        && (
+            found.Count > MaxFiles
+            || found.Sum(each => each.Entry.Length) > MaxBytes
+            || !(FitSecrets(PrivateAmong(found)) || (FitsObject(found) && BytesOf(found) <= MaxInlineBytes))
+        );
+
+    static List<MountedFile> PrivateAmong(List<MountedFile> found) =>
+        found.FindAll(each => each.Entry.Kind == FileKind.File && IsPrivate(each));
+
+    static bool FitSecrets(List<MountedFile> files) =>
+        files.Count <= MaxPrivateFiles && BytesOf(files) <= MaxInlineBytes;
+
+    static long BytesOf(List<MountedFile> found) =>
+        found.Where(each => each.Entry.Kind == FileKind.File).Sum(each => each.Entry.Length);
 
     /// <summary>Follows no link, and leaves out Git's own data.</summary>
     static IEnumerable<MountedFile> Walk(IFileReader reader, MountedFile top)
@@ -103,9 +147,9 @@ static class ProjectCopies
             )
         );
 
-    static void InObject(PodDraft pod, Setting mount, List<MountedFile> found, bool readOnly)
+    static void InObject(PodDraft pod, Setting mount, string target, List<MountedFile> found, bool readOnly)
     {
-        var (target, isFile) = (Volumes.TargetOf(mount), found[0].Entry.Kind == FileKind.File);
+        var isFile = found[0].Entry.Kind == FileKind.File;
         var files = found.FindAll(each => each.Entry.Kind == FileKind.File);
         // Who may read ConfigMaps should not get a key or a .env by the way.
         var isSecret = files.Exists(IsPrivate);

@@ -79,9 +79,11 @@ sealed class ProjectScope
 
     public IEnumerable<ServiceShape> Selected => Project.Selected.Select(name => Services[name]);
 
-    public TraefikLabels Traefik => field ??= new(Services.Values);
+    public TraefikLabels Traefik => field ??= new(this);
 
     public RouteOwners RouteOwners => field ??= new(Traefik, Project.Enabled.Select(name => Services[name]));
+
+    public BuiltImages Built => field ??= new(this);
 
     public ProjectFiles Files => Project.Files;
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.Compose.Conversion;
 
@@ -68,6 +69,8 @@ sealed class RouteDraft(PodDraft pod, RouteMatch match, Setting origin, RouteBac
 
         if (!HasHttp)
             Set("force-ssl-redirect", "true");
+        else if (HasTls && !_annotations.ContainsKey(Nginx + "force-ssl-redirect"))
+            _annotations[IngressSettings.TlsRedirectKey] = "false"; // a router asks for HTTP
         if (backend.IsHttps)
             Set("backend-protocol", "HTTPS");
         var service = Json.Object(("name", serviceName), ("port", Json.Object(("number", backend.Port))));

@@ -9,18 +9,33 @@ sealed record TraefikObject(string Name, IReadOnlyDictionary<string, Setting> Op
     public string[] ListAt(string option) => TraefikLabels.Split(this[option]);
 }
 
-/// <summary>What a project tells Traefik: its services' labels, and the flags of a Traefik among them.</summary>
-sealed class TraefikLabels(IEnumerable<ServiceShape> services)
+/// <summary>What a project tells Traefik: its services' labels, and the configuration of a Traefik among them.</summary>
+sealed class TraefikLabels
 {
     public const string Prefix = "traefik.";
 
-    readonly ILookup<string, TraefikObject> _middlewares = services
-        .SelectMany(each => ObjectsOf(each, "middlewares"))
-        .ToLookup(each => each.Name, StringComparer.OrdinalIgnoreCase);
-    readonly ILookup<string, string> _flags = services
-        .Where(IsTraefik)
-        .SelectMany(FlagsOf)
-        .ToLookup(each => each.Name, each => each.Value);
+    readonly ILookup<string, TraefikObject> _middlewares;
+    readonly ILookup<string, string> _flags;
+
+    public TraefikLabels(ProjectScope project)
+    {
+        _middlewares = project
+            .Services.Values.SelectMany(each => ObjectsOf(each, "middlewares"))
+            .ToLookup(each => each.Name, StringComparer.OrdinalIgnoreCase);
+        List<(string Name, string Value)> flags = [];
+        foreach (var traefik in project.Services.Values.Where(IsTraefik))
+        {
+            var own = FlagsOf(traefik).ToList();
+            var inFile = new TraefikConfiguration(project, traefik).Read(own);
+            Unread ??= inFile is null ? traefik.Name : null;
+            flags.AddRange([.. inFile ?? [], .. own]);
+        }
+
+        _flags = flags.ToLookup(each => each.Name, each => each.Value);
+    }
+
+    /// <summary>A Traefik service whose configuration file can't be read; null if there is none.</summary>
+    public string? Unread { get; }
 
     public static IEnumerable<Setting> Of(ServiceShape service) =>
         service

@@ -75,6 +75,12 @@ sealed class TraefikRoutes(PodDraft pod)
         {
             if (_unknownGuard is not null)
                 route.Block(_unknownGuard, "a middleware of this router");
+            if (_project.Unread is { } traefik)
+                route.Block(
+                    route.Origin,
+                    $"the configuration file of {traefik}",
+                    "mount it from the project as YAML, or remove that service"
+                );
             pod.Project.RouteOwners.Check(pod.Service, match, route);
             route.Write(name);
         }

@@ -44,13 +44,14 @@ static class ComposeBuild
                 // How the services would run does not concern a build.
                 if (!options.Report(project, each => each.Path.Split('.').Any(key => key is "build" or "platform")))
                     return 1;
-                var tags = converted.Services.Where(each => each.NamesImage).SelectMany(each => each.Build?.Tags ?? []);
+                var named = converted.Services.Where(each => each is { NamesImage: true, Build: not null });
                 if (
                     parsed.GetValue(push)
-                    && tags.FirstOrDefault(tag => tag.Contains('/', StringComparison.Ordinal)) is { } remote
+                    && named.FirstOrDefault(each => each.WrittenImage.Contains('/', StringComparison.Ordinal))
+                        is { } remote
                 )
                     throw new CliException(
-                        $"--push can't reach {ImageName.Parse(remote).Registry}; build without it, then run `orch image push {remote}`"
+                        $"--push can't reach {ImageName.Parse(remote.WrittenImage).Registry}; build without it, then run `orch image push {remote.Image} {remote.WrittenImage}`"
                     );
                 using var cluster = options.Shared.Connect(parsed);
                 ServiceImages images = new(cluster)

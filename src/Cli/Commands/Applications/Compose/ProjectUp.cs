@@ -156,7 +156,7 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
                     facts.Nodes,
                     project.Directory,
                     state.Home,
-                    binding.Image,
+                    binding.WrittenImage,
                     token
                 ),
             };
@@ -198,8 +198,29 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
                     token
                 );
         var found = await ServiceImages.InspectAsync(objects.Cluster, services, images, token);
-        foreach (var service in services.Where(each => !images.ContainsKey(each.Name)))
+        // A new name for the same image would replace the pods for nothing.
+        foreach (var (name, image) in running)
         {
+            if (images.GetValueOrDefault(name)?.Split('@')[^1] == image.Split('@')[^1] && Converter is null)
+                images[name] = image;
+        }
+
+        foreach (var wanted in services.Where(each => !images.ContainsKey(each.Name)))
+        {
+            var service = wanted;
+            // With --no-build, an image that was never built here is pulled by the file's name.
+            if (!found.ContainsKey(service.Name) && service.Files is null && service.Image != service.WrittenImage)
+            {
+                service = service with { Image = images[service.Name] = service.WrittenImage };
+                if (
+                    (await ServiceImages.InspectAsync(objects.Cluster, [service], [], token)).TryGetValue(
+                        service.Name,
+                        out var shared
+                    )
+                )
+                    found[service.Name] = shared;
+            }
+
             var policy = settings.Pull ?? service.PullPolicy;
             if (facts.Legacy.Contains(service.Name))
             {

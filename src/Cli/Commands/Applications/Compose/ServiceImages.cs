@@ -35,7 +35,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         if (choice is BuildChoice.Always or BuildChoice.Never)
             return [];
         var built = services.Where(each => each.Build is not null).ToList();
-        var found = await InspectAsync(cluster, built, [], token);
+        var found = await InspectAsync(cluster, built, [], token, onlyUsable: true);
         if (choice == BuildChoice.IfMissing)
             return [.. found.Keys];
         built.RemoveAll(each => found.GetValueOrDefault(each.Name)?.Settings.BuiltWithArgsAs != each.Image);
@@ -46,24 +46,28 @@ sealed partial class ServiceImages(ClusterConnection cluster)
         return [.. built.Select(each => each.Name)];
     }
 
-    /// <summary>The built images that the services run now.</summary>
+    /// <summary>The built images that the services run now, also under the plain names of earlier releases.</summary>
     public static Dictionary<string, string> Running(ConvertedProject converted, IReadOnlyList<Resource> live) =>
         (
             from service in converted.Services
-            let tag = service.Files?.Tag ?? service.Image
+            let tags = service.Files is { } files
+                ? [files.Tag, files.Tag.Split('/')[^1]]
+                : new[] { service.Image, service.WrittenImage }
             let image = live.Where(each => service.Workloads.Contains(each.Key))
                 .Select(each => ProjectChanges.PodSpecOf(each)?.Containers[0].Image)
                 .FirstOrDefault()
-            where image?.StartsWith($"{tag}@", StringComparison.Ordinal) == true
+            where image?.Split('@') is [var tag, _] && tags.Contains(tag)
             select (service.Name, image)
         ).ToDictionary();
 
     /// <summary>Reads the images that are in the cluster's registry. Of others only the nodes know more.</summary>
+    /// <param name="onlyUsable">Leaves out those of a namespace that <c>down</c> has deleted since.</param>
     public static async Task<Dictionary<string, PulledImage>> InspectAsync(
         ClusterConnection cluster,
         IReadOnlyList<ConvertedService> services,
         Dictionary<string, string> built,
-        CancellationToken token
+        CancellationToken token,
+        bool onlyUsable = false
     )
     {
         Dictionary<string, PulledImage> found = [];
@@ -74,9 +78,11 @@ sealed partial class ServiceImages(ClusterConnection cluster)
             try
             {
                 // Asked first, because a server without a registry is no error here.
-                await cluster.AskRegistryAsync(client =>
+                var summary = await cluster.AskRegistryAsync(client =>
                     client.GetAsync(new() { Name = same.Key }, cancellationToken: token).ResponseAsync
                 );
+                if (onlyUsable && summary.OfEarlierNamespace)
+                    continue;
                 var image = await StoredImage.GetAsync(cluster, same.Key, token);
                 if (
                     image.Manifests.FirstOrDefault(each => each.IsImage)?.Outline.Blobs[0] is not { } config
@@ -113,7 +119,12 @@ sealed partial class ServiceImages(ClusterConnection cluster)
     )
     {
         Dictionary<string, string> images = [];
-        services = [.. services.Select(each => each.Build is { } build ? each with { Build = WithArgs(build) } : each)];
+        services =
+        [
+            .. services.Select(each =>
+                each.Build is { } build ? each with { Build = WithBases(WithArgs(build)) } : each
+            ),
+        ];
         var waves = ServiceOrder.Waves(
             services,
             each => each.Name,
@@ -146,20 +157,47 @@ sealed partial class ServiceImages(ClusterConnection cluster)
     {
         if (service.Build is not { } build)
             return [];
-        var text = build.DockerfileText ?? (build.Dockerfile is null ? "" : File.ReadAllText(build.Dockerfile));
-        var named = BaseImage()
-            .Matches(text)
-            .Select(match => match.Groups[1].Value)
-            .Concat(build.Args.Values)
-            .Concat(build.Contexts.Values.Select(each => each.Split("://")[^1]))
-            .SelectMany(name => new[] { name, $"{name}:latest" })
-            .ToHashSet();
+        var named = NamedIn(build).SelectMany(name => new[] { name, $"{name}:latest" }).ToHashSet();
         return all.Where(other =>
                 other.Name != service.Name
                 && other.Build?.Tags.Any(tag => named.Contains(tag) || named.Contains($"{tag}:latest")) == true
             )
             .Select(other => other.Name);
     }
+
+    static string DockerfileOf(ImageBuild build) =>
+        build.DockerfileText ?? (build.Dockerfile is null ? "" : File.ReadAllText(build.Dockerfile));
+
+    static IEnumerable<string> NamedIn(ImageBuild build) =>
+        BaseImage()
+            .Matches(DockerfileOf(build))
+            .Select(match => match.Groups[1].Value)
+            .Concat(build.Args.Values)
+            .Concat(build.Contexts.Values.Select(each => each.Split("://")[^1]));
+
+    /// <summary>A Dockerfile names another service's image as the file does, and not as it is stored.</summary>
+    static ImageBuild WithBases(ImageBuild build)
+    {
+        const string Scheme = "docker-image://";
+        var contexts = build.Contexts.ToDictionary(
+            each => each.Key,
+            each =>
+                each.Value.Split(Scheme) is ["", var name]
+                    ? Scheme + build.OtherBuilds.GetValueOrDefault(name, name)
+                    : each.Value
+        );
+        var stages = StageName().Matches(DockerfileOf(build)).Select(match => match.Groups[1].Value);
+        foreach (
+            var name in NamedIn(build)
+                .Except(stages, StringComparer.OrdinalIgnoreCase)
+                .Where(build.OtherBuilds.ContainsKey)
+        )
+            contexts.TryAdd(name, Scheme + build.OtherBuilds[name]);
+        return build with { Contexts = contexts };
+    }
+
+    [GeneratedRegex(@"^\s*FROM\s.*\sAS\s+(\S+)", RegexOptions.Multiline | RegexOptions.IgnoreCase)]
+    private static partial Regex StageName();
 
     [GeneratedRegex(
         @"(?:^\s*FROM\s+(?:--\S+\s+)*|from=|^\s*ARG\s+\w+=)([^\s,]+)",
@@ -253,7 +291,9 @@ sealed partial class ServiceImages(ClusterConnection cluster)
 
     static void Copy(MountedFile file, string target)
     {
-        if (file.Entry.Kind == FileKind.Link)
+        if (file.IsMountPoint)
+            File.WriteAllBytes(target, []);
+        else if (file.Entry.Kind == FileKind.Link)
             File.CreateSymbolicLink(
                 target,
                 new FileInfo(file.Source).LinkTarget
