@@ -22,7 +22,7 @@ public sealed record HttpRouteSpec : Extensible
 }
 
 [KnownUpstream("group", "kind", "port")]
-[ExtensionFields("group", "kind")]
+[ExtensionFields("group", "kind", "port")]
 public sealed record ParentRef : Extensible
 {
     public required string Name { get; init; }

@@ -19,6 +19,7 @@ public sealed partial class Vocabulary
         (nameof(Volume), ImageVolume.Field),
         (nameof(StatefulSetRollingUpdate), StatefulSetRollingUpdate.MaxUnavailableField),
         (nameof(ScalingRules), ScalingRules.ToleranceField),
+        (nameof(ParentRef), "port"),
         // Nearly always the defaults, which tools spell out.
         .. from type in (string[])
             [nameof(GatewaySecret), nameof(ParentRef), nameof(HttpBackendRef), nameof(MirrorBackendRef)]

@@ -52,9 +52,9 @@ sealed record Attachment(ParentRef Parent, IReadOnlyList<AttachedListener> Liste
     public static IEnumerable<string> HostsOf(ClusterState state, HttpRoute route) =>
         route.Spec.ParentRefs.SelectMany(parent => Of(state, route, parent)?.Listeners ?? []).SelectMany(each => each.Hosts).Distinct();
 
-    // Without the real CRD the field is announced as having no effect, and routes may rely on that.
+    // Without the real CRD an earlier release announced the field as having no effect, and its routes may rely on that.
     static int? PortOf(ClusterState state, HttpRoute route, ParentRef parent) =>
-        parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && (route.IsGrpc() || state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null) ? port : null;
+        parent.OtherFields?.GetValueOrDefault("port") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt32(out var port) && (route.IsGrpc() || OwnershipStart.Precedes(state, route) || state.Find(Crds.KeyOf($"httproutes.{ControllerSwitches.GatewayApi}")) is not null) ? port : null;
 
     public static bool TakesKind(GatewayListener listener, string kind) => listener.AllowedRoutes?.Kinds is not [_, ..] kinds
         || kinds.Any(each => each.Kind == kind && each.Group is null or ControllerSwitches.GatewayApi);

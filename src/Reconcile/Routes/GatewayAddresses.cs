@@ -1,5 +1,4 @@
 using Orchestrator.Model.Gateways;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
 using Orchestrator.Model.State;
 

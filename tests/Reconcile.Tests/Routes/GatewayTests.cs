@@ -42,6 +42,17 @@ public sealed class GatewayTests
     }
 
     [Fact]
+    public void A_route_for_another_port_is_not_served_on_this_one()
+    {
+        var route = Route("shop", "a.example");
+        var parent = route.Spec.ParentRefs[0] with { OtherFields = new() { ["port"] = System.Text.Json.JsonElement.Parse("8443") } };
+        route = route with { Metadata = route.Metadata with { CreationTimestamp = Now }, Spec = route.Spec with { ParentRefs = [parent] } };
+        Model.Meta.Record upgraded = new() { Metadata = new() { Name = OwnershipStart.Key.Name, CreationTimestamp = Now } };
+
+        Assert.Empty(RouteReconciler.Compute(State(Gateway(null), route, Service("web")).With(upgraded)).Routes);
+    }
+
+    [Fact]
     public void A_route_that_no_listener_takes_is_told_why()
     {
         Assert.Equal(("NoMatchingListenerHostname", "no listener of gateway outer matches a.other"), Told(State(Gateway("*.example"), Route("shop", "a.other"))));
