@@ -57,7 +57,7 @@ sealed partial class Disasters(Cluster cluster, Timeline timeline, Operations op
             foreach (
                 var line in volumes.Where(each => each.StartsWith("pvc-", StringComparison.Ordinal) && isUnwanted(each))
             )
-                await cluster.OrchAsync($"volume purge {line.Split(' ')[0]} -n {@namespace}");
+                await cluster.OrchAsync($"volume purge {line.Split(' ')[0]} -n {@namespace} --yes");
         });
 
     async Task PromoteAsync(Machine lost)
@@ -65,7 +65,7 @@ sealed partial class Disasters(Cluster cluster, Timeline timeline, Operations op
         // An operation may have moved it a moment earlier.
         if ((await ClaimsOnAsync(lost, "visits")).Count == 0)
             return;
-        var output = (await cluster.OrchAsync("volume promote data -n visits --machine-is-off")).Output;
+        var output = (await cluster.OrchAsync("volume promote data -n visits --machine-is-off --yes")).Output;
         timeline.Log(output.Trim());
         var reported = DateTimeOffset.Parse(DataTime().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
         timeline.Promotions.Enqueue(new("promotion", timeline.SecondsOf(reported)) { End = timeline.Now });

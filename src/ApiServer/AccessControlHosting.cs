@@ -30,6 +30,7 @@ static class AccessControlHosting
             )
             .AddSingleton<IAdmissionPlugin, VolumeOperationPlugin>()
             .AddSingleton<IAdmissionPlugin, DataLossPlugin>()
+            .AddSingleton<IAdmissionPlugin, DataOwnerPlugin>()
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()
             .AddSingleton<ILeaderTask, Previews.PreviewExpiry>()

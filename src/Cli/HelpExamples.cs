@@ -160,6 +160,7 @@ sealed class HelpExamples : SynchronousCommandLineAction
         "orch user add deploy --role edit -n shop > deploy.yaml",
         "orch user ls",
         "orch user revoke deploy",
+        "orch user confirm ann deploy",
         "orch version --client",
         "orch volume adopt pvc-7610801a-84e4-4e30-bc1a-a970101a7ced --claim old-data",
         "orch volume backup data-postgres-0 --schedule \"0 3 * * *\" --keep-daily 7",

@@ -52,7 +52,9 @@ public static class ClaimFindings
             $"has the data of claim {claim.Namespace}/{claim.Name}, which the restored cluster lacks"
         )
         {
-            Advice = "apply its workload again, and the claim gets it",
+            Advice =
+                "apply its workload again, and the claim gets it. If its namespace is new too, "
+                + DataOwners.HowToInherit(claim.Namespace),
         };
 
     const string Restore = "bring the node back, or restore a backup with `orch volume restore`";
@@ -116,6 +118,9 @@ public static class ClaimFindings
             return view.IsMissing(key) ? $"the PersistentVolume {name} does not exist"
                 : view.Find(key) is PersistentVolume { Spec.ClaimRef: { } other } && other.Key != claim.Key
                     ? $"the PersistentVolume {name} belongs to the claim {other.Namespace}/{other.Name}"
+                : view.Find(key) is PersistentVolume { Spec.ClaimRef.Uid: not null } kept
+                && IsOfEarlierNamespace(view, kept, claim)
+                    ? $"the PersistentVolume {name} has data of an earlier namespace of this name; {DataOwners.HowToInherit(claim.Namespace)}"
                 : $"the PersistentVolume {name} does not offer its size, access modes or class";
         }
 
@@ -124,10 +129,22 @@ public static class ClaimFindings
         var hasCandidate =
             view.Hidden.Contains(PersistentVolume.KindName)
             || view.In<PersistentVolume>(PersistentVolume.KindName, "").Any(volume => IsCandidate(volume, claim));
-        return isStatic && !hasCandidate
-            ? "no available PersistentVolume matches its class, selector and size"
-            : view.LastWarning(claim);
+        if (isStatic && !hasCandidate)
+            return "no available PersistentVolume matches its class, selector and size";
+        // Only the scheduler knows which drivers are installed, and says so on the pod.
+        var isUnserved =
+            !view.Hidden.Contains(StorageClass.KindName)
+            && !view.In<PersistentVolume>(PersistentVolume.KindName, "").Any(volume => IsCandidate(volume, claim))
+            && (storageClass is null || storageClass.IsBuiltIn());
+        return (isUnserved ? Provisioners.SourceProblem(claim) ?? Provisioners.ClassProblem(view.Find, claim) : null)
+            ?? view.LastWarning(claim);
     }
+
+    static bool IsOfEarlierNamespace(ClusterView view, PersistentVolume volume, PersistentVolumeClaim claim) =>
+        view.Find(new(Model.Meta.Namespace.KindName, "", claim.Namespace)) is { } home
+        && home.Annotation(DataOwners.Inherit) != "true"
+        && volume.Annotation(DataOwners.Owner) is { } owner
+        && owner != DataOwners.IdOf(home);
 
     static bool IsCandidate(PersistentVolume volume, PersistentVolumeClaim claim) =>
         (volume.Spec.ClaimRef?.Key ?? claim.Key) == claim.Key

@@ -36,6 +36,8 @@ sealed partial class InventoryTask(
         {
             var (state, now) = (store.Current, clock.GetUtcNow());
             var sync = InventorySync.Decide(state, now, clock.Rebase);
+            if (DataOwners.Migration(state) is { } owners)
+                sync = sync with { Cleanup = [new Create(owners), .. sync.Cleanup] };
             foreach (var (node, ended) in running.Where(each => each.Value.IsCompleted).ToList())
             {
                 running.Remove(node);

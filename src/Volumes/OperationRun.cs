@@ -41,6 +41,16 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
 
     public IVolumeOperation Operation => In(cluster.Current());
 
+    /// <summary>The backups that this attempt saves along with its own, and that fail with it.</summary>
+    public IReadOnlyList<VolumeBackup> Group { get; set; } = [];
+
+    /// <summary>Those of <see cref="Group"/> that have not been deleted, as they are stored.</summary>
+    public IEnumerable<VolumeBackup> GroupIn(ClusterState state) =>
+        from each in Group
+        let stored = state.Find(each.Key) as VolumeBackup
+        where stored is not null && stored.Metadata.Uid == each.Metadata.Uid && stored.IsActive()
+        select stored;
+
     /// <summary>Returns when the operation has finished or was deleted.</summary>
     public async Task RunAsync(CancellationToken token)
     {
@@ -153,6 +163,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
 
     async Task StepAsync(string? interruption, CancellationToken token)
     {
+        Group = [];
         var status = Operation.Status;
         if (status.Phase == Phase.Switched)
         {
@@ -189,7 +200,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
             Operation switch
             {
                 VolumeMove move => new MoveSteps(this).RunAsync(move, token),
-                VolumeBackup backup => new BackupSteps(this).BackUpAsync(backup, token),
+                VolumeBackup backup => new BackupAttempt(this).RunAsync(backup, token),
                 VolumeRestore restore => new BackupSteps(this).RestoreAsync(restore, token),
                 _ => throw new System.Diagnostics.UnreachableException(),
             }
@@ -236,7 +247,16 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
                             Bytes = null,
                         },
                     },
-                token
+                token,
+                (state, _) =>
+                    isFinal
+                        ? GroupIn(state)
+                            .Select(each => new UpdateStatus(
+                                each.With(
+                                    Failed(each.Status, $"it is saved together with {key}, which failed: {reason}")
+                                )
+                            ))
+                        : []
             );
             return isFinal;
         }

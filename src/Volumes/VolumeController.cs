@@ -116,8 +116,8 @@ sealed partial class VolumeController(VolumeCluster cluster, ILogger log)
     // Pruning needs a repository to itself.
     static List<string> LocksOf(ClusterState state, IVolumeOperation operation) =>
         [
-            .. (operation is VolumeMove ? ClaimGroup.Of(state, operation.ClaimKey()) : []).Select(claim =>
-                $"{claim.Key}"
+            .. (operation is VolumeMove or VolumeBackup ? ClaimGroup.Of(state, operation.ClaimKey()) : []).Select(
+                claim => $"{claim.Key}"
             ),
             $"{operation.ClaimKey()}",
             .. operation is VolumeBackup backup

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
@@ -37,17 +38,26 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterT
                 using var permit = await Listings
                     .GetOrAdd(repository.Root, _ => new(MaxAtOnce))
                     .AcquireAsync(request.Namespace, token);
-                var all = await nodes.ListAsync(node, repository.OnNode(state, node), token);
+                var all = SnapshotOwners.Readable(
+                    state,
+                    request.Namespace,
+                    await nodes.ListAsync(node, repository.OnNode(state, node), token),
+                    Authorization.Allows(state, context.User(), VolumeOperationPlugin.ReadData(""))
+                );
                 BackupSnapshots reply = new()
                 {
                     Snapshots = { all.Where(each => request.Claim is "" || each.Claim == request.Claim) },
                     Incarnation = SnapshotChoice.IncarnationOf(state),
                 };
-                SnapshotChoice choice = new(state, ClaimKey(request.Namespace, request.Claim), all);
+                var claim = ClaimKey(request.Namespace, request.Claim);
+                var defaults = SnapshotOwners.Defaults(state, claim, all);
+                SnapshotChoice choice = new(state, claim, defaults);
                 if (choice.Default() is { } chosen)
                     reply.DefaultSnapshot = chosen.Id;
                 else if (request.Claim is not "" && reply.Snapshots.Count > 0)
-                    reply.NoDefaultReason = choice.NoDefaultReason();
+                    reply.NoDefaultReason = defaults is []
+                        ? SnapshotOwners.EarlierNamespace(claim)
+                        : choice.NoDefaultReason();
                 return reply;
             }
         );

@@ -241,9 +241,13 @@ static class VolumeRequests
             ),
         };
 
-    /// <summary>Null for data of another cluster, or of no known claim.</summary>
+    /// <summary>Null for data of another cluster, of an earlier namespace of the name, or of no known claim.</summary>
     static string? HomeOf(ClusterState state, KnownVolume volume) =>
-        volume.Identity is { Namespace.Length: > 0 } identity && identity.IsOf(state) ? identity.Namespace : null;
+        volume.Identity is { Namespace.Length: > 0 } identity
+        && identity.IsOf(state)
+        && (volume.StateIn(state) == VolumeState.Bound || DataOwners.Owns(state, identity.Namespace, identity.Owner))
+            ? identity.Namespace
+            : null;
 
     static bool IsVisible(ClusterState state, Caller caller, KnownVolume volume) =>
         Authorization.Allows(state, caller, new("list", "", Volumes))
@@ -255,6 +259,13 @@ static class VolumeRequests
             yield return expiry > now ? $"purged in {Durations.Text(expiry - now)}"
             : volume.Held?.Expired == false ? "purged once its node has run for the whole trash time"
             : "expired";
+        if (
+            volume.Identity is { } of
+            && of.IsOf(state)
+            && DataOwners.IdOf(state, of.Namespace) is not null
+            && HomeOf(state, volume) is null
+        )
+            yield return "of an earlier namespace of this name";
         var recovery = volume.Volume?.Annotation(VolumeAnnotations.Recovery);
         if (recovery == VolumeAnnotations.AwaitsClaim)
             yield return "the next claim of this name gets it";

@@ -20,7 +20,7 @@ public sealed class ExternalStorageTests
             Assert.Single(await PostAsync(Classes, Class("a"))),
             StringComparison.Ordinal
         );
-        Assert.Contains("the volume starts empty", (await PostAsync(Claims, Clone("a")))[0], StringComparison.Ordinal);
+        Assert.Contains("the claim waits", (await PostAsync(Claims, Clone("a")))[0], StringComparison.Ordinal);
 
         Assert.Empty(
             await PostAsync("/apis/storage.k8s.io/v1/csidrivers", """{"metadata":{"name":"disk.example"},"spec":{}}""")

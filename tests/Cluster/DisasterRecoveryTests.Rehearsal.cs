@@ -69,7 +69,7 @@ public sealed partial class DisasterRecoveryTests
             "a heartbeat and the virtual IP"
         );
         await host.StopAsync();
-        (await host.OrchdAsync(Manual("A restore drill", Key).Inline("orchd reset"))).Succeeded();
+        (await host.OrchdAsync([.. Manual("A restore drill", Key).Inline("orchd reset"), "--yes"])).Succeeded();
 
         async Task<bool> HoldsVipAsync() =>
             (await host.Namespace.RunAsync("ip", "address")).Output.Contains(Vip, StringComparison.Ordinal);

@@ -61,7 +61,7 @@ public sealed partial class DisasterRecoveryTests
         await File.WriteAllTextAsync($"{Files}/wrong.key", Convert.ToBase64String(new byte[32]));
         Assert.Contains("is not the recovery key", await RunAsync(Restore(server, $"{Files}/wrong.key"), exitCode: 1));
         await LeaveInterruptedRestoreAsync(server);
-        Assert.Contains("user deploy: orch user revoke deploy", await RunAsync(Restore(server, Key)));
+        Assert.Contains("user deploy: orch user confirm deploy", await RunAsync(Restore(server, Key)));
         await StartServerAsync(server);
         agent.Start(
             "agent",
@@ -86,6 +86,11 @@ public sealed partial class DisasterRecoveryTests
             "built",
             (await cluster.OrchAsync("exec", "deploy/greeter", "--", "/bin/sh", "-c", "cat /note")).Output
         );
+        Assert.Contains(
+            "logged in to the server",
+            (await EditorAsync("kubectl", server, "get", "--raw", "/api")).Error
+        );
+        await cluster.OrchAsync("user", "confirm", "deploy");
         Assert.Contains("REVISION: 2", (await HelmAsync(server, "upgrade")).Output);
         var watch = await EditorAsync(
             "kubectl",

@@ -105,7 +105,7 @@ public sealed class LostServerRecoveryTests
             await OrchdAsync([.. manual.Steps("orchd")[0], "--new-ca", "--expect-node", "late"])
         );
         await StartSpareAsync();
-        (await Original.OrchdAsync(manual.Inline("orchd reset"))).Succeeded();
+        (await Original.OrchdAsync([.. manual.Inline("orchd reset"), "--yes"])).Succeeded();
         Original.Start([
             "server",
             .. NameOf(Original),

@@ -20,6 +20,9 @@ public sealed class ResetTests
         Assert.Equal(written, Assert.Single(Directory.EnumerateFiles(host.DataDirectory, "*", SearchOption.AllDirectories)));
         Assert.True(File.Exists(elsewhere), "what a link leads to is not orchd's");
 
+        Assert.Contains("add --yes", (await host.OrchdAsync("reset")).Error, StringComparison.Ordinal);
+        Assert.True(File.Exists(written));
+
         Assert.StartsWith("persistent volumes that are deleted too: 1;", (await host.ResetAsync()).Succeeded().Output);
         Assert.False(Directory.Exists(host.DataDirectory));
     }

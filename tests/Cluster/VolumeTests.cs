@@ -19,7 +19,7 @@ public sealed class VolumeTests(SharedCluster shared)
             ---
             {{Claim("passing", "passing")}}
             ---
-            {{Claim("staying", "unknown")}}
+            {{Claim("staying", "local-path")}}
             ---
             {{Writer("passing")}}
             ---

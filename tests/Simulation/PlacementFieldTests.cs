@@ -65,7 +65,7 @@ public sealed class PlacementFieldTests : ControllerScenario
     public void A_class_provisions_only_in_its_allowed_topologies()
     {
         Api.Apply(
-            "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: manual}, provisioner: any, allowedTopologies: [{matchLabelExpressions: [{key: kubernetes.io/hostname, values: [n2]}]}]}",
+            "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: manual}, provisioner: orchestrator/local, allowedTopologies: [{matchLabelExpressions: [{key: kubernetes.io/hostname, values: [n2]}]}]}",
             Claim("ReadWriteOnce"),
             Pod("first")
         );

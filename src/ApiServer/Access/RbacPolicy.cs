@@ -66,7 +66,7 @@ static class RbacPolicy
             select new Grant(binding, RoleOf(binding), SubjectOf(subject, binding))
         ).ToLookup(grant => (grant.Binding.Namespace, grant.Subject));
 
-    static Subject SubjectOf(JsonElement subject, Resource binding) =>
+    public static Subject SubjectOf(JsonElement subject, Resource binding) =>
         (subject.Text("kind") ?? "", subject.Text("name") ?? "") switch
         {
             (_, "") => new("", ""),

@@ -120,16 +120,14 @@ sealed class ExternalStoragePlugin : IAdmissionPlugin
     {
         if (created is StorageClass { Provisioner: not StorageClass.NoProvisioner } plain && !plain.IsExternal(state))
         {
-            var isForDriver =
-                plain.Parameters().Count > 0
-                || plain.ExtensionItems(ExternalStorage.MountOptionsField).Any()
-                || plain.Provisioner.Contains("csi", StringComparison.OrdinalIgnoreCase);
-            if (!isForDriver && plain.VolumeBindingMode == VolumeBindingMode.Immediate)
+            if (!plain.IsBuiltIn())
+                yield return $"provisioner: no CSI driver {plain.Provisioner} is installed; until one is, claims of this "
+                    + $"class wait. For directories of a node, use {Provisioners.Directory}";
+            else if (plain.Parameters().Count > 0 || plain.ExtensionItems(ExternalStorage.MountOptionsField).Any())
+                yield return "parameters and mountOptions have no effect on built-in volumes";
+            else if (plain.VolumeBindingMode == VolumeBindingMode.Immediate)
                 yield return "volumeBindingMode: Immediate does not hold for directories of a node; those claims are "
                     + "bound when their first pod is scheduled";
-            if (isForDriver)
-                yield return $"provisioner: no CSI driver {plain.Provisioner} is installed; until one is, claims of this "
-                    + "class get volumes of a node, and parameters and mountOptions have no effect";
         }
 
         if (
@@ -137,12 +135,8 @@ sealed class ExternalStoragePlugin : IAdmissionPlugin
             || ExternalStorage.ExternalClassOf(state, claim) is not null
         )
             yield break;
-        foreach (var name in (string[])[ExternalStorage.DataSourceField, ExternalStorage.DataSourceRefField])
-        {
-            if (FieldView.Of(claim.Spec, name).IsObject)
-                yield return $"spec.{name}: has no effect without the class of a CSI driver: the volume starts empty";
-        }
-
+        if (Provisioners.SourceProblem(claim) is { } problem)
+            yield return $"the claim waits: {problem}";
         if (claim.Spec.ExtensionText(ExternalStorage.AttributesClassField) is not null)
             yield return "spec.volumeAttributesClassName: has no effect without the class of a CSI driver";
         if (claim.Spec.IsBlock() && VolumeChoice.Offered(state, claim).Count == 0)

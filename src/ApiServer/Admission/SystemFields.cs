@@ -53,7 +53,8 @@ static class SystemFields
             (Node node, Node stored) => ConditionTaints.Without(node, stored),
             _ => wanted,
         };
-        var updated = Apply.WithOwn(wanted, live) with
+        wanted = Apply.WithOwn(wanted, live);
+        var updated = wanted with
         {
             Metadata = wanted.Metadata with
             {

@@ -38,7 +38,12 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
         )
             Reject(draft, write, "spec.storageClassName", "a replicated volume needs all servers to be upgraded");
         if (resource is PersistentVolumeClaim claim && live is PersistentVolumeClaim before)
+        {
+            if (!write.IsRestored && ClaimChanges.Problem(draft.State, claim, before) is var (field, problem))
+                Reject(draft, write, field, problem);
             return Resize(draft, write, claim, before);
+        }
+
         if (
             resource is not (IVolumeOperation or VolumeBackupSchedule or BackupLocation)
             || live?.SameSpecAs(resource) == true

@@ -68,12 +68,17 @@ public sealed class RequestAuthentication(
                 when oidc is not null
                     && oidc.IsIssuer(token.Issuer)
                     && audiences.Contains(ServiceAccountTokens.Issuer) => (
-                await oidc.VerifyAsync(token, cancel),
+                UnlessSuspended(await oidc.VerifyAsync(token, cancel)),
                 [ServiceAccountTokens.Issuer]
             ),
             _ => throw Authorization.Unauthorized("invalid bearer token"),
         };
     }
+
+    Caller UnlessSuspended(Caller user) =>
+        UserSuspension.Covers(store.Current, user.Name)
+            ? throw Authorization.Unauthorized(UserSuspension.Reason(user.Name))
+            : user;
 
     static string? TokenOf(IHeaderDictionary headers)
     {

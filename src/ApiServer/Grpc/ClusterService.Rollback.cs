@@ -25,12 +25,13 @@ public sealed partial class ClusterService
             pinned.AddRange(MissingAutomation(earlier));
             Resource Pin(Resource past, Resource? live, Action<string> warn) =>
                 images?.AsRolledOut(past, live, then, draft.State, warn) ?? past;
+            var (isNamed, last) = (scope.Name.Length > 0, Rollbacks.NamespaceDeletion.StateBefore(store, then, draft.State, scope.Namespace));
             var decision = Rollbacks.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
-                (past, live) => Pin(past, live, pinned.Add), draft.Now, (scope with { Kind = null, Name = "" }).Takes);
+                (past, live) => Pin(past, live, pinned.Add), draft.Now, (scope with { Kind = null, Name = "" }).Takes, isNamed, last);
             pinned.AddRange(decision.Rollouts.Values.SelectMany(each => each.Warnings));
             reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) }, DataEffects = { decision.Claims.Effects } };
             if (!draft.Caller.IsAdministrator && Rollbacks.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
-                    (past, live) => Pin(past, live, static _ => { }), draft.Now).Steps.Count > decision.Steps.Count)
+                    (past, live) => Pin(past, live, static _ => { }), draft.Now, isNamed: isNamed, beforeDeletion: last).Steps.Count(Changes) > decision.Steps.Count(Changes))
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
             draft.Steps.AddRange(decision.WriteSteps());
         });
@@ -40,6 +41,8 @@ public sealed partial class ClusterService
         reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
         return reply;
     });
+
+    static bool Changes(Rollbacks.Rollback.Step step) => step.Action != Rollbacks.Rollback.Action.Left;
 
     static bool IsLoss(string effect) => effect.StartsWith(VolumeAnnotations.DataWarning, StringComparison.Ordinal);
 

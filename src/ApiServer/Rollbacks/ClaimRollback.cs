@@ -44,7 +44,7 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
             past = past with { Spec = past.Spec with { Resources = live.Spec.Resources } };
         if (had?.IsBuiltIn() == false)
             return past.IsBound() && live?.IsBound() != true ? ResolveOther(past) : past;
-        if (had?.Spec.ClaimRef?.Key != past.Key) // it only asked for that one
+        if (had?.Spec.ClaimRef?.Key != past.Key || !WasOwn(had, past)) // it only asked for that one
             had = null;
 
         var lineage = had is null ? past.Metadata.Uid : VolumeIdentity.Of(had).Lineage;
@@ -56,6 +56,11 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
         var problem = newest is null ? $"volume {past.Spec.VolumeName} was deleted for good" : Problem(newest, live);
         return problem is null ? Reserve(past, newest!, present) : Lose(past, present, problem); // else there is a problem
     }
+
+    bool WasOwn(PersistentVolume volume, PersistentVolumeClaim past) =>
+        volume.IsBoundTo(past)
+        || volume.Spec.ClaimRef?.Uid is null
+        || DataOwners.Owns(then, past.Namespace, volume.Annotation(DataOwners.Owner));
 
     // Moves and restores of an earlier release recorded no lineage.
     static bool Continues(PersistentVolume volume, PersistentVolumeClaim past, string? lineage) =>

@@ -62,19 +62,31 @@ public static class Rollback
 
     /// <param name="pin">Gets an object as it was and as it is, and returns what to bring back.</param>
     /// <param name="mayRead">Whether the caller may read an object of that time, wanted or not.</param>
+    /// <param name="isNamed">The request names the object, so withdrawn access comes back too.</param>
+    /// <param name="beforeDeletion">For <see cref="WithdrawnAccess"/>.</param>
     internal static Decision Decide(ClusterState then, ClusterState now, Func<Resource, bool> wanted, Func<string> newUid,
-        Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default, Func<Resource, bool>? mayRead = null)
+        Func<Resource, Resource?, Resource>? pin = null, DateTimeOffset time = default, Func<Resource, bool>? mayRead = null,
+        bool isNamed = false, ClusterState? beforeDeletion = null)
     {
         pin ??= static (past, _) => past;
         var steps = new List<Step>();
         var operations = new List<Operation>();
         var rollouts = new Dictionary<ResourceKey, RestoredRollout>();
         var claims = new ClaimRollback(then, now, time, newUid);
+        var access = new WithdrawnAccess(then, now, beforeDeletion);
 
         // Before and after are seen from today: what is gone since was there before.
-        foreach (var difference in Difference.Between(now, then, resource =>
+        foreach (var found in Difference.Between(now, then, resource =>
                      (wanted(resource) && (IsUserWritten(resource) || IsOfUninstalledRelease(resource, then, now))) || claims.ComesWithItsOwner(resource, wanted)))
         {
+            var difference = found;
+            if (!isNamed && found.After is { } earlier && access.Limit(earlier) is (var allowed, { } withheld))
+            {
+                steps.Add(new Step(Action.Left, found.Before, earlier, $"{withheld}; roll it back by name to do that"));
+                if (allowed is null) continue;
+                difference = found with { After = allowed };
+            }
+
             switch (difference)
             {
                 case { After: Secret past } when past.IsPurged():
@@ -148,7 +160,7 @@ public static class Rollback
     public static Resource Anew(Resource old, string uid, DateTimeOffset time)
     {
         var anew = old.WithoutStatus();
-        if (anew is Namespace @namespace) anew = @namespace with { Status = ((Namespace)old).Status };
+        if (anew is Namespace @namespace) anew = DataOwners.With(@namespace, DataOwners.Owner, DataOwners.IdOf(old)) with { Status = ((Namespace)old).Status };
         if (anew is Pod pod) anew = pod with { Spec = pod.Spec with { NodeName = null } };
         if (anew is Service)
         {
@@ -196,6 +208,6 @@ public static class Rollback
     static ObjectMeta Written(Resource resource) => new()
     {
         Labels = resource.Metadata.Labels,
-        Annotations = resource.Metadata.Annotations.Where(each => each.Key != Service.RestoredAnnotation).ToDictionary(),
+        Annotations = resource.Metadata.Annotations.Where(each => each.Key is not (Service.RestoredAnnotation or DataOwners.Owner)).ToDictionary(),
     };
 }

@@ -12,6 +12,16 @@ static class DataPrompt
 {
     public static Option<bool> Option() => new("--yes", "-y") { Description = Confirmation.OptionHelp };
 
+    public static Option<bool> RequiredOption() => new("--yes", "-y") { Description = Confirmation.RequiredHelp };
+
+    /// <summary>For a loss that can't be undone.</summary>
+    /// <exception cref="CliException">The user declined, or there is no terminal to ask.</exception>
+    public static void Require(bool yes)
+    {
+        if (Confirmation.Require(yes) is { } refusal)
+            throw new CliException(refusal);
+    }
+
     /// <summary>Prints the effects as warnings. Without any, nothing is asked.</summary>
     /// <param name="warnings">Also given the response's warnings, it prints none twice.</param>
     /// <exception cref="CliException">The user declined.</exception>

@@ -136,7 +136,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
 
     /// <summary>
     /// The snapshots of this host and schedule that the retention does not keep. None is the last of its lineage, or
-    /// another incarnation's.
+    /// another incarnation's, or of an earlier namespace of the name.
     /// </summary>
     public async Task<IReadOnlyList<BackupSnapshot>> ExpiredAsync(
         BackupSnapshot like,
@@ -156,7 +156,12 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
         // Either clock may be the wrong one, so snapshots dated after this one stay, and take no other's place.
         if (all.Count(each => IsFuture(each, like.UnixSeconds)) is > 0 and var future)
             (all, expired) = await ApplyRetentionAsync(like, tags, keep, future, cancel);
-        return [.. Superseded(all.Where(each => !IsFuture(each, like.UnixSeconds))).Intersect(expired)];
+        return
+        [
+            .. Superseded(all.Where(each => !IsFuture(each, like.UnixSeconds)))
+                .Intersect(expired)
+                .Where(each => each.Owner == like.Owner || (each.Owner is "" && each.Lineage == like.Lineage)),
+        ];
     }
 
     static bool IsFuture(BackupSnapshot snapshot, long nowUnixSeconds) =>
@@ -308,6 +313,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
                 + $"class={Uri.EscapeDataString(snapshot.StorageClass)},modes={string.Join('+', snapshot.AccessModes)}"
         )
         + (snapshot.Incarnation is "" ? "" : $",incarnation={snapshot.Incarnation}")
+        + (snapshot.Owner is "" ? "" : $",owner={Uri.EscapeDataString(snapshot.Owner)}")
         + (snapshot.Live ? ",live" : "");
 
     static IEnumerable<JsonNode> Items(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
@@ -334,6 +340,7 @@ public sealed class ResticRepository(BackupRepository repository, string scratch
             Schedule = Text("schedule"),
             Lineage = Uri.UnescapeDataString(Text("lineage")),
             Incarnation = Text("incarnation"),
+            Owner = Uri.UnescapeDataString(Text("owner")),
             Live = tags.Contains("live"),
             Runs = { tags["run"] },
             StorageClass = Uri.UnescapeDataString(Text("class")),

@@ -20,7 +20,7 @@ static class ResetCommand
             + "Example: orchd reset --keep-volumes");
         var keep = new Option<bool>("--keep-data") { Description = "keep the data directory: remove only containers and network state" };
         var keepVolumes = new Option<bool>("--keep-volumes") { Description = "keep persistent volumes: pods find them again when this machine rejoins under the same name" };
-        var yes = new Option<bool>("--yes", "-y") { Description = Confirmation.OptionHelp };
+        var yes = new Option<bool>("--yes", "-y") { Description = Confirmation.RequiredHelp };
         command.Options.Add(yes);
         command.Options.Add(keep);
         command.Options.Add(keepVolumes);
@@ -35,7 +35,7 @@ static class ResetCommand
             var hasVolumes = !keeps && !keepsVolumes && TellVolumes(agent.ClaimDirectory);
             var hasState = !keeps && Directory.Exists(StoreSettings.DirectoryOf(settings));
             if (hasState) await Console.Error.WriteLineAsync("Warning: this server's copy of the cluster's state, images and keys is deleted for good");
-            if ((hasVolumes || hasState) && Confirmation.IsNeeded(parsed.GetValue(yes)) && !Confirmation.Ask()) throw new StartException("cancelled");
+            if ((hasVolumes || hasState) && Confirmation.Require(parsed.GetValue(yes)) is { } refusal) throw new StartException(refusal);
             await EdgeProcesses.StopAsync(settings.DataDirectory);
             NodeAgent.Networking.AdvertisedAddress.Set(settings.RunDirectory, null);
             await CleanUp.RunAsync(agent, keeps || keepsVolumes, token);

@@ -18,6 +18,13 @@ public static partial class OwnKeys
                         "a uid",
                         "This claim is about to get the volume in place of its own."
                     ),
+                    Annotation(
+                        "any-owner",
+                        "VolumeRestore",
+                        Cluster,
+                        "`true`",
+                        "Its author may read the snapshots of earlier namespaces of the name."
+                    ),
                     Label("automatic", "VolumeMove", Cluster, "`true`", "The cluster created this move by itself."),
                     Annotation(
                         "backup-method",
@@ -77,11 +84,25 @@ public static partial class OwnKeys
                         "This move or restore keeps new pods off the volume."
                     ),
                     Annotation(
+                        "inherit-data",
+                        "Namespace",
+                        User,
+                        "`true`",
+                        "It gets the volumes and snapshots of earlier namespaces of its name. Only an administrator can set it."
+                    ),
+                    Annotation(
                         "lineage",
                         "PersistentVolume",
                         Cluster,
                         "a uid",
                         "The data was first written through this claim."
+                    ),
+                    Annotation(
+                        "owner",
+                        "PersistentVolume, Namespace",
+                        Cluster,
+                        "a uid",
+                        "The data belongs to this namespace. A namespace that was brought back has its first uid here."
                     ),
                     Annotation(
                         "promote-after",

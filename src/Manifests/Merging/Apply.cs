@@ -110,6 +110,8 @@ public static class Apply
     public static Resource WithOwn(Resource wanted, Resource live) => (wanted, live) switch
     {
         (PersistentVolumeClaim claim, PersistentVolumeClaim bound) => claim.WithVolumeOf(bound),
+        (Model.Storage.Operations.VolumeRestore, _) => DataOwners.With(wanted, DataOwners.AnyOwner, live.Annotation(DataOwners.AnyOwner)),
+        (Namespace, _) => DataOwners.With(wanted, DataOwners.Owner, live.Annotation(DataOwners.Owner)),
         _ => wanted,
     };
 

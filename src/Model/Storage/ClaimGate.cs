@@ -29,6 +29,8 @@ public static class ClaimGate
                 $"was not restored: restore it again, or delete {VolumeHold.NameOf(failed)} to start with an empty volume",
             ClaimState.Restoring(var running) => $"is being restored by {VolumeHold.NameOf(running)}",
             ClaimState.DataLost(var reason) => $"has lost its data: {reason}. {HowToStartEmpty(claim)}",
+            ClaimState.Unowned => "has surviving data in an earlier namespace of this name; "
+                + $"{DataOwners.HowToInherit(claim.Namespace)}. {HowToStartEmpty(claim)}",
             ClaimState.Unconfirmed(null, var nodes) => $"may have data on {Awaited(nodes)}. {HowToStartEmpty(claim)}",
             ClaimState.Unconfirmed({ } volume, var nodes) => $"may have newer data on {Awaited(nodes)}. "
                 + $"To start on its present volume: orch volume adopt {volume.Name} -n {claim.Namespace}",

@@ -40,6 +40,9 @@ public abstract record ClaimState
     /// <param name="Volume">Null for an unbound claim.</param>
     public sealed record Unconfirmed(PersistentVolume? Volume, IReadOnlyList<string> Nodes) : ClaimState;
 
+    /// <summary>A restored cluster has found data of its name, which another namespace of that name wrote.</summary>
+    public sealed record Unowned : ClaimState;
+
     public static ClaimState Of(ClusterState state, PersistentVolumeClaim claim) =>
         ReservedFor(state, claim) is { } next ? new Switching(next)
         : claim.IsBound() ? OfBound(state, claim)
@@ -81,6 +84,7 @@ public abstract record ClaimState
         ClaimState? waiting =
             claim.Annotation(VolumeAnnotations.DataLost) is { } lost ? new DataLost(lost)
             : RestoreEpoch.AwaitedNodes(state).ToList() is [_, ..] nodes ? new Unconfirmed(null, nodes)
+            : HasUnownedSurvivor(state, claim) ? new Unowned()
             : null;
         return
             waiting is not null
@@ -89,6 +93,16 @@ public abstract record ClaimState
             ? waiting
             : new Pending();
     }
+
+    static bool HasUnownedSurvivor(ClusterState state, PersistentVolumeClaim claim) =>
+        RestoreEpoch.Start(state) > 0
+        && state
+            .All<PersistentVolume>(PersistentVolume.KindName)
+            .Any(volume =>
+                volume.Annotation(VolumeAnnotations.Recovery) == VolumeAnnotations.AwaitsClaim
+                && volume.Spec.ClaimRef?.Key == claim.Key
+                && !DataOwners.Owns(state, claim.Namespace, volume.Annotation(DataOwners.Owner))
+            );
 
     static PersistentVolume? ReservedFor(ClusterState state, PersistentVolumeClaim claim) =>
         state.Objects.TryGetValue(PersistentVolume.KindName, out var volumes)

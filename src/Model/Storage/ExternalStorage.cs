@@ -18,8 +18,8 @@ public static class ExternalStorage
     public const string ProvisionerAnnotation = "volume.orchestrator/external-provisioner";
 
     /// <summary>
-    /// Whether a provisioner in the cluster creates the volumes of a class. Any other name means directories of a node,
-    /// so that manifests which were written for a cloud keep working.
+    /// Whether a provisioner in the cluster creates the volumes of a class. <see cref="Provisioners"/> decides
+    /// about the others.
     /// </summary>
     public static bool IsExternal(this StorageClass storageClass, ClusterState state) =>
         storageClass.Metadata.Annotations.GetValueOrDefault(ProvisionerAnnotation) == "true"

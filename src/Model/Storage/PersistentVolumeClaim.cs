@@ -64,7 +64,7 @@ public sealed record PersistentVolumeClaimSpec : Extensible
 
     public VolumeResources Resources { get; init => field = value ?? new(); } = new();
 
-    /// <summary>The StorageClass that says what becomes of its volume; one that is not there means that it is retained.</summary>
+    /// <summary>The StorageClass that says what becomes of its volume; without one it is retained.</summary>
     public string? StorageClassName { get; init; }
 
     /// <summary>Only volumes with such labels will do, and none is made for it.</summary>

@@ -27,11 +27,19 @@ public static class VolumeChoice
         .MaxBy(volume => volume.DataGeneration());
 
     /// <summary>Whether an unbound claim would rather wait for data of its name than get an empty directory.</summary>
-    public static bool WantsEarlierData(ClusterState state, PersistentVolumeClaim claim) => claim.Spec.VolumeName is null && CanBeProvisioned(state, claim)
+    public static bool WantsEarlierData(ClusterState state, PersistentVolumeClaim claim) => claim.Spec.VolumeName is null && TakesBuiltIn(state, claim)
         && claim.Metadata.Controller()?.Kind != Pod.KindName && claim.Annotation(VolumeAnnotations.StartEmpty) != "true";
 
     /// <summary>Whether a directory is made for a claim that is offered none.</summary>
     public static bool CanBeProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
+        TakesBuiltIn(state, claim) && Provisioners.WhyNone(state, claim) is null;
+
+    /// <summary>What a claim that is offered no volume lacks for a new one; null if nothing, or only a free PersistentVolume.</summary>
+    public static string? WhyNotProvisioned(ClusterState state, PersistentVolumeClaim claim) =>
+        TakesBuiltIn(state, claim) ? Provisioners.WhyNone(state, claim) : null;
+
+    /// <summary>Whether an existing built-in volume would do for the claim.</summary>
+    public static bool TakesBuiltIn(ClusterState state, PersistentVolumeClaim claim) =>
         claim.Spec.Selector is null && !claim.Spec.IsBlock()
         && ClassOf(state, claim)?.Provisioner != StorageClass.NoProvisioner
         && ExternalStorage.ExternalClassOf(state, claim) is null;
@@ -67,6 +75,8 @@ public static class VolumeChoice
             { } other when other.Key != claim.Key && claim.IsBound() && volume.IsBuiltIn() => $"volume {name} has data of claim {other.Namespace}/{other.Name} now",
             _ when volume.IsBeingDeleted() || IsReclaimed(volume) => $"volume {name} is being deleted",
             { } other when other.Namespace != claim.Namespace => $"volume {name} has data of namespace {other.Namespace}; remove its claimRef to release it",
+            { Uid: not null } when !DataOwners.Owns(state, claim.Namespace, volume.Annotation(DataOwners.Owner)) =>
+                $"volume {name} has data of an earlier namespace of this name; {DataOwners.HowToInherit(claim.Namespace)}",
             _ => Fits(volume, claim) ? null : $"volume {name} is smaller than the claim's request, or lacks one of its accessModes",
         };
     }

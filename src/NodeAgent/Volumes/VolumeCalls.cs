@@ -71,6 +71,7 @@ sealed class VolumeCalls(
                 return report;
             case Request.Backup:
                 var source = call.Volumes.Single();
+                await DropMissingAsync(call.Backup);
                 return await backups.BackUpAsync(source, PathOf(source), call.Backup, channel, cancel);
             case Request.Restore:
                 await backups.RestoreAsync(call.Volumes.Single(), call.Restore, channel, cancel);
@@ -85,6 +86,22 @@ sealed class VolumeCalls(
             case Request.SendSnapshots or Request.ReceiveSnapshots or Request.Promote:
             default:
                 throw new NotSupportedException("its version does not support this volume operation; upgrade it");
+        }
+    }
+
+    // A volume without data must not keep the others from being saved. Its own backup then says why it fails.
+    async Task DropMissingAsync(BackupVolume request)
+    {
+        foreach (var other in request.Group.ToList())
+        {
+            try
+            {
+                await RequireDataAsync(other.Volume);
+            }
+            catch (IOException)
+            {
+                request.Group.Remove(other);
+            }
         }
     }
 
@@ -111,5 +128,5 @@ sealed class VolumeCalls(
             );
     }
 
-    string PathOf(NodeVolume volume) => volume.Path.Length > 0 ? volume.Path : directories.PathOf(volume.Name);
+    string PathOf(NodeVolume volume) => VolumeBackups.PathOf(directories, volume);
 }

@@ -37,6 +37,10 @@ static class StorageWork
                 Attaching(new VolumeAttachment(stored).Volume),
             ],
             Unstructured when change.Key.Kind is CsiDriver.StorageName or CsiNode.StorageName => WithClaims(state),
+            Namespace home when home.Annotation(DataOwners.Inherit) != change.Before?.Annotation(DataOwners.Inherit) =>
+                state
+                    .In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, home.Name)
+                    .Select(claim => new Work(Controller.Claims, claim.Namespace, claim.Name)),
             Record when change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal) => WithClaims(
                 state
             ),

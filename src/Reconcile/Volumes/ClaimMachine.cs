@@ -70,14 +70,16 @@ public static class ClaimMachine
     // Both objects are written at the revision that was seen, so only one of two claims gets a volume.
     static List<Operation> Bind(ClusterState state, PersistentVolumeClaim claim, ClaimEvent.Bind bind)
     {
-        var (volume, node) = bind;
+        var (volume, node) = (bind.Volume.OwnedBy(state, claim.Namespace), bind.Node);
         var bound = claim.On(volume.Name, node);
         if (volume.IsExternal())
             bound = ExternalClaims.AsBound(bound, volume);
         Operation assign =
             state.Find(volume.Key) is null
                 ? new Create(volume.AsNewest(state, claim.Key, claim.Metadata.CreationTimestamp).Confirmed(state))
-            : volume.IsBoundTo(claim) ? new Expect(volume.Key, volume.Metadata.Revision())
+            : volume.IsBoundTo(claim)
+                ? ReferenceEquals(volume, bind.Volume) ? new Expect(volume.Key, volume.Metadata.Revision())
+                    : new Update(volume)
             : new Update(Ranked(state, claim, volume).For(ClaimReconciler.ReferenceTo(claim)));
         List<Operation> writes =
         [
@@ -121,6 +123,7 @@ public static class ClaimMachine
     {
         var volume = (reserve.Volume.Volume ?? VolumeOwnership.Describe(reserve.Volume, reserve.Uid))
             .AsNewest(state, claim, reserve.Now)
+            .OwnedBy(state, claim.Namespace)
             .Confirmed(state)
             .WithAnnotation(VolumeAnnotations.Ephemeral, null)
             .WithAnnotation(VolumeAnnotations.AdoptedBy, state.Find(claim)?.Metadata.Uid)
@@ -147,6 +150,7 @@ public static class ClaimMachine
             ?? ReclaimPolicy.Retain;
         var next = incoming
             .WithPolicy(policy)
+            .OwnedBy(state, claim.Namespace)
             .AsNewest(state, claim.Key, ReplacedAt(operation, incoming))
             .Confirmed(state)
             .WithAnnotation(
@@ -183,6 +187,7 @@ public static class ClaimMachine
         string? recovery
     )
     {
+        next = next.OwnedBy(state, claim.Namespace);
         List<Operation> writes = [.. Switch(claim, old, next, old?.Name, recovery), .. PassOver(state, claim, next)];
         foreach (var pod in ClaimGroup.PodsOf(state, claim.Namespace, [claim.Name]).Where(pod => !pod.IsBeingDeleted()))
         {

@@ -103,7 +103,7 @@ public static class ClaimReconciler
     /// <summary>The volume that the cluster creates for a claim.</summary>
     public static PersistentVolume VolumeOf(ClusterState state, PersistentVolumeClaim claim, string node)
     {
-        var volume = DirectoryOf(state, claim, node);
+        var volume = DirectoryOf(state, claim, node).OwnedBy(state, claim.Namespace);
         var isReplicated = ReplicatedVolumes.IsWanted(state, claim);
         if (!isReplicated && VolumeChoice.ClassOf(state, claim)?.Provisioner != SizedVolumes.Provisioner) return volume;
         volume = volume.WithAnnotation(SizedVolumes.ProvisionedBy, isReplicated ? ReplicatedVolumes.Provisioner : SizedVolumes.Provisioner);

@@ -89,6 +89,7 @@ sealed class VolumePlaces(ClusterState state)
             else if (Free(claim).Any()) choosing.Add(claim);
             else if (provider is not null) explained.Add((_external.CanProvision(claim, provider),
                 $"class {provider.Name} has no room for claim {key.Name} on a node that its topology allows"));
+            else if (VolumeChoice.WhyNotProvisioned(state, claim) is { } lack) return new([], $"claim {key.Name} waits: {lack}", IsHeld: true);
             else if (!VolumeChoice.CanBeProvisioned(state, claim)) return new([], $"claim {key.Name} waits for a free PersistentVolume that fits it");
             else
             {

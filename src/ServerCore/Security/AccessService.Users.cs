@@ -43,7 +43,7 @@ sealed partial class AccessService
                     draft.Add(draft.State.Find(binding.Key) is null ? new Create(binding) : new Update(binding));
                 var bound = draft.Steps.Aggregate(draft.State, (state, step) => state.With(step.Resource!)); // the bindings
                 warning = UnconfinedUsers.Warning(bound, new(request.Name, [.. request.Groups]), request.Namespace);
-                var user = UserRecord.FindOrNew(draft.State, request.Name);
+                var user = UserRecord.ForIssuing(draft.State, request.Name);
                 try
                 {
                     reply.Certificate = authority.Sign(
@@ -130,6 +130,7 @@ sealed partial class AccessService
                 isAdmin ? "Active"
                 : !authority.Record.Roots.Any(root => root.Digest == user.Signer) ? "Revoked"
                 : user.Expires < clock.GetUtcNow() ? "Expired"
+                : user.IsSuspended(state) ? "Suspended"
                 : "Active",
             Groups = { groups },
             Roles = { UserBindings.Naming(state, user.Name, groups).Select(each => each.Role).Distinct() },

@@ -12,6 +12,11 @@ sealed class CertificateAuthenticator(Gate gate, ClusterStore store, TimeProvide
     {
         if (ClientCertificate.Of(request) is not var (identity, expires, revoked))
             return null;
+        if (
+            identity.Purpose == Purpose.User
+            && UserSuspension.Covers(store.Current, identity.Name, identity.Membership)
+        )
+            throw Authorization.Unauthorized(UserSuspension.Reason(identity.Name));
         if (identity.Purpose == Purpose.User ? UserRecord.IsRevoked(store.Current, identity) : gate.IsRemoved(identity))
             throw Authorization.Unauthorized($"the certificate of {identity} has been revoked");
         return expires < clock.GetUtcNow()

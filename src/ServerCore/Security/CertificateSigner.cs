@@ -62,7 +62,7 @@ sealed class CertificateSigner(
             return [Fail(request, problem)];
 
         // The subject is built here and not copied, so that no request yields a machine's certificate.
-        var (user, record) = (UserRecord.FindOrNew(state, name), authority.Record);
+        var (user, record) = (UserRecord.ForIssuing(state, name), authority.Record);
         var life = TimeSpan.FromSeconds(
             Math.Clamp(request.ExpirationSeconds ?? double.MaxValue, 0, options.CertificateLife.TotalSeconds)
         );

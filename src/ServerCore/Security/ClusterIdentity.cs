@@ -50,10 +50,7 @@ static class ClusterIdentity
     /// <summary>Who has access in a backup, and so gets it back even if it was revoked later.</summary>
     public static IEnumerable<string> Admitted(ClusterState backup, DateTimeOffset now) =>
         [
-            .. UserRecord
-                .All(backup)
-                .Where(user => user.Name == UserRecord.Admin || user.Expires is not null)
-                .Select(user => $"user {user.Name}: orch user revoke {user.Name}"),
+            $"user {UserRecord.Admin}: orch user revoke {UserRecord.Admin}",
             .. MemberRecord
                 .All(backup)
                 .Where(member => member is { Removed: null, Purpose: not Purpose.Server })

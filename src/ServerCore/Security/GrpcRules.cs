@@ -50,6 +50,7 @@ static class GrpcRules
                 Users,
                 RequestAttributes.Everything
             ),
+            ("Access", "ConfirmUsers") => new(Users, RequestAttributes.Everything),
             ("Access", "AddUser" or "ListUsers" or "RevokeUser") => new(Users, RequestAttributes.Everything),
             ("Maintenance", "AddMember" or "PromoteMember" or "RemoveMember" or "Backup") => new(
                 UsersAndServers,

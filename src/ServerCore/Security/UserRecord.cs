@@ -51,7 +51,14 @@ sealed record UserRecord(
         key.Kind == Record.KindName && key.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
     public static bool IsRevoked(ClusterState state, Identity user) =>
-        string.CompareOrdinal(user.Membership, FindOrNew(state, user.Name).Membership) < 0;
+        string.CompareOrdinal(user.Membership, FindOrNew(state, user.Name).Membership) < 0
+        || UserSuspension.Covers(state, user.Name, user.Membership);
+
+    /// <summary>For a new certificate. That of a suspended user replaces the earlier ones, which may have been revoked.</summary>
+    public static UserRecord ForIssuing(ClusterState state, string name) =>
+        FindOrNew(state, name) is var user && user.IsSuspended(state) ? new(name, state.Revision, []) : user;
+
+    public bool IsSuspended(ClusterState state) => UserSuspension.Covers(state, Name, Membership);
 
     public static Identity AdminIdentity(ClusterState state) =>
         FindOrNew(state, Admin) is var admin && admin.Generation == 0

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
 using Orchestrator.Contracts.Security;
@@ -153,6 +154,13 @@ public sealed class ClusterRestore(
             .Aggregate(state, (next, operation) => next.Offline(operation, now));
         if (AsCopy)
             state = CopyOrigin.Mark(state).Aggregate(state, (next, operation) => next.Offline(operation, now));
+        state = state.Offline(UserSuspension.Begin(state, UserRecord.Admin), now);
+        output.WriteLine(
+            $"All users but {UserRecord.Admin} are suspended, because the backup lacks later revocations. "
+                + "Review `orch user ls` and the role bindings, then run `orch user confirm NAME`."
+        );
+        foreach (var user in UserRecord.All(state).Where(user => KeepsIdentity && user.Expires is not null))
+            output.WriteLine($"  user {user.Name}: orch user confirm {user.Name}");
         if (!KeepsIdentity && Target is null)
             return state;
 
@@ -168,7 +176,7 @@ public sealed class ClusterRestore(
             foreach (var line in ClusterIdentity.Admitted(state, now))
                 output.WriteLine($"  {line}");
             output.WriteLine(
-                "The same holds for users and agents that were added later, and for service accounts and role bindings."
+                "The same holds for agents that were added later, and for service accounts and their role bindings."
             );
             state = ClusterIdentity.WithOnlyServer(state, store.ServerName, now);
         }

@@ -158,7 +158,11 @@ sealed class RecoveryPlan(
                 Name = $"recovery-{uid[..8]}",
                 Namespace = pending.Namespace,
                 Uid = uid,
-                Annotations = new Dictionary<string, string> { [VolumeAnnotations.StandIn] = "true" },
+                Annotations = new Dictionary<string, string>
+                {
+                    [VolumeAnnotations.StandIn] = "true",
+                    [DataOwners.AnyOwner] = "true",
+                },
             },
             Spec = new()
             {

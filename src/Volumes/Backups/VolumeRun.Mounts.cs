@@ -58,6 +58,7 @@ sealed partial class VolumeRun
                     Claim = mount.Name(),
                     Schedule = run,
                     Incarnation = SnapshotChoice.IncarnationOf(state),
+                    Owner = DataOwners.IdOf(state, mount.Namespace) ?? "",
                     RequestedBytes = NominalRequestBytes,
                     AccessModes = { nameof(AccessMode.ReadWriteOnce) },
                 },

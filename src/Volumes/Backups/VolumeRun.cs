@@ -56,13 +56,16 @@ sealed partial class VolumeRun(
                     .Where(each => each.Volume.Status.Usage != VolumeUsage.Unused)
                     .Select(each => each.Claim),
             ];
-            foreach (
-                var claim in claims.Where(claim =>
-                    BackupOf(claim) is null or { Status.Phase: VolumeOperationPhase.Failed }
-                )
-            )
-                if (await StartAsync(claim, token) is { } why)
-                    rejected[claim.Key] = why;
+            // In one transaction, so that the claims of a pod are saved at one instant.
+            var groups = claims
+                .Where(claim => BackupOf(claim) is null or { Status.Phase: VolumeOperationPhase.Failed })
+                .GroupBy(claim => (claim.Namespace, claim.NodeName()));
+            foreach (var group in groups)
+            {
+                if (await cluster.WriteAsync([.. group.Select(Start)], token) is not Applied and var result)
+                    group.ToList().ForEach(claim => rejected[claim.Key] = $"{result}");
+            }
+
             await WaitAsync(claims, deadline, token);
         }
 
@@ -128,7 +131,7 @@ sealed partial class VolumeRun(
             ? backup
             : null;
 
-    async Task<string?> StartAsync(PersistentVolumeClaim claim, CancellationToken token)
+    Operation Start(PersistentVolumeClaim claim)
     {
         // The claim's own schedule knows what its application needs.
         var own = cluster
@@ -154,8 +157,7 @@ sealed partial class VolumeRun(
                 MaxPauseSeconds = own?.Spec.MaxPauseSeconds ?? settings.MaxPauseSeconds,
             },
         };
-        Operation start = BackupOf(claim) is { } failed ? new UpdateStatus(failed.With(new())) : new Create(backup);
-        return await cluster.WriteAsync([start], token) is not Applied and var result ? $"{result}" : null;
+        return BackupOf(claim) is { } failed ? new UpdateStatus(failed.With(new())) : new Create(backup);
     }
 
     async Task WaitAsync(List<PersistentVolumeClaim> claims, DateTimeOffset deadline, CancellationToken token)

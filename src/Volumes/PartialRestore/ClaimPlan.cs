@@ -117,6 +117,8 @@ sealed class ClaimPlan(BackupView view, PartialRestoreRequest request, Func<stri
     {
         view.RequireData();
         var overwrites = outcome == Outcome.Overwrite;
+        if (!overwrites && VolumeChoice.WhyNotProvisioned(view.Now, claim) is { } lack)
+            return Fail(claim, $"gets no volume: {lack}");
         if (!overwrites && !VolumeChoice.CanBeProvisioned(view.Now, claim))
             return Fail(
                 claim,

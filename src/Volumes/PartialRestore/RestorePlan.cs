@@ -34,15 +34,18 @@ sealed class RestorePlan
     readonly Func<string> _newUid;
     readonly DateTimeOffset _time;
     readonly ClusterState _withImages;
+    readonly WithdrawnAccess _access;
 
     public RestorePlan(
         BackupView view,
         PartialRestoreRequest request,
         Ipv6Plan? ipv6,
         Func<string> newUid,
-        DateTimeOffset time
+        DateTimeOffset time,
+        ClusterState? beforeDeletion = null
     )
     {
+        _access = new(view.Then, view.Now, beforeDeletion);
         (_view, _request, _newUid, _time) = (view, request, newUid, time);
         _withImages = request.SkipImages ? view.Now : SavedImage.Assumed(view);
         Claims = new(view, request, newUid);
@@ -51,7 +54,11 @@ sealed class RestorePlan
         // A workload brings its claims: a StatefulSet would create them again, empty.
         var claims = selected.SelectMany(each => ClaimPlacement.ClaimsOf(view.Then, each)).ToList();
         claims.ForEach(view.RequireSaved);
-        var steps = selected.UnionBy(claims, each => each.Key).OrderBy(Rank).Select(Decide).ToList();
+        var steps = selected
+            .UnionBy(claims, each => each.Key)
+            .OrderBy(Rank)
+            .SelectMany(WithoutWithdrawnAccess)
+            .ToList();
         var services = RestoredService
             .Allocate(
                 [
@@ -112,6 +119,33 @@ sealed class RestorePlan
             _ => 3,
         };
 
+    IEnumerable<RestoreStep> WithoutWithdrawnAccess(Resource saved)
+    {
+        var (allowed, withheld) = _view.Selection.Name is "" ? _access.Limit(saved) : (saved, null);
+        // An existing namespace that gets a copy has its own users.
+        if (
+            _view.Selection.Name is ""
+            && IsCopy
+            && allowed is Unstructured { Namespace: not "" }
+            && DataOwners.IdOf(_view.Now, _request.TargetNamespace) is not null
+            && _access.Limit(NamespaceCopy.Of(allowed, allowed.Namespace, _request.TargetNamespace, _ => { })).Withheld
+                is { } inTarget
+        )
+            (allowed, withheld) = (null, inTarget);
+        if (IsCopy && allowed is Namespace)
+            allowed = DataOwners.With(allowed, DataOwners.Inherit, null);
+        if (withheld is not null)
+            yield return new(Outcome.Skip, saved, $"{withheld}; restore it by name to do that");
+        if (allowed is not null)
+            yield return Decide(allowed);
+    }
+
+    // A copy is a new owner of data.
+    Resource Anew(Resource wanted) =>
+        Rollback.Anew(wanted, _newUid(), _time) is var created && IsCopy && created is Namespace
+            ? DataOwners.With(created, DataOwners.Owner, null)
+            : created;
+
     RestoreStep Decide(Resource saved)
     {
         if (WhySkipped(saved) is { } why)
@@ -153,10 +187,7 @@ sealed class RestorePlan
             _newUid
         );
         Warnings.AddRange(rollout.Warnings);
-        return new(Outcome.Create, wanted, note, new Create(Rollback.Anew(wanted, _newUid(), _time)))
-        {
-            Dependents = rollout.Dependents,
-        };
+        return new(Outcome.Create, wanted, note, new Create(Anew(wanted))) { Dependents = rollout.Dependents };
     }
 
     RestoreStep Existing(Resource wanted, Resource live, string note)

@@ -3,6 +3,7 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
 using Orchestrator.Model.State;
@@ -88,7 +89,8 @@ sealed class RestoreRun(
                 request,
                 options.Ipv6,
                 static () => $"{Guid.NewGuid()}",
-                clock.GetUtcNow()
+                clock.GetUtcNow(),
+                NamespaceDeletion.StateBefore(store, current.Then, current.Now, request.Selection.Namespace)
             );
             return decided.Claims.Problems is [_, ..] problems ? throw Rejected(problems) : (current, decided);
         }

@@ -60,8 +60,16 @@ public sealed class GrpcAccessTests
         Assert.Single((await server.Grpc.Rollback(back, By("editor"))).Objects);
 
         await server.Api.SendAsync("DELETE", $"{RbacApi}/namespaces/shop/rolebindings/former-cluster-admin");
+        Assert.Empty((await server.Grpc.Rollback(back, By("editor"))).Objects);
+        RollbackRequest named = new(back)
+        {
+            Kind = "RoleBinding.rbac.authorization.k8s.io",
+            Name = "former-cluster-admin",
+        };
+        Assert.Contains("not currently held", await DeniedAsync(server.Grpc.Rollback(named, By("owner"))));
+
+        await server.Api.BindAsync("later", "view", "shop");
         Assert.Contains("cannot read", await DeniedAsync(server.Grpc.Rollback(back, By("editor"))));
-        Assert.Contains("not currently held", await DeniedAsync(server.Grpc.Rollback(back, By("owner"))));
     }
 
     [Fact]

@@ -71,7 +71,8 @@ public sealed class UndoDeleteTests(SharedCluster shared)
         await ListsAsync("purged in");
         await Cluster.HoldsAsync(
             async () =>
-                (await Cluster.TryOrchAsync("volume", "purge", "--trash", "-n", "undo")) is { ExitCode: 0, Output: "" }
+                (await Cluster.TryOrchAsync("volume", "purge", "--trash", "--yes", "-n", "undo"))
+                    is { ExitCode: 0, Output: "" }
                 && Cluster.Hosts.All(host =>
                     Directory.GetDirectories($"{host.DataDirectory}/agent/claims", $"*{volume}*") is []
                 ),

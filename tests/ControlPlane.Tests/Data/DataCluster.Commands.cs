@@ -37,7 +37,7 @@ sealed partial class DataCluster
 
     static readonly ConcurrentDictionary<string, Resource[]> Parsed = [];
 
-    /// <param name="storageClass">"delete", or any other for Retain.</param>
+    /// <param name="storageClass">"delete", or "local-path" for Retain.</param>
     public void ApplyDatabase(string storageClass = "delete", string whenDeleted = "Retain", string service = "db") =>
         Apply(
             $$"""
@@ -86,6 +86,9 @@ sealed partial class DataCluster
             """
         );
 
+    /// <summary>Each namespace shop that is applied gets the data of the earlier ones, as if by its administrator.</summary>
+    public bool InheritsData { get; set; }
+
     /// <summary>Creates those of the objects that are missing.</summary>
     public void Apply(string yaml)
     {
@@ -96,7 +99,13 @@ sealed partial class DataCluster
             return [.. read.Objects.Select(each => each.Resource)];
         });
         Request(draft =>
-            objects.Where(each => State.Find(each.Key) is null).ToList().ForEach(each => draft.Add(new Create(each)))
+            objects
+                .Where(each => State.Find(each.Key) is null)
+                .Select(each =>
+                    InheritsData && each.Key == Shop ? DataOwners.With(each, DataOwners.Inherit, "true") : each
+                )
+                .ToList()
+                .ForEach(each => draft.Add(new Create(each)))
         );
     }
 
@@ -153,7 +162,7 @@ sealed partial class DataCluster
         StepAuthorization.Require(draft);
         var decision = AdmissionChain.Admit(
             draft,
-            new(_ids.Uid) { Plugins = [new VolumeOperationPlugin(), new DataLossPlugin()] }
+            new(_ids.Uid) { Plugins = [new VolumeOperationPlugin(), new DataLossPlugin(), new DataOwnerPlugin()] }
         );
         Assert.Empty(decision.Problems);
         Commit(decision.Operations);

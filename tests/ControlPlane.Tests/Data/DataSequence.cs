@@ -25,7 +25,7 @@ sealed partial class DataSequence : IDisposable
     /// <param name="replicates">Adds standbys, promotions and cut cables.</param>
     public DataSequence(int seed, bool races = false, bool replicates = false)
     {
-        (_random, _cluster) = (new(seed), new(seed, replicates: replicates));
+        (_random, _cluster) = (new(seed), new(seed, replicates: replicates) { InheritsData = true });
         _model = new(_cluster);
         _cluster.OnStart = (pod, file) => Write(pod.Claims().Single().Name, file);
         _steps =
@@ -149,9 +149,9 @@ sealed partial class DataSequence : IDisposable
         && Do(() =>
         {
             if (_claim == DataCluster.Database)
-                _cluster.ApplyDatabase(Any(["delete", "retain"]), Any(["Delete", "Retain"]));
+                _cluster.ApplyDatabase(Any(["delete", "local-path"]), Any(["Delete", "Retain"]));
             else
-                _cluster.InstallRelease(Any(["delete", "retain"]));
+                _cluster.InstallRelease(Any(["delete", "local-path"]));
         });
 
     bool Remove(params ResourceKey[] keys)

@@ -43,6 +43,7 @@ public sealed class RestoreTests : DataScenario
         Cluster.RollBack(Then);
         Write("newer");
 
+        Cluster.InheritsData = true; // the namespace is applied anew
         Assert.All(backups, backup =>
         {
             Cluster.Restore(backup);

@@ -169,6 +169,8 @@ public sealed class ClusterBackupTests : IAsyncLifetime, IDisposable
         Assert.NotNull(state.Find(Password.Key));
         Assert.Null(state.Find(OfflineStore.Attachment));
         Assert.True(state.IsCopy());
+        Assert.True(UserRecord.IsRevoked(state, UserRecord.FindOrNew(state, "ann").IdentityWith([])));
+        Assert.False(UserRecord.IsRevoked(state, UserRecord.AdminIdentity(state)));
         Assert.NotNull(restored.ReadSecret(ClusterCopy.VipHoldFile));
         Assert.Empty(await SecretScanner.FindAsync(Value, _temp["new"]));
         Gate gate = new(restored, NullLoggerFactory.Instance);

@@ -210,13 +210,15 @@ public sealed partial class VolumeBackupTests
         using TempDirectory temp = new();
         var clock = TimeProvider.System;
         using BackupPods pods = new(
-            new(),
-            new(),
+            [(new(), new())],
             new(() => [], clock),
             new OciRuntime("/bin/false", temp["runtime"]),
             clock
         );
-        await new BackupSource(directories, path, image, pods, upload, clock).UploadAsync("pvc-a", method, default);
+        await new BackupSource(directories, pods, clock).UploadAsync(
+            [new("pvc-a", path, image, method, upload)],
+            default
+        );
     }
 
     /// <summary>A node without any space above its eviction threshold.</summary>

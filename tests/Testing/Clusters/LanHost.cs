@@ -148,7 +148,7 @@ public sealed class LanHost
     /// <summary>Runs orchd to its end with this host's places, as for what is done while it does not serve.</summary>
     public Task<ShellResult> OrchdAsync(params IReadOnlyList<string> arguments) => Namespace.TryAsync([Programs.Orchd, .. arguments, .. Places]);
 
-    public Task<ShellResult> ResetAsync() => Namespace.TryAsync([Programs.Orchd, "reset", .. Places]);
+    public Task<ShellResult> ResetAsync() => Namespace.TryAsync([Programs.Orchd, "reset", "--yes", .. Places]);
 
     /// <summary>The processes of this host's containers, or of one pod's.</summary>
     public IReadOnlyList<int> Containers(string podUid = "") => Leftovers.ProcessesIn(podUid.Length > 0 ? $"{CgroupRoot}/{podUid}" : CgroupRoot);

@@ -13,7 +13,13 @@ namespace Orchestrator.Cli.Commands.Administration;
 static class UserCommand
 {
     public static Command Create(SharedOptions shared) =>
-        new("user", "Add, list and revoke users.") { Add(shared), List(shared), Revoke(shared) };
+        new("user", "Add, list and revoke users.")
+        {
+            Add(shared),
+            List(shared),
+            Revoke(shared),
+            UserConfirmCommand.Create(shared),
+        };
 
     static Command Add(SharedOptions shared)
     {

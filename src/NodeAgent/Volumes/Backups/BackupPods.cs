@@ -5,10 +5,9 @@ using Orchestrator.Reconcile.Pods;
 
 namespace Orchestrator.NodeAgent.Volumes.Backups;
 
-/// <summary>Runs the hooks and pauses of one backup in the containers that mount its volume.</summary>
+/// <summary>Runs the hooks and pauses of one backup in the containers that mount its volumes.</summary>
 sealed class BackupPods(
-    NodeVolume volume,
-    BackupVolume request,
+    IReadOnlyList<(NodeVolume Volume, BackupVolume Request)> volumes,
     ClaimUsers users,
     IContainerCommands runtime,
     TimeProvider clock
@@ -21,20 +20,19 @@ sealed class BackupPods(
 
     public TimeSpan LongestPause { get; private set; }
 
-    public HashSet<string> RunningUids() =>
-        [.. users.ContainersOf(volume).Where(IsRunning).Select(each => each.PodUid)];
+    public HashSet<string> RunningUids() => [.. Containers().Where(IsRunning).Select(each => each.PodUid)];
 
     public async Task<T> WithHooksAsync<T>(Func<Task<T>> work, CancellationToken cancel)
     {
         try
         {
-            await HookAsync("pre", request.PreHook, cancel);
+            await HooksAsync("pre", each => each.PreHook, cancel);
             return await work();
         }
         finally
         {
             // Also if the backup is cancelled: it undoes the first hook.
-            await HookAsync("post", request.PostHook, CancellationToken.None);
+            await HooksAsync("post", each => each.PostHook, CancellationToken.None);
         }
     }
 
@@ -42,17 +40,15 @@ sealed class BackupPods(
     /// <returns>When the pause began.</returns>
     public async Task<DateTimeOffset> AtOneInstantAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
     {
-        var containers = users.ContainersOf(volume);
+        var containers = Containers();
         var instant = await PauseAsync(containers, work, cancel);
         var paused = containers.Where(IsRunning).Select(each => each.Id);
-        return
-            users.ContainersOf(volume).Except(containers).FirstOrDefault(each => !paused.Contains(each.Id)) is { } late
+        return Containers().Except(containers).FirstOrDefault(each => !paused.Contains(each.Id)) is { } late
             ? throw new IOException($"container {late.Name} of pod {late.Pod} started during the backup; try again")
             : instant;
     }
 
-    public Task WhilePausedAsync(Func<Task> work) =>
-        PauseAsync(users.ContainersOf(volume), _ => work(), CancellationToken.None);
+    public Task WhilePausedAsync(Func<Task> work) => PauseAsync(Containers(), _ => work(), CancellationToken.None);
 
     public void Dispose() => _pausing.Dispose();
 
@@ -70,7 +66,7 @@ sealed class BackupPods(
             return await ContainerPause.DuringAsync(
                 runtime,
                 running,
-                request.MaxPauseSeconds,
+                volumes.Max(each => each.Request.MaxPauseSeconds),
                 async limit =>
                 {
                     await work(limit);
@@ -87,17 +83,48 @@ sealed class BackupPods(
         }
     }
 
-    // A volume that no container has open needs no hook.
-    async Task HookAsync(string name, RepeatedField<string> command, CancellationToken cancel)
+    List<ClaimContainer> Containers() => [.. volumes.SelectMany(each => users.ContainersOf(each.Volume)).Distinct()];
+
+    async Task HooksAsync(string name, Func<BackupVolume, RepeatedField<string>> commandOf, CancellationToken cancel)
     {
         // A frozen container can't start a command.
         await _pausing.WaitAsync(cancel);
         _pausing.Release();
-        List<ClaimContainer> running = [.. users.ContainersOf(volume).Where(IsRunning)];
-        if (command.Count == 0 || running.Count == 0)
-            return;
-        var container = running.Find(each => request.HookContainer.Length == 0 || each.Name == request.HookContainer)
-            ?? throw new IOException($"no running container named {request.HookContainer} mounts the claim");
+        HashSet<(string, RepeatedField<string>)> done = [];
+        IOException? failure = null;
+        foreach (var (volume, request) in volumes.Where(each => commandOf(each.Request).Count > 0))
+        {
+            try
+            {
+                // Claims of one schedule have the same hooks, which run once in a container.
+                if (HookContainer(volume, request) is { } container && done.Add((container.Id, commandOf(request))))
+                    await HookAsync(name, container, commandOf(request), request, cancel);
+            }
+            catch (IOException failed) when (name == "post")
+            {
+                failure ??= failed; // the other containers still need theirs
+            }
+        }
+
+        if (failure is not null)
+            throw failure;
+    }
+
+    // A volume that no container has open needs no hook.
+    ClaimContainer? HookContainer(NodeVolume volume, BackupVolume request) =>
+        users.ContainersOf(volume).Where(IsRunning).ToList() is [_, ..] running
+            ? running.Find(each => request.HookContainer.Length == 0 || each.Name == request.HookContainer)
+                ?? throw new IOException($"no running container named {request.HookContainer} mounts the claim")
+            : null;
+
+    async Task HookAsync(
+        string name,
+        ClaimContainer container,
+        RepeatedField<string> command,
+        BackupVolume request,
+        CancellationToken cancel
+    )
+    {
         try
         {
             var timeout = TimeSpan.FromSeconds(request.HookTimeoutSeconds);

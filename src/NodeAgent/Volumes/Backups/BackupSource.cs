@@ -10,98 +10,136 @@ namespace Orchestrator.NodeAgent.Volumes.Backups;
 /// <param name="Method">One of <see cref="BackupMethods"/>.</param>
 sealed record StagedVolume(string Root, string Method, TreeDigest Tree, DateTimeOffset Instant);
 
-/// <summary>Gives one backup its files: as reflinks, as a full copy, or live.</summary>
-/// <param name="image">Null unless it is a sized volume.</param>
-sealed class BackupSource(
-    VolumeDirectories directories,
-    string path,
-    SizedImage? image,
-    BackupPods pods,
-    Func<StagedVolume, CancellationToken, Task> upload,
-    TimeProvider clock
-)
+/// <summary>One volume of a backup.</summary>
+/// <param name="Image">Null unless it is a sized volume.</param>
+/// <param name="Method">Empty from a server that knows of none.</param>
+sealed record BackupPart(
+    string Volume,
+    string Path,
+    SizedImage? Image,
+    string Method,
+    Func<StagedVolume, CancellationToken, Task> Upload
+);
+
+/// <summary>Gives one backup its files: as reflinks, as full copies, or live. Copies are of one instant.</summary>
+sealed class BackupSource(VolumeDirectories directories, BackupPods pods, TimeProvider clock)
 {
-    /// <param name="method">Empty from a server that knows of none.</param>
-    public async Task UploadAsync(string volume, string method, CancellationToken cancel)
+    /// <param name="WhyCopied">Null for reflinks. Otherwise it continues the error of a disk without room for a copy.</param>
+    sealed record Planned(BackupPart Part, BackupSpace Space, string? WhyCopied);
+
+    sealed record Stage(BackupPart Part, StagingDirectory Directory, SpaceGuard? Guard, ConsistentCopy Copy);
+
+    /// <param name="parts">A live volume comes alone.</param>
+    public async Task UploadAsync(IReadOnlyList<BackupPart> parts, CancellationToken cancel)
     {
-        var tree = await DiskWork.RunAsync(() => TreeDigest.Of(path, cancel));
-        if (image is not null) // btrfs counts deleted files until its next commit
-            await DiskWork.RunAsync(() => PartialVolume.FlushFilesystem(path));
-        var space = directories.Staging.SpaceOf(volume, path, image, tree.Bytes, tree.MetadataBytes);
-        if (method == BackupMethods.Live)
-            await StageAsync(null, view => LiveAsync(view, tree, cancel));
-        else if (method == BackupMethods.Copy)
-            await CopyAsync(space, "", cancel);
-        else if (!space.PrefersReflinks)
-            await CopyAsync(
-                space,
-                image is null ? "" : $"; reflinks need {ByteSize.Text(space.ReflinkNeeds)} free in the volume",
-                cancel
-            );
-        else if (!await StageAsync(image, copy => TryReflinksAsync(copy, space, cancel)))
-            await CopyAsync(space, "; its reflinks were dropped because the pods needed the space", cancel);
+        List<Planned> plan = [];
+        foreach (var part in parts)
+        {
+            var tree = await DiskWork.RunAsync(() => TreeDigest.Of(part.Path, cancel));
+            if (part.Image is not null) // btrfs counts deleted files until its next commit
+                await DiskWork.RunAsync(() => PartialVolume.FlushFilesystem(part.Path));
+            var space = directories.Staging.SpaceOf(part.Volume, part.Path, part.Image, tree.Bytes, tree.MetadataBytes);
+            if (part.Method == BackupMethods.Live)
+                await StageAsync(null, view => LiveAsync(part, view, tree, cancel));
+            else
+                plan.Add(new(part, space, WhyCopied(part, space)));
+        }
+
+        // Each failed attempt turns reflinks into a full copy, so the attempts end.
+        while (plan.Count > 0)
+        {
+            var copied = plan.FindAll(each => each.WhyCopied is not null);
+            if (copied.Count > 0)
+                RequireSpace(copied.Sum(each => each.Space.Data), copied[0]);
+            if (await TryAsync(plan, [], cancel))
+                return;
+        }
     }
 
-    Task<bool> LiveAsync(StagingDirectory view, TreeDigest tree, CancellationToken cancel)
+    static string? WhyCopied(BackupPart part, BackupSpace space) =>
+        part.Method == BackupMethods.Copy ? ""
+        : space.PrefersReflinks ? null
+        : part.Image is null ? ""
+        : $"; reflinks need {ByteSize.Text(space.ReflinkNeeds)} free in the volume";
+
+    Task<bool> LiveAsync(BackupPart part, StagingDirectory view, TreeDigest tree, CancellationToken cancel)
     {
         // restic resolves paths, and a container could replace a directory with a link to the node's files.
-        Mounts.BindUntrusted(path, PrivateDirectory.Make(view.Data));
+        Mounts.BindUntrusted(part.Path, PrivateDirectory.Make(view.Data));
         return pods.WithHooksAsync(
             async () =>
             {
-                await upload(new(view.Root, BackupMethods.Live, tree, clock.GetUtcNow()), cancel);
+                await part.Upload(new(view.Root, BackupMethods.Live, tree, clock.GetUtcNow()), cancel);
                 return true;
             },
             cancel
         );
     }
 
-    async Task<bool> TryReflinksAsync(StagingDirectory copy, BackupSpace space, CancellationToken cancel)
+    /// <summary>Stages the next volume around the rest, so that each is guarded until all are uploaded.</summary>
+    /// <returns>False if reflinks were dropped; the plan then has a full copy for them.</returns>
+    async Task<bool> TryAsync(List<Planned> plan, IReadOnlyList<Stage> stages, CancellationToken cancel)
     {
-        using SpaceGuard guard = new(copy, directories.Staging.FreeSpaceOf(image), space.Floor, pods.WhilePausedAsync);
-        return await guard.RunAsync(
-            async guarded =>
-            {
-                var staged = await FillAsync(copy, space, guard, guard.RequireSpace, guarded);
-                await guard.UseCopyAsync(() => upload(staged, guarded));
-            },
-            cancel
-        );
-    }
-
-    Task<bool> CopyAsync(BackupSpace space, string whyNoReflinks, CancellationToken cancel)
-    {
-        RequireSpace(space.Data);
-        return StageAsync(null, async copy =>
+        if (stages.Count == plan.Count)
         {
-            await upload(await FillAsync(copy, space, null, () => RequireSpace(0), cancel), cancel);
+            await FillAndUploadAsync(stages, cancel);
             return true;
+        }
+
+        var next = plan[stages.Count];
+        if (next.WhyCopied is not null)
+            return await StageAsync(null, directory => NextAsync(directory, null, () => RequireSpace(0, next), cancel));
+        return await StageAsync(next.Part.Image, async directory =>
+        {
+            var free = directories.Staging.FreeSpaceOf(next.Part.Image);
+            using SpaceGuard guard = new(directory, free, next.Space.Floor, pods.WhilePausedAsync);
+            var isUploaded = false;
+            if (
+                !await guard.RunAsync(
+                    async guarded => isUploaded = await NextAsync(directory, guard, guard.RequireSpace, guarded),
+                    cancel
+                )
+            )
+                plan[stages.Count] = next with
+                {
+                    WhyCopied = "; its reflinks were dropped because the pods needed the space",
+                };
+            return isUploaded;
         });
 
-        void RequireSpace(long bytes)
+        async Task<bool> NextAsync(
+            StagingDirectory target,
+            SpaceGuard? guard,
+            Action requireSpace,
+            CancellationToken token
+        )
         {
-            try
-            {
-                directories.RequireSpace(bytes, " for the backup's temporary copy");
-            }
-            catch (IOException full)
-            {
-                throw new IOException($"{full.Message}{whyNoReflinks}. Make room, or {BackupMethods.LiveAdvice}", full);
-            }
+            using ConsistentCopy copy = new(next.Part.Path, target.Data, next.Space.Data, guard, requireSpace, clock);
+            return await TryAsync(plan, [.. stages, new(next.Part, target, guard, copy)], token);
         }
     }
 
-    async Task<StagedVolume> FillAsync(
-        StagingDirectory target,
-        BackupSpace space,
-        SpaceGuard? guard,
-        Action requireSpace,
-        CancellationToken cancel
-    )
+    async Task FillAndUploadAsync(IReadOnlyList<Stage> stages, CancellationToken cancel)
     {
-        using ConsistentCopy copy = new(path, target.Data, space.Data, guard, requireSpace, clock);
-        var (tree, instant) = await copy.MakeAsync(pods, cancel);
-        return new(target.Root, guard is null ? BackupMethods.Copy : BackupMethods.Reflink, tree, instant);
+        var (trees, instant) = await ConsistentCopy.MakeAsync([.. stages.Select(each => each.Copy)], pods, cancel);
+        foreach (var ((part, directory, guard, _), tree) in stages.Zip(trees))
+        {
+            var method = guard is null ? BackupMethods.Copy : BackupMethods.Reflink;
+            StagedVolume staged = new(directory.Root, method, tree, instant);
+            await (guard?.UseCopyAsync(() => part.Upload(staged, cancel)) ?? part.Upload(staged, cancel));
+        }
+    }
+
+    void RequireSpace(long bytes, Planned copy)
+    {
+        try
+        {
+            directories.RequireSpace(bytes, " for the backup's temporary copy");
+        }
+        catch (IOException full)
+        {
+            throw new IOException($"{full.Message}{copy.WhyCopied}. Make room, or {BackupMethods.LiveAdvice}", full);
+        }
     }
 
     /// <param name="use">Returns whether it has uploaded.</param>

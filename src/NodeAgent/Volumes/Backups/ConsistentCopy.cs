@@ -43,26 +43,48 @@ sealed class ConsistentCopy : IDisposable
         };
     }
 
-    public async Task<(TreeDigest Tree, DateTimeOffset Instant)> MakeAsync(BackupPods pods, CancellationToken cancel)
+    /// <summary>Makes all copies, with one freeze.</summary>
+    public static async Task<(IReadOnlyList<TreeDigest> Trees, DateTimeOffset Instant)> MakeAsync(
+        IReadOnlyList<ConsistentCopy> copies,
+        BackupPods pods,
+        CancellationToken cancel
+    )
     {
         for (var pass = 0; pass < LivePasses; pass++)
-            await OnCopyAsync(() => Pass(pods, cancel));
-
-        while (true)
         {
-            TreeDigest? source = null,
-                copied = null;
-            var instant = await pods.WithHooksAsync(
-                () => pods.AtOneInstantAsync(limit => OnCopyAsync(() => source = FinalPass(pods, limit)), cancel),
-                cancel
-            );
-            _tracker.Stop();
-            if (source is null && await DiskWork.RunAsync(() => _sender.HasMissedWrite(instant, cancel)))
-                continue; // once, since nothing is tracked any more
-            await OnCopyAsync(() => copied = TreeDigest.Of(_target, cancel));
-            return copied is not null && copied.Hash == (source ?? copied).Hash
-                ? (copied, instant)
-                : throw OtherWriter();
+            foreach (var copy in copies)
+                await copy.OnCopyAsync(() => copy.Pass(pods, cancel));
+        }
+
+        var sources = new TreeDigest?[copies.Count];
+        DateTimeOffset instant;
+        bool hasMissed;
+        do // at most twice, since nothing is tracked after the first time
+        {
+            instant = await pods.WithHooksAsync(() => pods.AtOneInstantAsync(FinalPassesAsync, cancel), cancel);
+            hasMissed = false;
+            foreach (var (copy, source) in copies.Zip(sources))
+            {
+                copy._tracker.Stop();
+                hasMissed |=
+                    source is null && await DiskWork.RunAsync(() => copy._sender.HasMissedWrite(instant, cancel));
+            }
+        } while (hasMissed);
+
+        List<TreeDigest> trees = [];
+        foreach (var (copy, source) in copies.Zip(sources))
+        {
+            TreeDigest? copied = null;
+            await copy.OnCopyAsync(() => copied = TreeDigest.Of(copy._target, cancel));
+            trees.Add(copied is not null && copied.Hash == (source ?? copied).Hash ? copied : throw OtherWriter());
+        }
+
+        return (trees, instant);
+
+        async Task FinalPassesAsync(CancellationToken limit)
+        {
+            foreach (var (index, copy) in copies.Index())
+                await copy.OnCopyAsync(() => sources[index] = copy.FinalPass(pods, limit));
         }
     }
 

@@ -43,50 +43,81 @@ sealed class VolumeBackups(
         CancellationToken cancel
     )
     {
+        List<(NodeVolume Volume, BackupVolume Request)> all =
+        [
+            (volume, request),
+            .. request.Group.Select(each => (each.Volume, each.Backup)),
+        ];
+        VolumeReport report = new();
+        foreach (var other in request.Group)
+            report.Group[other.Volume.Claim] = new();
+        if (report.Group.Count > 0)
+            await progress.SendAsync(report);
         using var permit = await _restics.AcquireAsync(Backups, cancel);
         ResticRepository repository = new(request.Repository, scratch, clock);
-        var mount = BackupDirectory.Check(request.Repository);
+        report.MountPoint = BackupDirectory.Check(request.Repository);
         await repository.PrepareAsync(cancel); // first, so that a wrong password pauses nothing
-        var snapshot = request.Snapshot.Clone();
-        snapshot.Lineage = BackupLineage.Of(path) ?? volume.Name;
-        VolumeReport report = new() { Lineage = snapshot.Lineage, MountPoint = mount };
-        using BackupPods pods = new(volume, request, users, runtime, clock);
-        var image = volume.Path.Length > 0 ? null : directories.ImageOf(volume.Name);
-        BackupSource source = new(directories, path, image, pods, UploadAsync, clock);
-        await source.UploadAsync(volume.Name, request.Method, cancel);
-        report.PauseMilliseconds = (long)pods.LongestPause.TotalMilliseconds;
-
+        using BackupPods pods = new(all, users, runtime, clock);
+        await new BackupSource(directories, pods, clock).UploadAsync([.. all.Select(PartOf)], cancel);
         BackupDirectory.EndAcceptance(request.Repository);
-        try
+        foreach (var each in all)
         {
-            var keep = request.Retention.Count > 0 ? request.Retention : request.Keep;
-            var expired = keep.Count > 0 ? await repository.ExpiredAsync(snapshot, keep, cancel) : [];
-            // By a clock that is behind, the new snapshot looks old.
-            expired = [.. expired.Where(each => !each.Id.StartsWith(report.Snapshot, StringComparison.Ordinal))];
-            await repository.RemoveAsync(expired, cancel);
-            report.RemovedSnapshots.AddRange(expired.Select(each => each.Id[..ResticRepository.ShortIdLength]));
-        }
-        catch (ResticException failure)
-        {
-            report.Warning = $"old snapshots were not removed: {failure.Message}";
+            var own = ReportOf(each.Volume);
+            own.PauseMilliseconds = (long)pods.LongestPause.TotalMilliseconds;
+            try
+            {
+                report.RemovedSnapshots.AddRange(await PruneAsync(repository, each.Request, own.Snapshot, cancel));
+            }
+            catch (ResticException failure)
+            {
+                own.Warning = $"old snapshots were not removed: {failure.Message}";
+            }
         }
 
         return report;
 
-        async Task UploadAsync(StagedVolume staged, CancellationToken token)
+        VolumeReport ReportOf(NodeVolume each) => ReferenceEquals(each, volume) ? report : report.Group[each.Claim];
+
+        BackupPart PartOf((NodeVolume Volume, BackupVolume Request) each)
         {
-            (snapshot.Bytes, snapshot.ApparentBytes) = (staged.Tree.Bytes, staged.Tree.ApparentBytes);
-            snapshot.UnixSeconds = staged.Instant.ToUnixTimeSeconds();
-            snapshot.Live = staged.Method == BackupMethods.Live;
-            (report.TotalBytes, report.Method) = (snapshot.Bytes, staged.Method);
-            report.Snapshot = await repository.BackUpAsync(
-                staged.Root,
-                [VolumeDirectories.DataName],
-                snapshot,
-                ProgressTo(progress, snapshot.Bytes),
-                token
-            );
+            var (own, snapshot) = (ReportOf(each.Volume), each.Request.Snapshot);
+            var source = ReferenceEquals(each.Volume, volume) ? path : PathOf(directories, each.Volume);
+            own.Lineage = snapshot.Lineage = BackupLineage.Of(source) ?? each.Volume.Name;
+            var image = each.Volume.Path.Length > 0 ? null : directories.ImageOf(each.Volume.Name);
+            return new(each.Volume.Name, source, image, each.Request.Method, async (staged, token) =>
+            {
+                (snapshot.Bytes, snapshot.ApparentBytes) = (staged.Tree.Bytes, staged.Tree.ApparentBytes);
+                snapshot.UnixSeconds = staged.Instant.ToUnixTimeSeconds();
+                snapshot.Live = staged.Method == BackupMethods.Live;
+                (own.TotalBytes, own.Method) = (snapshot.Bytes, staged.Method);
+                own.Snapshot = await repository.BackUpAsync(
+                    staged.Root,
+                    [VolumeDirectories.DataName],
+                    snapshot,
+                    ProgressTo(progress, snapshot.Bytes),
+                    token
+                );
+            });
         }
+    }
+
+    public static string PathOf(VolumeDirectories directories, NodeVolume volume) =>
+        volume.Path.Length > 0 ? volume.Path : directories.PathOf(volume.Name);
+
+    /// <returns>The short ids of the snapshots that retention has removed.</returns>
+    static async Task<IEnumerable<string>> PruneAsync(
+        ResticRepository repository,
+        BackupVolume request,
+        string newest,
+        CancellationToken cancel
+    )
+    {
+        var keep = request.Retention.Count > 0 ? request.Retention : request.Keep;
+        var expired = keep.Count > 0 ? await repository.ExpiredAsync(request.Snapshot, keep, cancel) : [];
+        // By a clock that is behind, the new snapshot looks old.
+        expired = [.. expired.Where(each => !each.Id.StartsWith(newest, StringComparison.Ordinal))];
+        await repository.RemoveAsync(expired, cancel);
+        return expired.Select(each => each.Id[..ResticRepository.ShortIdLength]);
     }
 
     public async Task RestoreAsync(

@@ -171,6 +171,7 @@ public sealed class InventoryReport
             IsFirstSinceRestore
             && claim is not null
             && !IsDoomed(claim.Key)
+            && IsOwnData(identity, claim, current)
             && Wins(identity, claim, current, isStoodInFor);
         if (!wins && found is { Volume: null, Held.TrashedAt: not null })
             return;
@@ -196,6 +197,11 @@ public sealed class InventoryReport
             Write(ClaimMachine.Apply(_state, claim.Key, recover).OrThrow());
         }
     }
+
+    // The lost cluster may have given the namespace's name to another team.
+    bool IsOwnData(VolumeIdentity identity, PersistentVolumeClaim claim, PersistentVolume? current) =>
+        DataOwners.Owns(_state, claim.Namespace, identity.Owner)
+        || identity.Lineage == (current is null ? claim.Metadata.Uid : VolumeIdentity.Of(current).Lineage);
 
     bool Wins(VolumeIdentity identity, PersistentVolumeClaim claim, PersistentVolume? current, bool isStoodInFor)
     {

@@ -90,6 +90,13 @@ public sealed record InventorySync(
     // Its node was away for a rollback. After a restore, two volumes would name each other as the newer one.
     static bool IsAheadOfItsDisk(KnownVolume known) => known.Identity?.Generation > known.Held?.Identity?.Generation;
 
+    // The data of a later namespace of the name does not outdate that of the earlier one.
+    static bool MaySucceed(ClusterState state, VolumeIdentity old, VolumeIdentity next) =>
+        old.Owner is null
+        || old.Lineage == next.Lineage
+        || old.Owner == (next.Owner ?? old.Owner)
+        || (DataOwners.Owns(state, old.Namespace, old.Owner) && DataOwners.Owns(state, old.Namespace, next.Owner));
+
     static IdentityUpdate? UpdateOf(ClusterState state, KnownVolume known, Dictionary<ResourceKey, KnownVolume> newest)
     {
         var standing = known.StateIn(state);
@@ -106,6 +113,7 @@ public sealed record InventorySync(
             identity.Successor is null
             && KnownVolume.BoundTo(state, identity.ClaimKey()) is { Status.Usage: VolumeUsage.Used } current
             && current.DataGeneration() > identity.Generation
+            && MaySucceed(state, identity, VolumeIdentity.Of(current))
             && !IsAheadOfItsDisk(KnownVolume.Of(state, current))
         )
             identity = identity with
@@ -118,11 +126,14 @@ public sealed record InventorySync(
             identity is { Successor: null, Bound: false }
             && newest.TryGetValue(identity.ClaimKey(), out var last)
             && last.Identity?.Generation > identity.Generation
+            && MaySucceed(state, identity, last.Identity)
             && last.Identity.Lineage != identity.Lineage // of diverged copies, the operator may have kept the older
         )
             identity = identity with { Successor = last.Place };
         var isWanted = standing is VolumeState.Bound or VolumeState.Released;
-        return identity != held.Identity || (isWanted && held.TrashedAt is not null)
+        // An agent of an earlier release drops the owner, and would be sent it for ever.
+        return
+            identity with { Owner = held.Identity?.Owner } != held.Identity || (isWanted && held.TrashedAt is not null)
             ? new(known, identity, isWanted)
             : null;
     }

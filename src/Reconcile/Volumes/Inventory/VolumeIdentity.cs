@@ -45,6 +45,9 @@ public sealed record VolumeIdentity(
 
     public string? StorageClass { get; init; }
 
+    /// <summary>See <see cref="DataOwners"/>. Null if an earlier release has written it.</summary>
+    public string? Owner { get; init; }
+
     public ResourceKey ClaimKey() => new(PersistentVolumeClaim.KindName, Namespace, Claim);
 
     /// <summary>The default namespace can't be deleted, and every restore keeps its uid, also one with a new CA.</summary>
@@ -72,6 +75,7 @@ public sealed record VolumeIdentity(
             Replicated = volume.IsReplicated() ? true : null,
             CapacityBytes = volume.Spec.Capacity.GetValueOrDefault(ResourceNames.Storage).Units,
             StorageClass = volume.Spec.StorageClassName,
+            Owner = volume.Annotation(DataOwners.Owner),
         };
 
     /// <summary>What a node stores beside a standby: enough to find and adopt it, and below every claim's volume.</summary>
@@ -95,6 +99,7 @@ public sealed record VolumeIdentity(
             Cluster = Cluster.Length > 0 ? Cluster : stored.Cluster,
             Successor = stored.Successor ?? Successor,
             Replaced = stored.Replaced || Replaced,
+            Owner = Owner ?? stored.Owner,
         };
 
     public string ToJson() => JsonSerializer.Serialize(this, InventoryJson.Default.VolumeIdentity);

@@ -77,6 +77,7 @@ public static class VolumeOwnership
             .WithGeneration(identity?.Generation ?? 0)
             .WithAnnotation(VolumeAnnotations.Cluster, identity?.Cluster)
             .WithAnnotation(VolumeAnnotations.Lineage, identity?.Lineage)
+            .WithAnnotation(DataOwners.Owner, identity?.Owner ?? volume.Annotation(DataOwners.Owner))
             .WithAnnotation(VolumeAnnotations.ReplacedBy, identity?.Replaced == true ? identity.Successor : null)
             .WithAnnotation(VolumeAnnotations.AdoptedBy, null)
             .WithAnnotation(VolumeHold.Annotation, null)

@@ -96,7 +96,7 @@ static class InventoryCommands
             Arity = ArgumentArity.ZeroOrMore,
         };
         var trash = new Option<bool>("--trash") { Description = "all of the namespace's volumes in the trash" };
-        var (all, node, yes) = (AllNamespaces(), Node(), DataPrompt.Option());
+        var (all, node, yes) = (AllNamespaces(), Node(), DataPrompt.RequiredOption());
         var dryRun = DryRun.Option("only show what would be deleted");
         Command command = new("purge", "Permanently delete volumes that have no claim.")
         {
@@ -136,7 +136,8 @@ static class InventoryCommands
     {
         List<(ListedVolume Volume, DataEffects Reply)> planned = [];
         var exit = await Failures.EachAsync(volumes, async each => planned.Add((each, await SendAsync(each, true))));
-        DataPrompt.Confirm([.. planned.SelectMany(each => each.Reply.Effects)], yes || dryRun);
+        DataPrompt.Confirm([.. planned.SelectMany(each => each.Reply.Effects)], yes: true);
+        DataPrompt.Require(yes || dryRun || planned.Count == 0);
         return exit | await Failures.EachAsync(planned, async each =>
             {
                 if (!dryRun)

@@ -53,7 +53,7 @@ static class ReplicationCommands
         {
             Description = "confirm that the claim's silent node runs nothing; needed for pods without a fence",
         };
-        var (dryRun, yes) = (DryRun.Option("only show which data would be used"), DataPrompt.Option());
+        var (dryRun, yes) = (DryRun.Option("only show which data would be used"), DataPrompt.RequiredOption());
         Command command = new(
             "promote",
             "Switch a replicated claim to its standby. If its node is lost, so are the last writes."
@@ -91,7 +91,10 @@ static class ReplicationCommands
                 DataPrompt.Confirm([.. plan.Warnings, .. time is null ? [] : (string[])[Loss(plan)]], yes: true);
                 if (isTrial)
                     return 0;
-                DataPrompt.Ask(parsed.GetValue(yes));
+                if (time is null)
+                    DataPrompt.Ask(parsed.GetValue(yes));
+                else
+                    DataPrompt.Require(parsed.GetValue(yes));
                 spec = spec with { Promote = time is null ? new() : spec.Promote with { DataTime = time } };
                 await MoveCommand.RunAsync(cluster, @namespace, spec, parsed.GetValue(detach), token);
                 return 0;
