@@ -19,11 +19,11 @@ public sealed class Visibility(ClusterState state, ResourceRegistry registry, Ca
 
     /// <summary>Rights in a namespace show nothing of a deleted namespace that had the same name.</summary>
     public bool IsOfEarlierTenant(Resource past) =>
-        !Lists(past.Key.Kind, "")
-        && past.Metadata.CreationTimestamp
-            < state
-                .Find(new(Namespace.KindName, "", past is Namespace ? past.Name : past.Namespace))
-                ?.Metadata.CreationTimestamp;
+        state.Find(new(Namespace.KindName, "", past is Namespace ? past.Name : past.Namespace)) is { } present
+        && past.Metadata.CreationTimestamp < present.Metadata.CreationTimestamp
+        && past.Metadata.Revision() <= state.Revision // a clock that was set back must not hide a new object
+        && state.Find(past.Key)?.Metadata.Uid != past.Metadata.Uid
+        && !Lists(past.Key.Kind, "");
 
     /// <param name="namespace">Empty for the whole cluster.</param>
     public bool Lists(string storageName, string @namespace)

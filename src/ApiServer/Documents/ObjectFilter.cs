@@ -1,4 +1,5 @@
 using Orchestrator.ApiMachinery.Selectors;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -19,6 +20,9 @@ sealed class ObjectFilter(
 
     public string StorageName { get; } = codec.Served.StorageName;
 
+    /// <summary>Set for a read that reaches into the past, where a namespace may have had another tenant.</summary>
+    public Visibility? Past { get; set; }
+
     public bool HasSelector => labels is not null || !fields.IsEmpty;
 
     public bool Takes(Resource resource) =>
@@ -32,7 +36,8 @@ sealed class ObjectFilter(
     public bool MayTake(Resource resource) =>
         resource.Key.Kind == StorageName
         && (_namespace.Length == 0 || resource.Namespace == _namespace)
-        && labels?.Invoke(resource.Metadata.Labels) != false;
+        && labels?.Invoke(resource.Metadata.Labels) != false
+        && Past?.IsOfEarlierTenant(resource) != true;
 
     /// <summary>Sorted by namespace and name.</summary>
     /// <param name="after">Only objects that are sorted after this one.</param>

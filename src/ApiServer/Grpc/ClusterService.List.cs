@@ -28,8 +28,8 @@ public sealed partial class ClusterService
         var bytes = 0;
         ResourceKey? last = null;
         List<Resource> page = [];
-        var past = request.At is null && start is null ? null : VisibleTo(context);
-        foreach (var resource in wanted.From(state, start?.After).Where(each => each.Name.StartsWith(request.NamePrefix, StringComparison.Ordinal) && past?.IsOfEarlierTenant(each) != true))
+        wanted.Past = request.At is null && start is null ? null : VisibleTo(context);
+        foreach (var resource in wanted.From(state, start?.After).Where(each => each.Name.StartsWith(request.NamePrefix, StringComparison.Ordinal)))
         {
             if (last is { } shown && (bytes >= MaxAnswerBytes || (request.Limit > 0 && reply.Resources.Count >= request.Limit)))
             {

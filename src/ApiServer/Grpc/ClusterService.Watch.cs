@@ -31,6 +31,7 @@ public sealed partial class ClusterService
             {
                 var now = (await store.ReadAsync(token)).Revision;
                 if (after > now) throw new FutureRevisionException(after, now); // of before a restored backup
+                wanted.Past = VisibleTo(context);
                 await context.WriteResponseHeadersAsync([]); // the watch stands, although nothing may change for long
             }
 

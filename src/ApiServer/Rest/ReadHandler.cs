@@ -58,6 +58,8 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
             return;
         }
 
+        if (store.Current is var present && state.Revision < present.Revision)
+            filter.Past = new(present, request.Registry, request.Caller);
         await view.PrepareAsync(filter.Examined(state));
         var items = filter.From(
             state,

@@ -58,6 +58,8 @@ sealed class WatchHandler(
             !sendsInitial && request.Version() is { } given && given != default
                 ? given
                 : ResourceVersion.EndOf(state.Revision);
+        if (position != ResourceVersion.EndOf(state.Revision))
+            filter.Past = new(state, request.Registry, request.Caller);
 
         if (sendsInitial)
         {
