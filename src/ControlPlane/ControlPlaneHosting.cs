@@ -81,6 +81,7 @@ public static class ControlPlaneHosting
             .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())
             .AddSingleton<ClusterOutcomes>()
             .AddSingleton<ILeaderTask, RolloutMonitorTask>()
+            .AddSingleton<ILeaderTask, RevisionKeyTask>()
             .AddSingleton<IClusterMetrics>(static provider => provider.GetRequiredService<ClusterMetrics>())
             .AddSingleton<HeardMetrics>()
             .AddSingleton(options.Outcomes)

@@ -7,14 +7,16 @@ using Orchestrator.Model.State;
 
 namespace Orchestrator.Reconcile;
 
-/// <summary>A hash of the ConfigMap and Secret values that a pod reads. It is stored, so its input must never change.</summary>
+/// <summary>
+/// A hash of the ConfigMap and Secret values that a pod reads. It is stored, keyed by <see cref="RevisionKey"/> if it
+/// covers a Secret, so its input must never change.
+/// </summary>
 static class ConfigDigest
 {
     const int DigestBytes = 16;
 
     public static string Of(ClusterState state, string @namespace, IEnumerable<ConfigUse> uses)
     {
-        // Salted with a value that the revision does not show, so that a pasted ReplicaSet allows no password guessing.
         var salt = state.Find<Namespace>(Namespace.KindName, "", @namespace)?.Metadata.Uid ?? "";
         var text = new StringBuilder(salt);
         var sources = uses.Where(use => use.IsRead)

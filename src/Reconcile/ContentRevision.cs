@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -104,8 +105,10 @@ sealed class ContentRevision
             return null;
         var versions = Versions(template);
         var stored = revision.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.ConfigDigest);
+        if (ReadsSecret(template) && stored?.Split(':') is [var storedVersions, var digest])
+            stored = DigestPrefix(storedVersions) + RevisionKey.Migrate(_state, digest);
         if (stored?.StartsWith(DigestPrefix(versions), StringComparison.Ordinal) == true)
-            return stored;
+            return ReadsSecret(template) && RevisionKey.IsOutdated(_state, stored.Split(':')[^1]) ? PresentDigest(template) : stored;
         if (versions == VersionsIn(revision))
             return PresentDigest(template); // also one that an older server has made
         if (LacksRequired(template))
@@ -119,8 +122,13 @@ sealed class ContentRevision
     }
 
     // The versions come first so that values are hashed only after an object has changed.
-    string PresentDigest(PodTemplate template) =>
-        DigestPrefix(Versions(template)) + ConfigDigest.Of(_state, _owner.Namespace, ConfigUse.In(template.Spec, _owner.Namespace));
+    string PresentDigest(PodTemplate template)
+    {
+        var digest = ConfigDigest.Of(_state, _owner.Namespace, ConfigUse.In(template.Spec, _owner.Namespace));
+        return DigestPrefix(Versions(template)) + (ReadsSecret(template) ? RevisionKey.Protect(_state, digest) : digest);
+    }
+
+    bool ReadsSecret(PodTemplate template) => ConfigUse.In(template.Spec, _owner.Namespace).Any(use => use.Source.Kind == Secret.KindName);
 
     static string DigestPrefix(string? versions) => $"{versions ?? "none"}:";
 

@@ -197,6 +197,9 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 if (resource is PersistentVolume { Spec.ClaimRef: { Uid: null } reserved }) yield return new Work(Controller.Claims, reserved.Namespace, reserved.Name);
                 yield return Volumes;
                 break;
+            case Secret when change.Key == RevisionKey.Key:
+                foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets)) yield return each;
+                break;
             case ConfigMap or Secret:
                 if (resource is Secret { Type: SecretTypes.Tls } || state.In<Ingress>(Ingress.KindName, resource.Namespace).Any())
                 {

@@ -33,6 +33,42 @@ public sealed class ConfigRolloutTests
     }
 
     [Theory]
+    [MemberData(nameof(Kinds))]
+    public void The_digest_of_a_secret_depends_on_a_key_whose_arrival_or_change_rolls_nothing(string kind)
+    {
+        _cluster.Write(
+            new Create(
+                new Namespace
+                {
+                    Metadata = new() { Name = "kube-system", Uid = "system" },
+                }
+            )
+        );
+        _cluster.Apply(Secret("password: one"), $"{Reader(kind)}");
+        var (pods, digests) = (Uids(), new HashSet<string> { Digest() });
+        foreach (var key in (byte[])[1, 2])
+        {
+            _cluster.Write(new Delete(Reconcile.RevisionKey.Key));
+            _cluster.Settle();
+            _cluster.Write(new Create(Reconcile.RevisionKey.Create([key], $"key-{key}")));
+            _cluster.Settle();
+
+            Assert.True(digests.Add(Digest()));
+            Assert.False(Rolls(Secret($"password: one, unused: x{key}")));
+        }
+
+        Assert.Equal(pods, Uids());
+        Assert.True(Rolls(Secret("password: two")));
+
+        string Digest() =>
+            _cluster
+                .State.All<Resource>(kind == "Deployment" ? "ReplicaSet" : "ControllerRevision")
+                .Single()
+                .Metadata.Annotations["rollout.orchestrator/config-digest"]
+                .Split(':')[1];
+    }
+
+    [Theory]
     [InlineData("env: [{name: A, valueFrom: {configMapKeyRef: {name: store, key: a}}}]", "", true, false)]
     [InlineData("envFrom: [{configMapRef: {name: store}}]", "", true, true)]
     [InlineData(Mount, WholeVolume, true, true)]
