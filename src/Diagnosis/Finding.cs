@@ -8,6 +8,9 @@ public sealed record Finding(ResourceKey Subject, string Summary)
 {
     public IReadOnlyList<string> Details { get; init; } = [];
 
+    /// <summary>The part of the summary that repeats a configured value or a container's output. Alerts leave it out.</summary>
+    public string? Quote { get; init; }
+
     public IReadOnlyList<Finding> Causes { get; init; } = [];
 
     /// <summary>What the user can do about it.</summary>

@@ -114,7 +114,12 @@ static class PodFindings
                         "check the image name, its tag and the pod's imagePullSecrets; `orch image ls` lists the cluster's images",
                 };
             case not (null or "CrashLoopBackOff" or "ContainerCreating" or "PodInitializing"):
-                return new(pod.Key, $"container {name} cannot start: {waiting.Message ?? waiting.Reason}");
+                return new(pod.Key, $"container {name} cannot start: {waiting.Message ?? waiting.Reason}")
+                {
+                    Quote = waiting is { Reason: "PostStartHookError" or "RunContainerError", Message: { } output }
+                        ? $": {output}"
+                        : null,
+                };
         }
 
         // Between two crashes a container may be running, and even ready.
@@ -205,6 +210,7 @@ static class PodFindings
             + (kind == "startup" ? (long)(probe?.FailureThreshold ?? 3) * (probe?.PeriodSeconds ?? 10) : 0);
         return new(pod.Key, summary)
         {
+            Quote = probe is { Exec: not null } or { HttpGet: not null } ? $": {ContainerText.Action(probe)}" : null,
             InProgress =
                 !pod.HasBeenReady()
                 && diagnoser.IsRecent(status.State.Running?.StartedAt, int.CreateSaturating(allowed)),

@@ -18,17 +18,15 @@ public static partial class AlertText
 
     public static AlertContent Describe(Problem problem, PrecedingChange? change = null)
     {
-        var own = OwnFindings(problem);
+        var found = OwnFindings(problem);
+        var own = found.ConvertAll(WithoutOutput);
         var affected = problem
-            .Findings.Except(own)
+            .Findings.Except(found)
             .Select(each => each.Subject)
             .Distinct()
             .OrderBy(each => each.Kind is not ("Ingress" or "HTTPRoute"))
             .ToList();
-        var description = Cut(
-            string.Concat(own.Select(each => FindingText.Tree(WithoutOutput(each)))).TrimEnd(),
-            TreeBytes
-        );
+        var description = Cut(string.Concat(own.Select(FindingText.Tree)).TrimEnd(), TreeBytes);
         if (affected.Count > 0)
             description +=
                 "\n"
@@ -50,7 +48,7 @@ public static partial class AlertText
     /// <returns>Also whether that cause is expected to pass, as a pod that is starting.</returns>
     public static (string Summary, string Cause, bool IsPassing) Headline(Problem problem)
     {
-        var own = OwnFindings(problem)[0];
+        var own = WithoutOutput(OwnFindings(problem)[0]);
         return (Line(own.Summary), Line(FindingText.RootCause(own)), own.Causes is [{ InProgress: true }, ..]);
     }
 
@@ -102,13 +100,24 @@ public static partial class AlertText
     static Finding WithoutOutput(Finding finding) =>
         finding with
         {
-            Details = finding.Log is null ? finding.Details : [],
+            Summary = WithoutCredentials(
+                finding.Quote is { } quote
+                    ? finding.Summary.Replace(quote, "", StringComparison.Ordinal)
+                    : finding.Summary
+            ),
+            Details = finding.Log is null ? [.. finding.Details.Select(WithoutCredentials)] : [],
             Causes = [.. finding.Causes.Select(WithoutOutput)],
         };
+
+    // Status messages quote the URLs of annotations, registries and backup locations.
+    static string WithoutCredentials(string text) => Url().Replace(text, "://$1");
 
     // Passwords are common in variables, arguments and ConfigMaps, too.
     public static string WithoutValue(string field) => HarmlessField().IsMatch(field) ? field : field.Split(": ")[0];
 
     [GeneratedRegex(@"\Aspec\.[\w.]*[cC]ontainers\[[\w-]+\]\.(image|resources\.[^ ]+): ")]
     private static partial Regex HarmlessField();
+
+    [GeneratedRegex(@"://(?:[^\s/]*@)?([^\s?#]*)(?:[?#]\S*[^\s:,;""')])?")]
+    private static partial Regex Url();
 }
