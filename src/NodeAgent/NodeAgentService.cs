@@ -110,7 +110,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             new SandboxSteps(options, places, runtime, podNetwork, podVolumes, resizer, contents, archive, history.Archiver),
             new ContainerSteps(options, places, runtime, builder, fences, resizer, history.Archiver, time),
             new LifecycleSteps(runtime, podNetwork, podImages, new ProbeRunner(home, runtime, time), time),
-            messages);
+            messages, contents);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, _supervisor, time, log);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);

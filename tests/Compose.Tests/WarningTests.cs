@@ -20,6 +20,7 @@ public sealed class WarningTests
     [InlineData("volumes: ['./data:/data'], scale: 2", 1, null)]
     [InlineData("logging: {driver: json-file}", 2, null)]
     [InlineData("logging: {driver: json-file, options: {max-size: 1m}}", 2, "rotate the logs")]
+    [InlineData("logging: {driver: none}", 2, null)]
     [InlineData("logging: {driver: syslog}", 2, "rotate the logs")]
     [InlineData("labels: [traefik.http.services.a.loadbalancer.passHostHeader=true]", 2, null)]
     [InlineData("labels: [traefik.http.services.a.loadbalancer.passHostHeader=false]", 2, "has no effect")]

@@ -132,6 +132,7 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
                 )
             )
             .Append(RouteRole("route-editor", "edit", Writing, """["grpcroutes","httproutes","referencegrants"]"""))
+            .Append(AggregatedRole("log-purger", "admin", """["delete"]""", "", """["pods/log"]"""))
             .Append(CertificateRole("certificate-viewer", "view", Reading))
             .Append(CertificateRole("certificate-editor", "edit", Writing))
             .Append(ImageRole("image-puller", """["get","list"]"""))

@@ -56,8 +56,20 @@ static partial class ProcessSettings
             pod.Annotations[ContainerAnnotations.StopSignal] = signal;
         if (source["stop_signal"].Text is { } text && !Signal().IsMatch(text))
             source["stop_signal"].Error("expected a signal such as SIGINT or SIGQUIT, or its number");
+        Logging(pod);
         Environment(pod);
         return HealthCheck(pod);
+    }
+
+    static void Logging(PodDraft pod)
+    {
+        if (pod.Source.Node.Get("logging").Get("driver").Text() == "none")
+        {
+            pod.Source["logging"].Accept();
+            pod.Annotations[LogPolicy.Annotation] = LogPolicy.None;
+        }
+        else if (pod.Service.IsOneOff && pod.Source["attach"].IsTrue)
+            pod.Annotations[LogPolicy.Annotation] = LogPolicy.Live;
     }
 
     static JsonArray? Literals(IEnumerable<string> words) => Json.Strings(words.Select(PodDraft.Literal));

@@ -13,6 +13,9 @@ public sealed class OtlpClient(OtlpEndpoint endpoint, string signal, OutcomeLog 
 {
     const int MaxResponseBytes = 64 << 10;
 
+    /// <summary>How long a loss is reported. Later successes don't bring the data back, so they don't end that.</summary>
+    static readonly TimeSpan LossRetention = TimeSpan.FromHours(1);
+
     readonly HttpClient _http = new(Dialer.External.CreateHandler(new() { AllowAutoRedirect = false }))
     {
         Timeout = TimeSpan.FromSeconds(15),
@@ -41,7 +44,11 @@ public sealed class OtlpClient(OtlpEndpoint endpoint, string signal, OutcomeLog 
         return resource;
     }
 
-    /// <returns>False if it should be sent again later. Data that the receiver rejects for good is not.</returns>
+    /// <summary>Records that data of this signal will never reach the receiver.</summary>
+    public static void ReportLoss(OutcomeLog outcomes, string signal, string why) =>
+        outcomes.For(DependencyChecks.OtlpLoss, signal, retention: LossRetention).Failed(why);
+
+    /// <returns>False if it should be retried later. Data that the receiver rejects as invalid is not.</returns>
     public async Task<bool> SendAsync(IMessage export, CancellationToken cancel)
     {
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(endpoint.Url, $"v1/{signal}"))
@@ -63,13 +70,18 @@ public sealed class OtlpClient(OtlpEndpoint endpoint, string signal, OutcomeLog 
                 HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge => $"status {response.StatusCode:D}",
                 _ => Rejection(await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(cancel), response),
             };
-            outcome.Record(rejection is null ? null : $"{endpoint.Url.Authority} rejected data: {rejection}");
+            outcome.Succeeded();
+            if (rejection is not null)
+                ReportLoss(outcomes, signal, $"{endpoint.Url.Authority} rejected data: {rejection}");
             return true;
         }
         catch (Exception failure)
             when (failure is HttpRequestException or TaskCanceledException && !cancel.IsCancellationRequested)
         {
-            outcome.Failed($"{endpoint.Url.Authority}: {ErrorText.Of(failure)}");
+            var why = failure is HttpRequestException { StatusCode: { } status }
+                ? $"status {status:D}"
+                : ErrorText.Of(failure);
+            outcome.Failed($"{endpoint.Url.Authority}: {why}");
             return false;
         }
     }

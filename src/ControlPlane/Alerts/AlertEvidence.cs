@@ -26,6 +26,8 @@ sealed class AlertEvidence(ClusterStore store, INodeGateway nodes)
     {
         if (store.Current.Find(source.Pod) is not Pod { Spec.NodeName: { } node } pod)
             return "cannot read the log: the pod is gone";
+        if (!pod.IsArchived(source.Container))
+            return "this container's output does not leave its node";
         var status = pod.Status.AllContainers().FirstOrDefault(each => each.Name == source.Container);
         LogsRequest request = new()
         {

@@ -61,6 +61,7 @@ static class TaskFindings
         new(MetricsSync, "it can't copy past metrics", "check both servers' disks", NeedsPeers: true),
         new(LogHistory, "logs can't be archived", FixDisk, MinFailures: 1),
         new(OtlpExport, "the OTLP export fails", "check the receiver, --otlp-endpoint and OTEL_EXPORTER_OTLP_HEADERS"),
+        new(OtlpLoss, "the OTLP export dropped data", "see the receiver's log and its limits", MinFailures: 1),
         new(ServerMemory, "it is short of memory", "add memory, move pods off it, or delete unused objects"),
         new(AuditLog, "audit events are lost", FixDisk, MinFailures: 2),
         new(AccessLog, "access log lines are lost", FixDisk),

@@ -96,6 +96,13 @@ public static partial class OwnKeys
                         "The image's volumes outlive a restart, and a successor on the node gets the same address."
                     ),
                     Annotation(
+                        "logs",
+                        "Pod",
+                        User,
+                        "`none`, `live` or `history`; `live` by default for a one-off container",
+                        "The output is not stored, is kept only while the pod exists, or is also archived and exported."
+                    ),
+                    Annotation(
                         "min-restarts",
                         "Pod",
                         User,

@@ -16,6 +16,8 @@ static class PodValidation
         Bandwidth.Read(metadata.Annotations, Report);
         ProcessLimits.Read(metadata.Annotations, Report);
         NodeAccess.Check(metadata.Annotations, Report);
+        if (metadata.Annotations.GetValueOrDefault(LogPolicy.Annotation) is not (null or LogPolicy.None or LogPolicy.Live or LogPolicy.History))
+            Report(LogPolicy.Annotation, "must be none, live or history");
 
         void Report(string key, string problem) => findings.Add($"{path}.annotations.{key}", problem);
     }

@@ -54,6 +54,7 @@ public static class DependencyChecks
         LogLinks = "log-links",
         LogHistory = "log-history",
         OtlpExport = "otlp-export",
+        OtlpLoss = "otlp-loss",
         VolumePlugins = "volume-plugins",
         MountRecords = "mount-records",
         InternalErrors = "internal-errors";

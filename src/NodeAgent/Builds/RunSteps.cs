@@ -5,6 +5,7 @@ using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.NodeAgent.Builds.Running;
 using Orchestrator.NodeAgent.Containers;
+using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;

@@ -7,6 +7,9 @@ namespace Orchestrator.NodeAgent.Containers;
 /// </summary>
 sealed record ShimRequest(string Op)
 {
+    /// <summary>As <see cref="Log"/>, it makes the shim store no output.</summary>
+    public const string NoLog = "/dev/null";
+
     public string? Id { get; init; }
     public string? Bundle { get; init; }
     public string? Log { get; init; }

@@ -18,8 +18,8 @@ static class CriLogs
             FileInfo log = new(
                 places.LogOf(listed.Labels[CriClient.UidLabel], listed.Metadata.Name, (int)listed.Metadata.Attempt)
             );
-            // A missing file is a rotation that was interrupted.
-            if (log is { Exists: true, Length: < MaxBytes } || !await RunsAsync())
+            // A missing file is a rotation that was interrupted, or the container stores no log.
+            if ((log.Exists ? log.Length < MaxBytes : !File.Exists($"{log.FullName}.1")) || !await RunsAsync())
                 continue;
             for (var number = MaxFiles - 1; number > 0 && log.Exists; number--)
             {

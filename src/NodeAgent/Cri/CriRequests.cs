@@ -86,7 +86,7 @@ static class CriRequests
             Mounts = { place.Mounts.Select(Mount) },
             Devices = { place.Devices.Select(Device) },
             Labels = { sandbox.Labels, { CriClient.IdLabel, created.Id }, { CriClient.NameLabel, container.Name } },
-            LogPath = Path.GetRelativePath(sandbox.LogDirectory, created.Log),
+            LogPath = created.StoresLog ? Path.GetRelativePath(sandbox.LogDirectory, created.Log) : "",
             Stdin = container.Stdin,
             StdinOnce = container.StdinOnce,
             Tty = container.Tty,

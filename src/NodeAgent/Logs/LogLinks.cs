@@ -46,6 +46,7 @@ sealed partial class LogLinks(NodeAgentOptions options, TimeProvider time, ILogg
     // The node keeps the logs of a container's last two instances.
     static IEnumerable<ContainerLog> LogsOf(Pod pod, PodFacts facts) =>
         from container in facts.Containers
+        where pod.IsArchived(container.Key)
         from instance in Enumerable.Range(container.Value.Instances - 2, 2)
         where instance >= 0 && !facts.IsRemoved
         select new ContainerLog(pod.Namespace, pod.Name, $"{pod.Metadata.Uid}", container.Key, instance);

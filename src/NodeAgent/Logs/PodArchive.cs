@@ -57,7 +57,7 @@ sealed partial class PodArchive(
         {
             // Under the lock, so that a purge finds what is read here.
             Dictionary<string, byte[]> files = [];
-            Attempt(() => ReadLogs(uid, facts, files));
+            Attempt(() => ReadLogs(pod, uid, facts, files));
 
             // First, because on a full disk this makes the room.
             Tree.Delete(places.LogsOf(uid));
@@ -125,9 +125,9 @@ sealed partial class PodArchive(
     bool IsExpired(Entry entry) =>
         entry.RemovedAt is { } removed && time.GetUtcNow() - time.Rebase(removed) > limits.Age;
 
-    void ReadLogs(string uid, PodFacts facts, Dictionary<string, byte[]> files)
+    void ReadLogs(Pod pod, string uid, PodFacts facts, Dictionary<string, byte[]> files)
     {
-        foreach (var (container, known) in facts.Containers)
+        foreach (var (container, known) in facts.Containers.Where(each => pod.IsArchived(each.Key)))
         {
             for (var back = 1; back <= Math.Min(2, known.Instances); back++)
             {

@@ -92,7 +92,7 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
         {
             Id = id,
             Bundle = bundle,
-            Log = container.Log,
+            Log = container.StoresLog ? container.Log : ShimRequest.NoLog,
             Terminal = place.Container.Tty,
             Stdin = place.Container.Stdin,
             Signal = container.StopSignal,

@@ -68,6 +68,8 @@ sealed record NewContainer(string Id, ContainerPlace Place, ProcessUser User, st
 {
     public string Uid => PodPlaces.UidOf(Id);
 
+    public bool StoresLog => LogPolicy.Of(Place.Pod, Place.Container.Name) != LogKeeping.None;
+
     /// <summary>The uid of the pod whose network it joins: usually its own.</summary>
     public required string NetworkOwner { get; init; }
 

@@ -1,4 +1,5 @@
 using Orchestrator.Contracts;
+using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Logs;
 using Orchestrator.NodeAgent.Pods;
@@ -16,6 +17,8 @@ sealed class ContainerLogs(PodPlaces places, TimeProvider time)
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(PodRunner runner, LogsRequest request, CancellationToken cancel)
     {
         var container = AskedContainer.Of(runner.Pod, request.Container);
+        if (LogPolicy.Of(runner.Pod, container) == LogKeeping.None)
+            throw new FileNotFoundException($"pod {runner.Pod.Name} stores no logs, because of its annotation {LogPolicy.Annotation}");
         var facts = runner.Facts.Of(container);
         // While it waits to be started again, the one before is the one that ended last.
         var isBetween = facts.Stage is ContainerStage.Exited or ContainerStage.Gone && AskedContainer.StateOf(runner, container)?.Waiting is not null;

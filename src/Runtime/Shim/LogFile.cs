@@ -11,6 +11,9 @@ sealed class LogFile : IDisposable
 
     const int FileMode = 0x1A0; // 0640
 
+    /// <summary>In place of a path, for a container whose output is not stored.</summary>
+    const string Nowhere = "/dev/null";
+
     readonly string _path;
     readonly long _mostBytes;
     readonly int _mostFiles;
@@ -34,6 +37,7 @@ sealed class LogFile : IDisposable
     /// </summary>
     public void Append(ReadOnlySpan<byte> lines)
     {
+        if (_path == Nowhere) return;
         try
         {
             if (_bytes > 0 && _bytes + lines.Length > _mostBytes) Rotate();
@@ -71,7 +75,7 @@ sealed class LogFile : IDisposable
         // Non-blocking, so that a fifo put in the file's place can't hold the shim up.
         var file = Kernel.Open(_path, O.WRONLY | O.CREAT | O.APPEND | O.NOFOLLOW | O.NONBLOCK, FileMode);
         var facts = Kernel.Stat(file, _path);
-        if (!facts.IsRegular)
+        if (!facts.IsRegular && _path != Nowhere)
         {
             file.Dispose();
             throw new InvalidOperationException($"{_path}: not a regular file");

@@ -32,6 +32,7 @@ public sealed partial class RbacDifferentialTests(ReferenceServer reference)
         string[] parts =
         [
             "system:aggregate-to-admin",
+            "orchestrator:log-purger",
             "system:aggregate-to-edit",
             "orchestrator:volume-editor",
             "orchestrator:route-editor",

@@ -106,7 +106,8 @@ sealed class LogScopeChecks(TestCluster cluster)
             async () => (await SearchAsync("-n team")).Lines.Contains("password"),
             "the line of a running pod"
         );
-        await OrchAsync("logs pod/on-s2 --purge -n team");
+        await File.WriteAllTextAsync(config, (await OrchAsync("user add lead --role admin -n team")).Output);
+        (await AsMemberAsync("logs pod/on-s2 --purge -n team")).Succeeded();
 
         var purged = await SearchAsync("-n team");
         Assert.Equal(["from s3", "from s1"], purged.Lines);

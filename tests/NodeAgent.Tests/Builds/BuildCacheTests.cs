@@ -1,7 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.NodeAgent.Builds;
-using Orchestrator.NodeAgent.Builds.Running;
+using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Tests.Machine;
 
 namespace Orchestrator.NodeAgent.Tests.Builds;

@@ -143,6 +143,8 @@ sealed class RunCommand(SharedOptions shared)
                 .Select(each => Pair(each, _labels))
         )
             pod.At("metadata", "labels")[key] = value;
+        if (parsed.GetValue(_stdin) || parsed.GetValue(_attach))
+            pod.At("metadata", "annotations")[LogPolicy.Annotation] = LogPolicy.Live;
         pod["spec"] = new JsonObject
         {
             ["containers"] = new JsonArray(container),

@@ -51,7 +51,7 @@ sealed partial class LogArchiver(LogStore store, PodPlaces places, OutcomeLog ou
     public void ArchiveRotated(IEnumerable<Pod> pods)
     {
         foreach (var pod in pods)
-            Attempt(() => LogRun.All(places, pod).ForEach(run => Archive(run, hasEnded: false)));
+            Attempt(() => LogRun.Kept(places, pod).ForEach(run => Archive(run, hasEnded: false)));
         Attempt(store.Trim);
     }
 
@@ -86,7 +86,7 @@ sealed partial class LogArchiver(LogStore store, PodPlaces places, OutcomeLog ou
 
     void ArchiveEnded(Pod pod, Func<LogSource, bool> isDeleted)
     {
-        foreach (var run in LogRun.All(places, pod).Where(each => isDeleted(each.Source)))
+        foreach (var run in LogRun.Kept(places, pod).Where(each => isDeleted(each.Source)))
         {
             Attempt(() => Archive(run, hasEnded: true));
             _progress.TryRemove(run.Stream, out _);

@@ -48,7 +48,9 @@ sealed class LogExporter(
         var outcome = outcomes.For(DependencyChecks.OtlpExport, "log files");
         try
         {
-            outcome.Record(ExportRange(send) is null ? null : "some lines were gone before they were sent");
+            if (ExportRange(send) is { } lost)
+                ReportLoss(outcomes, "logs", LogGapText.Of(new(lost) { Detail = "" }, each => $"{each:u}"));
+            outcome.Succeeded();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -75,9 +77,11 @@ sealed class LogExporter(
         {
             lost ??= batch.Gaps.FirstOrDefault(gap =>
                 gap.Reason
-                    is LogGap.Types.Reason.SizeLimit
-                        or LogGap.Types.Reason.Rotated
-                        or LogGap.Types.Reason.Damaged
+                    is not (
+                        LogGap.Types.Reason.Purged
+                        or LogGap.Types.Reason.Disabled
+                        or LogGap.Types.Reason.NotStarted
+                    )
             );
             if (batch.Entries.Count == 0)
                 continue;

@@ -18,6 +18,10 @@ sealed record LogRun(LogSource Source, string Path)
 
     public bool MayHaveDroppedFiles => new FileInfo(Path + OldestSuffix) is { Exists: true, Length: > 0 };
 
+    /// <summary>Those that may be archived, searched and exported.</summary>
+    public static List<LogRun> Kept(PodPlaces places, Pod pod) =>
+        All(places, pod).FindAll(run => pod.IsArchived(run.Source.Container));
+
     /// <summary>The runs of a pod that have a file.</summary>
     public static List<LogRun> All(PodPlaces places, Pod pod)
     {

@@ -133,7 +133,7 @@ sealed class LogSearcher(
         HashSet<ulong> opened = [];
         var runs = pods()
             .Where(pod => matching.Matches(LogRun.SourceOf(pod)))
-            .SelectMany(pod => LogRun.All(places, pod));
+            .SelectMany(pod => LogRun.Kept(places, pod));
         foreach (var run in runs.Where(each => search.Wants(each.Source)))
         {
             var files = run.Open(search.Buffers.Parser);

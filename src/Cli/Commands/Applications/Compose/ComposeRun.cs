@@ -181,6 +181,8 @@ sealed class ComposeRun(ComposeOptions options)
                 service[key] = RunCommand.ToJson(values);
         }
 
+        if (parsed.GetValue(_remove) && !parsed.GetValue(_process.Detach))
+            service["logging"] = new JsonObject { ["driver"] = "none" }; // the attached client gets all of the output
         if (parsed.GetValue(_process.Words) is var words && (words is [_, ..] || service.ContainsKey("entrypoint")))
             service["command"] = RunCommand.ToJson(words ?? []);
         return service.ToJsonString().Replace("$", "$$", StringComparison.Ordinal);

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Builds.Running;
+namespace Orchestrator.NodeAgent.Contents;
 
 /// <summary>Replaces secrets in a stream of output, also where one is split between two pieces.</summary>
 sealed class SecretMask(IEnumerable<byte[]> secrets)
