@@ -7,6 +7,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     static readonly string[] Slow =
     [
+        nameof(Tenancy.TeamSequenceTests),
         nameof(Ssh.LifecycleTests),
         nameof(HostProfiles.HostProfileTests),
         nameof(Deploy.DjangoDeployTests),
