@@ -101,7 +101,7 @@ write_wrapper() { # NAME COMMAND...
     "$(printf '%q ' nsenter --net="/run/netns/$lan" "${@:2}")" | install /dev/stdin "artifacts/demo/$1"
 }
 
-new_token() { (umask 077 && orch token create --role server -q >"$data/token" 2>/dev/null); }
+new_token() { (umask 077 && orch token create --role server -q >"$data/token$1" 2>/dev/null); }
 all_vote() { orch cluster status | grep -q '3 of 3 servers'; }
 ready_nodes() { [ "$(orch get nodes --no-headers | grep -c ' Ready ')" = "$1" ]; }
 page() { on "$lan" curl -sf -m 5 -H 'Host: hello.example' "http://10.88.0.$1/"; }
@@ -119,8 +119,10 @@ mkdir -p "$data" "$run"
 say "Starting three hosts: 10.88.0.1, 10.88.0.2 and 10.88.0.3"
 make_network
 start_host 1
-wait_for 30 "the first server to make its cluster" new_token
-for i in "${hosts[@]:1}"; do start_host "$i" --join 10.88.0.1 --token-file "$data/token"; done
+for i in "${hosts[@]:1}"; do
+  wait_for 30 "a join token from the first server" new_token "$i"
+  start_host "$i" --join 10.88.0.1 --token-file "$data/token$i"
+done
 wait_for 60 "three ready nodes" ready_nodes 3
 wait_for 30 "three servers that vote" all_vote
 orch get nodes

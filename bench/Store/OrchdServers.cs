@@ -92,7 +92,7 @@ sealed partial class OrchdServers : IAsyncDisposable
 
     async Task<string?> TokenAsync(string orch, string admin)
     {
-        var start = new ProcessStartInfo("nsenter", [$"--net={_hosts[0].Namespace}", "env", $"ORCH_CONFIG={admin}", $"ORCH_SERVER={Address(0)}:{Port}", orch, "token", "create", "--role", "server", "-q"])
+        var start = new ProcessStartInfo("nsenter", [$"--net={_hosts[0].Namespace}", "env", $"ORCH_CONFIG={admin}", $"ORCH_SERVER={Address(0)}:{Port}", orch, "token", "create", "--role", "server", "--once=false", "-q"])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -24,6 +24,9 @@ static class AccessControlHosting
             .AddSingleton<IAdmissionPlugin, AccountAdmission>()
             .AddSingleton<IAdmissionPlugin, ExternalIpPlugin>()
             .AddSingleton<IAdmissionPlugin, NamespaceGrantPlugin>()
+            .AddSingleton<IAdmissionPlugin, PodSecurity.IsolationPlugin>()
+            .AddSingleton<OpenStreams>()
+            .AddHostedService(provider => provider.GetRequiredService<OpenStreams>())
             .Configure<KestrelServerOptions>(kestrel =>
                 kestrel.Limits.Http2.MaxRequestHeaderFieldSize = kestrel.Limits.MaxRequestHeadersTotalSize =
                     RequestAuthentication.MaxHeaderBytes
@@ -34,6 +37,7 @@ static class AccessControlHosting
             .AddSingleton<IAdmissionPlugin, SigningRequestAdmission>()
             .AddSingleton<ILeaderTask, DefaultPolicy>()
             .AddSingleton<ILeaderTask, Previews.PreviewExpiry>()
+            .AddSingleton<ILeaderTask, Previews.IsolationMigration>()
             .AddSingleton<ILeaderTask, RoleAggregation>()
             .AddSingleton<ILeaderTask, AccountController>();
 }

@@ -112,6 +112,7 @@ static class CommandGroups
                 [
                     ClusterCommand.Create(shared),
                     UserCommand.Create(shared),
+                    IsolationCommand.Create(shared),
                     TokenCommand.Create(shared),
                     CaCommand.Create(shared),
                 ]

@@ -69,6 +69,7 @@ public static class ControlPlaneHosting
             .AddPartialRestore()
             .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
+            .AddSingleton<ILeaderTask, UserHomeMigration>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, DnsEndpoints>()
             .AddSingleton<ILeaderTask, Mesh.MemberCleanup>()

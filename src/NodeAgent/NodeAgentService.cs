@@ -75,7 +75,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         using var cri = options.CriSocket is { } socket ? new CriRuntime(socket, options, places, images.Blobs, time, log) : null;
         if (cri is not null) options = options with { CriVersion = await cri.VersionAsync(cancel), CgroupName = cri.CgroupNameOf };
         var runtime = (IPodRuntime?)cri ?? new OrunRuntime(options, places, time, log);
-        using PolicyFilter policies = new(home, time, log) { PodRange = () => network.Pods };
+        using PolicyFilter policies = new(home, time, log) { Network = () => network.Current, Bridge = options.BridgeName };
         UnansweredConnections unanswered = new(home, time, log);
         using HostPorts ports = new(home, unanswered, () => network.NameServer, options.BridgeName);
         DnsRecordsWriter records = new(options.RunDirectory, () => network.Pods is { } all ? new DnsNetwork(network.OwnRange, all, network.Ipv6) : null, log);
@@ -123,7 +123,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var fencing = _supervisor.RunAsync("fence", fences.RunAsync, cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
-        using BuildService builds = new(options, images, repairs, network, upstream, time, log);
+        using BuildService builds = new(options, images, repairs, network, policies, upstream, time, log);
         ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         var claimUsage = () => volumeUsage.Latest.Concat(storage.Upkeep.Usage);

@@ -16,7 +16,9 @@ public sealed class UserTests(JoiningServer cluster)
     {
         await AdminAsync("create namespace shop");
         var added = (await cluster.OrchAsync("user add deploy --role edit -n shop".Split(' '))).Succeeded();
-        Assert.Contains("kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline", added.Error);
+        Assert.Contains("namespace shop now enforces the Pod Security level baseline", added.Error);
+        Assert.Contains("would also get", (await cluster.OrchAsync("user add deploy --app blog".Split(' '))).Error);
+        Assert.DoesNotContain("blog", await AdminAsync("get namespaces"));
         var config = await WriteAsync("deploy.yaml", added.Output);
         await Shell.RunAsync(Kubectl(config, "create configmap first"));
         await Shell.RunAsync(Orch(config, "create secret generic second --from-literal=k=never-audited"));

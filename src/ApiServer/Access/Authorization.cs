@@ -27,6 +27,8 @@ public static class Authorization
             throw caller.IsAnonymous
                 ? Unauthorized("Unauthorized")
                 : Forbidden(access, $"User \"{caller.Name}\" cannot {access}");
+        if (!caller.IsAdministrator)
+            caller.Held?.Add(state, caller, access);
     }
 
     public static ApiException Unauthorized(string message) => new(401, "Unauthorized", message);

@@ -38,6 +38,9 @@ public sealed record Caller(string Name, IReadOnlyList<string> Groups)
     /// <summary>Cancelled when the credential is revoked.</summary>
     public CancellationToken Revoked { get; init; }
 
+    /// <summary>What this request has been allowed; null outside a request.</summary>
+    public HeldAccess? Held { get; init; }
+
     /// <summary>The user who really makes the request, if that is another one.</summary>
     public string? Impersonator { get; init; }
 

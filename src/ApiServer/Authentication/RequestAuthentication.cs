@@ -41,6 +41,8 @@ public sealed class RequestAuthentication(
                     ? (await VerifyAsync(token, [], http.RequestAborted)).User
                     : Caller.Anonymous
             );
+        if (caller.Held is null)
+            caller = caller with { Held = new(null) };
         if (audit is not null)
             audit.User = caller = caller with { Audit = audit };
         var other = Impersonation.Requested(store.Current, caller, http.Request.Headers);

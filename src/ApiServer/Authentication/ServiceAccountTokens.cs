@@ -99,6 +99,10 @@ public sealed class ServiceAccountTokens(ClusterStore store, IClusterTrust trust
         {
             Uid = $"{account.Text("uid")}",
             Extra = extra,
+            Held = new(state =>
+                IsBound(state, own, heldBySecret)
+                && (heldBySecret is not null || clock.GetUtcNow() < token.ValidTo + Leeway)
+            ),
         };
     }
 

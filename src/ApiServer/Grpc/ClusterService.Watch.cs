@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
@@ -35,7 +36,7 @@ public sealed partial class ClusterService
                 await context.WriteResponseHeadersAsync([]); // the watch stands, although nothing may change for long
             }
 
-            await FollowAsync(wanted, after, responseStream, token);
+            await FollowAsync(context.User().Held, wanted, after, responseStream, token);
         }
         catch (OperationCanceledException) when (token.IsCancellationRequested)
         {
@@ -47,10 +48,11 @@ public sealed partial class ClusterService
         }
     }
 
-    async Task FollowAsync(ObjectFilter wanted, long after, IServerStreamWriter<WatchReply> responses, CancellationToken token)
+    async Task FollowAsync(HeldAccess? held, ObjectFilter wanted, long after, IServerStreamWriter<WatchReply> responses, CancellationToken token)
     {
         await foreach (var revision in store.WatchAsync(after, wanted.StorageName, token))
         {
+            held?.Require(store.Current);
             var messages = revision.Changes.Select(change => Seen(wanted, change)).OfType<WatchReply>().ToList();
             foreach (var message in messages)
             {

@@ -64,6 +64,7 @@ sealed class PreviewExpiry(ClusterStore store, RequestPipeline pipeline, TimePro
         && PreviewNames.LifeOf(preview) is var (since, ttl)
         && (
             HasElapsed(since, ttl)
-            || state.Find(new(Namespace.KindName, "", PreviewNames.ParentOf(preview) ?? "")) is null
+            || state.Find<Namespace>(Namespace.KindName, "", PreviewNames.ParentOf(preview) ?? "")?.IsBeingDeleted()
+                != false
         );
 }

@@ -2,18 +2,23 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Routes;
 
 namespace Orchestrator.ApiServer.Previews;
 
-/// <summary>Decides the writes for one preview. It gets the limits and host names of its application, and no more.</summary>
+/// <summary>Decides the writes for one preview. It gets the limits, policies and host names of its application.</summary>
 public sealed partial class PreviewNamespace(string parent, string preview)
 {
-    const string PodSecurity = "pod-security.kubernetes.io/";
-
     readonly string _name = PreviewNames.NamespaceOf(parent, preview);
+
+    /// <summary>Null to leave it as it is, or as the application's namespace says for a new preview.</summary>
+    public bool? AllowsInternet { get; init; }
+
+    /// <summary>Whether the caller has an administrator's right to open it.</summary>
+    public bool MayLoosen { get; init; }
 
     /// <exception cref="ApiException">The name is another namespace's.</exception>
     public Namespace? FindIn(ClusterState state) =>
@@ -45,8 +50,21 @@ public sealed partial class PreviewNamespace(string parent, string preview)
             [PreviewNames.Deployed] = now.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z",
             [PreviewNames.TtlSeconds] = ttlSeconds.ToString(CultureInfo.InvariantCulture),
         };
+        if (ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+            annotations[NamespaceIsolation.LevelAnnotation] = LevelOf(application, found).Text();
+        var labels = PreviewInheritance.Labels(application, found);
+        var policies = PreviewInheritance.Policies(state, parent, _name);
         if (found is not null)
-            return [new Update(found with { Metadata = found.Metadata with { Annotations = annotations } })];
+            return
+            [
+                new Update(
+                    found with
+                    {
+                        Metadata = found.Metadata with { Labels = labels, Annotations = annotations },
+                    }
+                ),
+                .. policies,
+            ];
         if (
             state.All<Namespace>(Namespace.KindName).Count(each => PreviewNames.ParentOf(each) == parent)
             >= PreviewNames.MaxPerApplication
@@ -57,15 +75,6 @@ public sealed partial class PreviewNamespace(string parent, string preview)
                 $"{parent} has {PreviewNames.MaxPerApplication} previews, which is the limit; remove one with `orch deploy --preview NAME --remove`"
             );
 
-        // A preview runs code that nobody has reviewed, so it never gets a node's files or network.
-        Dictionary<string, string> labels = new()
-        {
-            [PreviewNames.ParentLabel] = parent,
-            [PodSecurity + "enforce"] =
-                application.Metadata.Labels.GetValueOrDefault(PodSecurity + "enforce") == "restricted"
-                    ? "restricted"
-                    : "baseline",
-        };
         return
         [
             new Create(
@@ -83,7 +92,26 @@ public sealed partial class PreviewNamespace(string parent, string preview)
             select new Create(new ResourceQuota { Metadata = Beside(quota), Spec = quota.Spec }),
             .. from range in state.In<LimitRange>(LimitRange.KindName, parent)
             select new Create(new LimitRange { Metadata = Beside(range), Spec = range.Spec }),
+            .. policies,
         ];
+    }
+
+    IsolationLevel LevelOf(Namespace application, Namespace? found)
+    {
+        var granted = NamespaceIsolation.OfNewPreviews(application);
+        var level = found is null ? granted : NamespaceIsolation.Of(found);
+        return AllowsInternet switch
+        {
+            false => IsolationLevel.Full,
+            true when level == IsolationLevel.Full => MayLoosen || granted != IsolationLevel.Full
+                ? IsolationLevel.Internet
+                : throw new ApiException(
+                    403,
+                    "Forbidden",
+                    $"--allow-internet needs an administrator, who can allow it for all previews with `orch isolation lift {parent} --previews --internet`"
+                ),
+            _ => level,
+        };
     }
 
     ObjectMeta Beside(Resource original) => new() { Name = original.Name, Namespace = _name };

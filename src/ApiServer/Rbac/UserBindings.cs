@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 
@@ -13,6 +14,9 @@ namespace Orchestrator.ApiServer.Rbac;
 public static class UserBindings
 {
     const string Annotation = "access.orchestrator/user";
+
+    /// <summary>The uid that the user's namespace had when the user was made for it.</summary>
+    const string OwnerAnnotation = "access.orchestrator/namespace-uid";
 
     /// <param name="namespace">Empty for the whole cluster.</param>
     /// <exception cref="ApiException">There is no such role.</exception>
@@ -69,6 +73,25 @@ public static class UserBindings
                 )
             );
 
+    /// <summary>The bindings that name the user itself, and not one of its groups.</summary>
+    /// <param name="namespace">Null for those of all namespaces and of the cluster.</param>
+    public static IEnumerable<UserBinding> Direct(ClusterState state, string user, string? @namespace = null) =>
+        (@namespace is null ? state.All<Namespace>(Namespace.KindName).Select(each => each.Name) : [@namespace])
+            .SelectMany(name => RbacPolicy.GrantsTo(state, new Caller(user, []), name))
+            .Where(grant => @namespace is null || grant.Binding.Namespace == @namespace)
+            .DistinctBy(grant => grant.Binding.Key)
+            .Select(grant => new UserBinding(grant.Binding, grant.Role.Name, IsOnlyFor(grant.Binding, user)));
+
+    public static string RoleText(Resource binding) =>
+        RbacPolicy.RoleOf((Unstructured)binding).Name
+        + (binding.Namespace.Length == 0 ? " in the whole cluster" : $" in {binding.Namespace}");
+
+    public static Resource OwnedBy(Resource binding, string namespaceUid) =>
+        binding.Annotated(OwnerAnnotation, namespaceUid);
+
+    public static string? OwnerUidOf(Resource binding) =>
+        binding.Metadata.Annotations.GetValueOrDefault(OwnerAnnotation);
+
     static bool IsOnlyFor(Resource binding, string user) =>
         binding.Metadata.Annotations.GetValueOrDefault(Annotation) == user
         && ((Unstructured)binding).Field("subjects").Items().Count() == 1;
@@ -80,4 +103,11 @@ public static class UserBindings
             ["kind"] = kind,
             ["name"] = name,
         };
+}
+
+/// <param name="IsOurs"><c>orch user add</c> made it, and it names nobody else.</param>
+public sealed record UserBinding(Resource Binding, string Role, bool IsOurs)
+{
+    /// <summary>The one cluster-wide role that <c>--app</c> gives beside those in its namespace.</summary>
+    public bool IsForBaseImages => IsOurs && Binding.Namespace.Length == 0 && Role == "orchestrator:image-puller";
 }

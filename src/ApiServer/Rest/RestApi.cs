@@ -18,6 +18,7 @@ sealed partial class RestApi(
     NonResourceEndpoints nonResource,
     ServedResources resources,
     FlowControl flow,
+    OpenStreams streams,
     RequestMetrics metrics,
     IHostApplicationLifetime lifetime,
     ILogger<RestApi> log
@@ -71,6 +72,7 @@ sealed partial class RestApi(
         if (proxies.FirstOrDefault(each => each.Handles(path)) is { } proxy)
         {
             using var proxied = BeginLongRunning(http, caller);
+            using var relayed = streams.Track(caller, http.Abort);
             await proxy.ServeAsync(http, caller, access);
             return;
         }
@@ -92,6 +94,7 @@ sealed partial class RestApi(
         }
 
         using var slot = BeginLongRunning(http, caller);
+        using var tracked = streams.Track(caller, http.Abort);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted,
             lifetime.ApplicationStopping

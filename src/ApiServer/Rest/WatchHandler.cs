@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Orchestrator.ApiMachinery.Codec;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Pipeline;
@@ -82,7 +83,14 @@ sealed class WatchHandler(
                 if (request.Flag("sendInitialEvents"))
                     stream.Bookmark(position, endsInitialEvents: true);
                 await stream.FlushAsync();
-                var following = FollowAsync(filter, stream, position, definition.Changed, ended.Token);
+                var following = FollowAsync(
+                    request.Caller.Held,
+                    filter,
+                    stream,
+                    position,
+                    definition.Changed,
+                    ended.Token
+                );
                 await leases.RenewDuringAsync(request, following, ended.Token);
             }
             catch (CompactedException compacted)
@@ -116,6 +124,7 @@ sealed class WatchHandler(
     }
 
     async Task FollowAsync(
+        HeldAccess? held,
         ObjectFilter filter,
         EventStream stream,
         ResourceVersion start,
@@ -134,6 +143,7 @@ sealed class WatchHandler(
             {
                 await foreach (var revision in store.WatchAsync(after, filter.StorageName, round.Token))
                 {
+                    held?.Require(store.Current);
                     await SendAsync(filter, stream, start, revision);
                     (after, position) = (revision.Revision, ResourceVersion.EndOf(revision.Revision));
                 }
@@ -147,6 +157,7 @@ sealed class WatchHandler(
 
         // What came before the end is still sent, such as the deletions of a deleted CRD's objects.
         var last = store.Current.Revision;
+        held?.Require(store.Current);
         await using var rest = store.WatchAsync(after, token).GetAsyncEnumerator(token);
         for (; after < last && await rest.MoveNextAsync(); after = rest.Current.Revision)
             await SendAsync(filter, stream, start, rest.Current);

@@ -109,7 +109,7 @@ public static class Rollback
                     operations.Add(new Expect(added.Key, added.Metadata.Revision()));
                     operations.Add(new Delete(added.Key, added.Metadata.Uid));
                     break;
-                case { Before: { } live, After: { } past } when Apply.WithOwn(pin(past, live), live) is var old
+                case { Before: { } live, After: { } past } when Confinement.Keep(Apply.WithOwn(pin(past, live), live), live) is var old
                     && !SaysTheSame(live, old):
                     Change(live, old);
                     break;

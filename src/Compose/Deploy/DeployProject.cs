@@ -32,7 +32,7 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
             ComposeNames.ObjectName(project) is var own && own == deploy.Application ? name : $"{own}/{name}"
         )
         // Pods name digests, so one tag does for all previews, and none is left behind.
-        + (deploy.Preview is null ? "" : ":preview");
+        + (deploy.Preview is null ? "" : $":{PreviewNames.ImageTag}");
 
     public Project Rewrite()
     {

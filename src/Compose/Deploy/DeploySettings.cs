@@ -43,7 +43,7 @@ public sealed record DeploySettings
     /// <summary>In place of the preview's name before the first host.</summary>
     public string? PreviewHost { get; set; }
 
-    /// <summary>A preview may connect to public addresses.</summary>
+    /// <summary>What release 0.4 was told for a preview. The preview's namespace decides now.</summary>
     public bool AllowsInternet { get; set; }
 }
 

@@ -4,6 +4,6 @@ namespace Orchestrator.Contracts.Backups;
 public static class CopyNotice
 {
     public const string Text =
-        "This cluster is a copy. Its pods run, but it writes no backups, sends no alerts, orders no certificates,\n"
-        + "announces no addresses and starts no CronJobs. `orch cluster activate` makes it the real one.";
+        "This cluster is a copy. Its pods reach only each other. It writes no backups, sends no alerts, orders no\n"
+        + "certificates, announces no addresses and starts no CronJobs. `orch cluster activate` makes it the real one.";
 }

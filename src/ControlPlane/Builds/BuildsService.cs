@@ -7,8 +7,10 @@ using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
 using Orchestrator.Oci;
+using Orchestrator.Reconcile.Policies;
 using Orchestrator.Registry;
 using Orchestrator.Store;
 
@@ -43,7 +45,12 @@ sealed class BuildsService(
             start.User = CacheOwner(state, user, tags.First().Key);
             var platforms = BuildPlatforms.Of(state, start, tags.First().Key);
             start.Platform = platforms.Current is { } architecture ? $"linux/{architecture}" : "";
-            var (call, node) = await StartAsync(state, platforms.Nodes, token);
+            start.Egress = CopyIsolation.OfBuild(
+                state,
+                start.TargetNamespace,
+                tags.SelectMany(each => each, (repository, tag) => (repository.Key, tag))
+            );
+            var (call, node) = await StartAsync(state, platforms.Nodes, PodEgress.Isolates(start.Egress), token);
             await using (call)
             {
                 user.Audit?.Annotate("orchestrator/build", $"{string.Join(' ', start.Tags)} on {node}");
@@ -118,6 +125,7 @@ sealed class BuildsService(
     async Task<(NodeCall Call, string Node)> StartAsync(
         ClusterState state,
         List<string> candidates,
+        bool isIsolated,
         CancellationToken token
     )
     {
@@ -128,8 +136,11 @@ sealed class BuildsService(
             try
             {
                 call = await nodes.StartAsync(node, new Call { Build = new BuildCall() }, token);
-                await call.ReceiveAsync(token); // its name
-                return (call, node);
+                var greeting = await call.ReceiveAsync(token); // its name
+                if (!isIsolated || (greeting is not null && BuildReply.Parser.ParseFrom(greeting).KnowsIsolation))
+                    return (call, node);
+                failures.Add($"node {node} can't isolate a build; upgrade it");
+                await call.DisposeAsync();
             }
             catch (RpcException failure)
             {

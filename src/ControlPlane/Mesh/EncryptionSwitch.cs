@@ -19,6 +19,10 @@ static class EncryptionSwitch
 
     const int MaxProblemLength = 400;
 
+    /// <summary>A server's --pod-encryption, or the cluster's default.</summary>
+    public static string? Chosen(ClusterState state, string? option) =>
+        option ?? (MeshState.IsDefault(state, MeshState.Of(state).Servers) ? PodEncryption.WireGuard : null);
+
     /// <param name="option">The deciding server's --pod-encryption.</param>
     public static Operation? Decide(ClusterState state, string? option)
     {
@@ -33,6 +37,9 @@ static class EncryptionSwitch
                 when mesh.Servers.All(server => server.PodEncryption != PodEncryption.WireGuard) => new Delete(
                 MeshState.Switch
             ),
+            // Or encryption would return when the option is removed again.
+            (PodEncryption.None, EncryptionMode.Unspecified) when state.Find(MeshState.Exposed) is not null =>
+                new Delete(MeshState.Exposed),
             _ => null,
         };
     }

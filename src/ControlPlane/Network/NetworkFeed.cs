@@ -73,6 +73,12 @@ sealed class NetworkFeed(ClusterStore store, Followers followers, TimeProvider c
             else removed.Add(new NetworkObject { Kind = key.Kind, Namespace = key.Namespace, Name = key.Name });
         }
 
+        foreach (var (key, policy) in IsolationPeers.Changed(known, state))
+        {
+            if (policy is not null) put.Add(policy.ToMessage());
+            else removed.Add(new NetworkObject { Kind = key.Kind, Namespace = key.Namespace, Name = key.Name });
+        }
+
         if (known is not null && put.Count == 0 && removed.Count == 0) return;
         // Only the last message carries the revision: before it the node has a part.
         follower.Sending(state.Revision);

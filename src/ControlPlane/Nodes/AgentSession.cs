@@ -78,6 +78,7 @@ sealed partial class AgentSession(
         {
             KnowsRuntimeClasses = incoming.Current.Hello.KnowsRuntimeClasses,
             KnowsExternalVolumes = incoming.Current.Hello.KnowsExternalVolumes,
+            KnowsIsolation = incoming.Current.Hello.KnowsIsolation,
         };
         var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try

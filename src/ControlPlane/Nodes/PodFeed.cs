@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Pipeline;
@@ -7,6 +8,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Policies;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Store;
 using Orchestrator.Volumes.Backups;
@@ -19,6 +21,9 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     /// <summary>How long changes are gathered before the agent hears of them.</summary>
     static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The same instance as before tells <see cref="ToldPods"/> cheaply that nothing has changed.</summary>
+    static readonly ConditionalWeakTable<Pod, Pod> Restricted = [];
+
     readonly SemaphoreSlim _telling = new(1);
     readonly ToldPods _pods = new(takesChanges);
     Contents? _contents;
@@ -29,6 +34,9 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
 
     /// <summary>Any other agent mounts no external volume, and may be unable to read what they need.</summary>
     public bool KnowsExternalVolumes { get; init; }
+
+    /// <summary>False holds back new isolated pods until the agent is upgraded.</summary>
+    public bool KnowsIsolation { get; init; }
 
     /// <summary>Now and after every change.</summary>
     public async Task FollowAsync(CancellationToken token)
@@ -53,7 +61,8 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
         try
         {
             var state = store.Current;
-            var placed = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod) && !IsHeldBack(pod)).ToList();
+            var own = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod)).ToList();
+            var placed = own.Select(pod => WithEgress(state, pod)).Where(pod => !IsHeldBack(pod)).ToList();
             var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
             if (KnowsRuntimeClasses)
                 references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
@@ -75,6 +84,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
 
             Interlocked.Exchange(ref _toldUpTo, state.Revision);
             references.UnionWith(placed.Select(pod => pod.ServiceAccountKey()).Append(IClusterTrust.Key)); // watched for the tokens, and never sent
+            references.UnionWith(own.Select(pod => pod.Namespace).Distinct().SelectMany(CopyIsolation.Inputs)); // likewise
             return (state.Revision, references, gated);
         }
         finally
@@ -83,9 +93,20 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
         }
     }
 
+    static Pod WithEgress(ClusterState state, Pod pod)
+    {
+        var egress = CopyIsolation.OfPods(state, pod.Namespace);
+        if (egress == PodEgress.Of(pod)) return pod;
+        if (Restricted.TryGetValue(pod, out var known) && egress == PodEgress.Of(known)) return known;
+        var annotations = pod.Metadata.Annotations.Where(each => each.Key != PodEgress.Annotation).ToDictionary();
+        if (egress is not null) annotations[PodEgress.Annotation] = egress;
+        var told = pod with { Metadata = pod.Metadata with { Annotations = annotations } };
+        Restricted.AddOrUpdate(pod, told);
+        return told;
+    }
+
     bool IsHeldBack(Pod pod) =>
-        !KnowsRuntimeClasses
-        && RuntimeClass.KeyOf(pod.Spec) is not null
+        ((!KnowsRuntimeClasses && RuntimeClass.KeyOf(pod.Spec) is not null) || (!KnowsIsolation && PodEgress.Isolates(PodEgress.Of(pod))))
         && pod.Status.StartTime is null
         && !pod.IsBeingDeleted();
 

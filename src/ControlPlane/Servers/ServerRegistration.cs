@@ -56,7 +56,7 @@ sealed partial class ServerRegistration(
                 {
                     await RegisterAsync(stoppingToken);
                     if (!options.HasIngress && Mesh.MemberCidrs.Remove(store.Current, options.ServerName) is { } removal) await WriteAsync([removal], stoppingToken);
-                    if (options.PodEncryption is { } option && Mesh.EncryptionSwitch.Decide(store.Current, option) is { } change && await WriteAsync([change], stoppingToken) is Applied) Switched(option);
+                    if (Mesh.EncryptionSwitch.Chosen(store.Current, options.PodEncryption) is { } option && Mesh.EncryptionSwitch.Decide(store.Current, option) is { } change && await WriteAsync([change], stoppingToken) is Applied) Switched(option);
                     servers.Heard(ServerInfo.All(store.Current).Select(server => server.Api));
                 }
                 else if (!options.Learner && !led) await PromoteAsync(stoppingToken);

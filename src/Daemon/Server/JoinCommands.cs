@@ -27,7 +27,7 @@ static class JoinCommands
             Created the cluster. For {Life.TotalHours} hours, other machines can join it with:
               orchd server --join {address} --token {server}
               orchd agent --join {address} --token {agent}
-            Later, `orch token create --role server|agent` prints such a command with a new token.
+            The first admits one server. Later, `orch token create --role server|agent` prints such a command with a new token.
             """);
     }
 

@@ -108,8 +108,48 @@ public static partial class OwnKeys
                 ]
             ),
             new(
+                "isolation.orchestrator",
+                [
+                    Annotation(
+                        "cloud-metadata",
+                        "Namespace",
+                        User,
+                        "`allow`",
+                        "Its pods may reach a cloud's metadata service although Pod Security confines them."
+                    ),
+                    Annotation(
+                        "egress",
+                        "Pod",
+                        Cluster,
+                        "a scope",
+                        "It tells the node what the pod may reach, and is not stored."
+                    ),
+                    Annotation(
+                        "level",
+                        "Namespace",
+                        Client,
+                        "`full`, `internet` or `none`",
+                        "Its pods and builds are isolated at this level."
+                    ),
+                    Annotation(
+                        "previews",
+                        "Namespace",
+                        Client,
+                        "`full` (default), `internet` or `none`",
+                        "Its new previews are isolated at this level."
+                    ),
+                ]
+            ),
+            new(
                 "access.orchestrator",
                 [
+                    Annotation(
+                        "namespace-uid",
+                        "RoleBinding",
+                        Cluster,
+                        "a uid",
+                        "The user was made for the namespace with this uid, and works again if the binding is restored."
+                    ),
                     Annotation(
                         "user",
                         "RoleBinding, ClusterRoleBinding",

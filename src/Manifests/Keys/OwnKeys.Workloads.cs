@@ -127,6 +127,13 @@ public static partial class OwnKeys
                 "deploy.orchestrator",
                 [
                     Annotation("deployed", "Namespace", Cluster, "a time", "The preview was last deployed then."),
+                    Annotation(
+                        "inherited",
+                        "NetworkPolicy",
+                        Cluster,
+                        "`true`",
+                        "Each deploy of the preview copies this policy from the application."
+                    ),
                     Label(
                         "preview-of",
                         "Namespace",

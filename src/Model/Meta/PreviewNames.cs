@@ -15,6 +15,9 @@ public static class PreviewNames
     /// <summary>Each has the quota of its application, so this bounds what one credential can take.</summary>
     public const int MaxPerApplication = 20;
 
+    /// <summary>Of the images that are built for previews.</summary>
+    public const string ImageTag = "preview";
+
     const string Separator = "--";
 
     public static TimeSpan MaxTtl { get; } = TimeSpan.FromDays(30);

@@ -13,6 +13,8 @@ public static class PublicAddresses
         range => IPNetwork.Parse(range)
     );
 
+    public static IReadOnlyList<IPNetwork> PrivateRanges => Private;
+
     public static bool Contains(IPAddress address) => !Array.Exists(Private, range => range.Contains(address));
 
     public static bool Contains(string text) => IPAddress.TryParse(text, out var address) && Contains(address);

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
 using Orchestrator.NodeAgent.Builds.Running;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Names;
+using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.Oci;
 
@@ -18,6 +20,7 @@ sealed partial class BuildService(
     ImageStore images,
     RepairQueue repairs,
     AgentNetwork network,
+    PolicyFilter policies,
     Upstream names,
     TimeProvider time,
     ILogger log
@@ -59,7 +62,7 @@ sealed partial class BuildService(
         if (options.CriSocket is not null)
             throw new NotSupportedException("nodes with containerd do not build; use one with orun");
         await using BuildChannel channel = new(server, cancel);
-        await channel.SendAsync(new BuildReply { Node = options.NodeName });
+        await channel.SendAsync(new BuildReply { Node = options.NodeName, KnowsIsolation = true });
         var start = await channel.ReceiveStartAsync();
         await _queue.RunAsync(start, channel.SendAsync, () => RunTrackedAsync(channel, start), channel.Ended);
     }
@@ -90,7 +93,7 @@ sealed partial class BuildService(
             }
 
             foreach (var workspace in abandoned)
-                await RemoveAsync(workspace, new BuildSandbox(options, network, names, workspace));
+                await RemoveAsync(workspace, new BuildSandbox(options, network, policies, names, workspace));
             trimmed = await OnOwnThread(() => Maintain(trimmed));
             await Task.Delay(MaintenanceInterval, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -107,7 +110,10 @@ sealed partial class BuildService(
     async Task BuildAsync(BuildChannel channel, BuildStart start)
     {
         var workspace = Workspace.Create(options);
-        BuildSandbox sandbox = new(options, network, names, workspace);
+        BuildSandbox sandbox = new(options, network, policies, names, workspace)
+        {
+            Egress = start.Egress is "" ? PodEgress.NoMetadata : start.Egress,
+        };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(channel.Ended);
         var building = OnOwnThread(() => Build(channel, start, workspace, sandbox, stop.Token));
         try
@@ -139,7 +145,9 @@ sealed partial class BuildService(
         {
             LogBuild(log, workspace.Id, start.User, start.Tags);
             var blobs = images.Blobs;
-            using CacheLease cache = new(_cache.Value, start.User, repairs.ReportDamage, cancel);
+            // A step's result depends on what it could reach, and a preview must leave nothing in production's cache.
+            var owner = PodEgress.Isolates(sandbox.Egress) ? $"{start.User}\n{sandbox.Egress}" : start.User;
+            using CacheLease cache = new(_cache.Value, owner, repairs.ReportDamage, cancel);
             BuildJob job = new(options, start, channel, workspace, cache, sandbox, _locks, cancel);
             new ImageBuild(job, Fetch, OpenBlob).Run();
             return null;

@@ -1,4 +1,6 @@
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
@@ -97,8 +99,12 @@ static class SecurityModules
             );
         if (asked?.Type == AppArmorProfileType.Localhost)
             return asked.LocalhostProfile;
-        return
-            isEnabled && container.SecurityContext?.Privileged != true && (asked is not null || pod.FollowsKubernetes())
+        // Other pods of `orch apply` have always run without a profile, and may rely on mounting.
+        var isConfined =
+            pod.FollowsKubernetes()
+            || pod.Metadata.Labels.ContainsKey(ComposeNetworks.ServiceLabel)
+            || PodEgress.Of(pod) is not null;
+        return isEnabled && container.SecurityContext?.Privileged != true && (asked is not null || isConfined)
             ? DefaultProfile
             : null;
     }

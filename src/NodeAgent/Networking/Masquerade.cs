@@ -33,7 +33,7 @@ static class Masquerade
         FilterTables.Has(home, NftFamily.Ipv4, Table) && (network.Ipv6 is null || FilterTables.Has(home, NftFamily.Ipv6, Table));
 
     public static Task RemoveAsync(NetworkNamespace home, CancellationToken cancel) => Nft.RunAsync(home,
-        string.Concat((Ipv6.IsThere ? [NftFamily.Ipv4, NftFamily.Ipv6] : (NftFamily[])[NftFamily.Ipv4]).SelectMany(static family => (string[])[Table, ServiceRules.Table, PolicyRules.Table], static (family, table) => family.Without(table))), cancel);
+        string.Concat((Ipv6.IsThere ? [NftFamily.Ipv4, NftFamily.Ipv6] : (NftFamily[])[NftFamily.Ipv4]).SelectMany(static family => (string[])[Table, ServiceRules.Table, PolicyRules.Table, IsolationRules.Table], static (family, table) => family.Without(table))), cancel);
 
     static string Rules(NftFamily family, AddressRange own, AddressRange cluster, int pods, string bridge) => $$"""
         {{family.Without(Table)}}table {{family.Word}} {{Table}} {

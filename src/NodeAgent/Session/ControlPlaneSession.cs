@@ -88,6 +88,7 @@ sealed partial class ControlPlaneSession(
         var node = MachineFacts.Describe(options, promise).ToMessage();
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true, IgnoresRepeatedCalls = true };
         hello.KnowsExternalVolumes = true;
+        hello.KnowsIsolation = true;
         hello.KnowsEncryption = options.CniConfigurations is null;
         hello.Volumes = volumes();
         hello.Watermark = _watermark.Latest;

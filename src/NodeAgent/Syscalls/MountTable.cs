@@ -61,6 +61,10 @@ static class MountTable
         return new FileInfo(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{opened.DangerousGetHandle()}")).LinkTarget!; // it is a link
     }
 
+    /// <summary>Each mount with the type of its filesystem, which follows the separator.</summary>
+    public static IEnumerable<(string Point, string Type)> Types() => File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))
+        .Select(fields => (Unescape(fields[MountPointField]), fields[Array.IndexOf(fields, "-", MountPointField + 2) + 1]));
+
     static IEnumerable<string> Points() => File.ReadLines("/proc/self/mountinfo").Select(line => Unescape(line.Split(' ')[MountPointField]));
 
     // Space, tab, newline and backslash stand as three octal digits.

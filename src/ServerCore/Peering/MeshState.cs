@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Orchestrator.Contracts;
@@ -31,6 +32,9 @@ sealed record MeshState(
     /// <summary>Exists while encryption is on.</summary>
     public static ResourceKey Switch { get; } = JsonRecords.KeyOf(PodEncryption.Option);
 
+    /// <summary>Exists once machines have met on the internet. It then stands in for the servers' option, if none has one.</summary>
+    public static ResourceKey Exposed { get; } = JsonRecords.KeyOf($"{PodEncryption.Option}-default");
+
     public static MeshState Of(ClusterState state) =>
         !state.Objects.TryGetValue(Record.KindName, out var records) ? Read(state)
         : Known.TryGetValue(records, out var known) ? known
@@ -38,14 +42,28 @@ sealed record MeshState(
 
     public static bool Is(ResourceKey key) =>
         key.Kind == Record.KindName
-        && (key == Switch || key.Name.StartsWith(WireGuardRecord.Prefix, StringComparison.Ordinal));
+        && (key == Switch || key == Exposed || key.Name.StartsWith(WireGuardRecord.Prefix, StringComparison.Ordinal));
+
+    /// <summary>Whether a machine that joins from this address turns encryption on.</summary>
+    public static bool IsExposedBy(ClusterState state, string address) =>
+        ServerFeatures.AllHave(state, ServerFeatures.Ownership)
+        && Of(state) is { Mode: EncryptionMode.Unspecified, Servers: var servers }
+        && servers.All(server => server.PodEncryption is null)
+        && servers
+            .Select(server => server.Raft)
+            .Append(address)
+            .Any(each => IPEndPoint.TryParse(each, out var endpoint) && PublicAddresses.Contains(endpoint.Address));
+
+    public static bool IsDefault(ClusterState state, IReadOnlyList<ServerInfo> servers) =>
+        state.Find(Exposed) is not null && servers.All(server => server.PodEncryption is null);
 
     static MeshState Read(ClusterState state)
     {
         var servers = ServerInfo.All(state);
         return new(
             state.Find(Switch) is not null ? EncryptionMode.On
-                : servers.Any(server => server.PodEncryption == PodEncryption.WireGuard) ? EncryptionMode.Preparing
+                : servers.Any(server => server.PodEncryption == PodEncryption.WireGuard) || IsDefault(state, servers)
+                    ? EncryptionMode.Preparing
                 : EncryptionMode.Unspecified,
             servers,
             state

@@ -3,8 +3,10 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
+using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.ApiServer.Previews;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Meta;
 
 namespace Orchestrator.ServerCore.Security;
 
@@ -19,16 +21,28 @@ sealed partial class AccessService
                 user,
                 new(request.Delete ? "delete" : "create", "orchestrator", "previews", request.Namespace)
             );
-            PreviewNamespace preview = new(request.Namespace, request.Name);
+            PreviewNamespace preview = new(request.Namespace, request.Name)
+            {
+                AllowsInternet = request.HasAllowInternet ? request.AllowInternet : null,
+                MayLoosen = IsolationPlugin.MayLoosen(
+                    store.Current,
+                    user,
+                    PreviewNames.NamespaceOf(request.Namespace, request.Name)
+                ),
+            };
             SetPreviewReply reply = new();
             // The server chooses all that is written, so the steps need no rights of the user's.
             WriteRequest write = new(Caller.Controller(user.Author), Origin.Orch, draft =>
             {
-                reply.Existed = preview.FindIn(draft.State) is not null;
+                var found = preview.FindIn(draft.State);
+                var kept = request.KeepTtl && found is not null ? PreviewNames.LifeOf(found)?.Ttl : null;
+                reply.Existed = found is not null;
+                reply.TtlSeconds = (long?)kept?.TotalSeconds ?? request.TtlSeconds;
+                reply.EnforcesIsolation = ServerFeatures.AllHave(draft.State, ServerFeatures.Ownership);
                 foreach (
                     var operation in request.Delete
                         ? preview.Delete(draft.State)
-                        : preview.Put(draft.State, request.TtlSeconds, draft.Now)
+                        : preview.Put(draft.State, reply.TtlSeconds, draft.Now)
                 )
                     draft.Add(operation);
             });

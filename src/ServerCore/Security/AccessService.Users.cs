@@ -4,7 +4,6 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.ApiServer.Rbac;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
@@ -31,19 +30,10 @@ sealed partial class AccessService
             string? warning = null;
             await WriteUserAsync(context, draft =>
             {
-                foreach (
-                    var binding in request
-                        .Roles.Distinct()
-                        .Select(role => UserBindings.For(draft.State, request.Name, role, request.Namespace))
-                        .Concat(
-                            request.ClusterRoles.Select(role => UserBindings.For(draft.State, request.Name, role, ""))
-                        )
-                        .DistinctBy(each => each.Key)
-                )
-                    draft.Add(draft.State.Find(binding.Key) is null ? new Create(binding) : new Update(binding));
-                var bound = draft.Steps.Aggregate(draft.State, (state, step) => state.With(step.Resource!)); // the bindings
-                warning = UnconfinedUsers.Warning(bound, new(request.Name, [.. request.Groups]), request.Namespace);
-                var user = UserRecord.ForIssuing(draft.State, request.Name);
+                var grant = UserGrant.Decide(draft.State, request, draft.Now);
+                foreach (var operation in grant.Operations)
+                    draft.Add(operation);
+                (var user, warning) = (grant.User, grant.Warning);
                 try
                 {
                     reply.Certificate = authority.Sign(
@@ -129,6 +119,7 @@ sealed partial class AccessService
             Status =
                 isAdmin ? "Active"
                 : !authority.Record.Roots.Any(root => root.Digest == user.Signer) ? "Revoked"
+                : UserRecord.LostHome(state, user.Name) is not null ? "Revoked"
                 : user.Expires < clock.GetUtcNow() ? "Expired"
                 : user.IsSuspended(state) ? "Suspended"
                 : "Active",

@@ -12,6 +12,8 @@ sealed class CertificateAuthenticator(Gate gate, ClusterStore store, TimeProvide
     {
         if (ClientCertificate.Of(request) is not var (identity, expires, revoked))
             return null;
+        if (identity.Purpose == Purpose.User && UserRecord.LostHome(store.Current, identity.Name) is { } home)
+            throw Authorization.Unauthorized($"{identity} was made for namespace {home}, which has been deleted");
         if (
             identity.Purpose == Purpose.User
             && UserSuspension.Covers(store.Current, identity.Name, identity.Membership)
@@ -24,6 +26,7 @@ sealed class CertificateAuthenticator(Gate gate, ClusterStore store, TimeProvide
             : Caller.From(identity) with
             {
                 Revoked = revoked,
+                Held = new(_ => clock.GetUtcNow() <= expires),
             };
     }
 }

@@ -112,7 +112,7 @@ public sealed partial class ClusterAuthority(
 
     /// <summary>A token of a role that several machines may use, as text.</summary>
     public async Task<string> NewTokenAsync(Purpose role, TimeSpan life, CancellationToken cancel) =>
-        (await NewTokenAsync(role, life, once: false, $"server {options.ServerName}", cancel)).Token.ToText();
+        (await NewTokenAsync(role, life, once: role == Purpose.Server, $"server {options.ServerName}", cancel)).Token.ToText();
 
     /// <summary>
     /// Once, for the server that made the CA: puts it into the store. What the store has from before, as after the restore of a backup, was another cluster's: who

@@ -91,7 +91,7 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
                 entry.BreakOff();
             }
 
-            await store.ChangeAsync(revision, static change => MemberRecord.Is(change.Key) || UserRecord.Is(change.Key), token);
+            await store.ChangeAsync(revision, static change => MemberRecord.Is(change.Key) || UserRecord.Is(change.Key) || change is { After: null, Key.Kind: Model.Meta.Namespace.KindName }, token);
         }
     }
 

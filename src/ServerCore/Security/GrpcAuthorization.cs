@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Authentication;
 using Orchestrator.ApiServer.Grpc;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rest;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Store;
@@ -14,7 +15,13 @@ using Orchestrator.Store;
 namespace Orchestrator.ServerCore.Security;
 
 /// <summary>Authenticates, authorizes and audits gRPC calls, before their requests are read.</summary>
-sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, ClusterStore store, FlowControl flow)
+sealed class GrpcAuthorization(
+    Gate gate,
+    RequestAuthentication authentication,
+    ClusterStore store,
+    FlowControl flow,
+    OpenStreams streams
+)
 {
     const string StatusHeader = "grpc-status";
 
@@ -51,6 +58,7 @@ sealed class GrpcAuthorization(Gate gate, RequestAuthentication authentication, 
             var caller = rule is { Callers: [] } ? Caller.Anonymous : await AdmitAsync(http, rule, audit);
             var isUnary = method.Type == MethodType.Unary;
             await using var revocation = isUnary ? default : caller.Revoked.Register(http.Abort);
+            using var tracked = isUnary ? null : streams.Track(caller, http.Abort);
             await (isUnary ? flow.QueueAsync(http, caller, ServeUnlessRevokedAsync) : serve(http));
 
             Task ServeUnlessRevokedAsync() =>

@@ -10,6 +10,7 @@ using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Leading;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
@@ -37,12 +38,19 @@ sealed partial class JoiningService(
             var state = await store.ReadAsync(context.CancellationToken);
             var (token, revision) = Checked(state, request);
             var (member, notice) = Newcomer(state, token.Role, request.Name);
-            CheckEncryption(state, request);
+            var exposes = options.PodEncryption is null && MeshState.IsExposedBy(state, request.ReachedAt);
+            CheckEncryption(state, request, exposes);
             if (!request.BehindNat || token.Role != Purpose.Agent) await CheckReachedAsync(request, token.Role, context.CancellationToken);
             var certificate = Signed(request, member);
             // Whoever is let in is known to the one who decides that a root is needed no more.
             List<Operation> operations = [new Expect(token.Key, revision), AuthorityRecord.Unchanged(state), .. member.Issued(certificate, previousKey: null).Put(state), .. Succession.Begin(state, member.Name)];
             if (state.Find(WireGuardRecord.KeyOf(member.Name)) is { } keys) operations.Add(new Delete(keys.Key)); // of the machine that had the name
+            if (exposes)
+            {
+                operations.Add(state.Put(MeshState.Exposed.Name, PodEncryption.WireGuard));
+                notice = $"{notice}{(notice is "" ? "" : "; ")}pod traffic would cross the internet, so the cluster now encrypts it: open UDP port {PodEncryption.Port} between the machines";
+            }
+
             if (token.Once) operations.Add(new Delete(token.Key));
             var command = new Command(Guid.NewGuid().ToString("N"), clock.GetUtcNow(), $"{Identity.WordOf(token.Role)} {request.Name}") { Operations = operations };
             if (await store.WriteAsync(command, context.CancellationToken) is not Applied and var refused)
@@ -124,9 +132,12 @@ sealed partial class JoiningService(
         }
     }
 
-    void CheckEncryption(ClusterState state, JoinRequest request)
+    void CheckEncryption(ClusterState state, JoinRequest request, bool exposes)
     {
-        var encrypts = MeshState.Of(state).Mode != EncryptionMode.Unspecified || options.PodEncryption == PodEncryption.WireGuard;
+        if (exposes && !request.CanEncrypt)
+            throw new RpcException(new Status(StatusCode.FailedPrecondition,
+                "pod traffic would cross the internet, so it has to be encrypted: install wireguard-tools on every machine and use no --cni-conf-dir, or start the servers with --pod-encryption none"));
+        var encrypts = exposes || MeshState.Of(state).Mode != EncryptionMode.Unspecified || options.PodEncryption == PodEncryption.WireGuard;
         if (encrypts ? request.CanEncrypt : !request.BehindNat) return;
         throw new RpcException(new Status(StatusCode.FailedPrecondition, encrypts
             ? "this cluster encrypts pod traffic: a node needs orchd 0.3, wireguard-tools and no --cni-conf-dir; so does an ingress, with the servers' release"

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
@@ -29,6 +30,10 @@ sealed record UserRecord(
     // Each request asks for its caller's.
     static readonly ConditionalWeakTable<Record, UserRecord> Parsed = [];
 
+    /// <summary>Null until it is known, as for a user of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UserHome? Home { get; init; }
+
     string Membership => Generation == 0 ? "" : Generation.ToString("x16", CultureInfo.InvariantCulture);
 
     public static UserRecord? Find(ClusterState state, string name) =>
@@ -52,13 +57,18 @@ sealed record UserRecord(
 
     public static bool IsRevoked(ClusterState state, Identity user) =>
         string.CompareOrdinal(user.Membership, FindOrNew(state, user.Name).Membership) < 0
-        || UserSuspension.Covers(state, user.Name, user.Membership);
+        || UserSuspension.Covers(state, user.Name, user.Membership)
+        || LostHome(state, user.Name) is not null;
 
     /// <summary>For a new certificate. That of a suspended user replaces the earlier ones, which may have been revoked.</summary>
     public static UserRecord ForIssuing(ClusterState state, string name) =>
         FindOrNew(state, name) is var user && user.IsSuspended(state) ? new(name, state.Revision, []) : user;
 
     public bool IsSuspended(ClusterState state) => UserSuspension.Covers(state, Name, Membership);
+
+    /// <summary>The namespace that the user was made for, if that has been deleted.</summary>
+    public static string? LostHome(ClusterState state, string name) =>
+        Find(state, name)?.Home is { } home && home.IsGone(state, name) ? home.Name : null;
 
     public static Identity AdminIdentity(ClusterState state) =>
         FindOrNew(state, Admin) is var admin && admin.Generation == 0

@@ -155,6 +155,8 @@ sealed class RestorePlan
             ? NamespaceCopy.Of(saved, _view.Selection.Namespace, _request.TargetNamespace, notes.Add)
             : saved;
         _view.RequireLive(wanted.Key);
+        if (IsCopy && wanted is Namespace home)
+            wanted = CopyTarget.Isolated(home);
         if (wanted is PersistentVolumeClaim claim)
             return Claims.Decide((PersistentVolumeClaim)saved, claim);
         var live = _view.Now.Find(wanted.Key);
@@ -168,7 +170,7 @@ sealed class RestorePlan
             : RolledOutImages.Pin(wanted, live, _view.Then, _withImages, Warnings.Add);
         var note = string.Join("; ", notes);
         if (live is not null)
-            return Existing(wanted, live, note);
+            return Existing(Confinement.Keep(wanted, live), live, note);
         Warnings.AddRange(
             from volume in ImageUsage.SpecOf(wanted)?.Volumes ?? []
             where volume.HostPath is not null

@@ -6,6 +6,8 @@ using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rollbacks;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Registry;
@@ -53,6 +55,9 @@ sealed class RestoreRun(
                     )
                 );
         var warnings = await WriteAsync(plan.Steps, caller, dryRun: true, token);
+        var isolated = await IsolateAsync(request, plan, caller, token);
+        if (isolated.Length > 0 && !request.DryRun)
+            (view, plan) = await PlanAsync(); // an overwrite of the namespace must keep its isolation
         if (!request.DryRun)
         {
             foreach (var image in pushed)
@@ -71,7 +76,7 @@ sealed class RestoreRun(
                 missing.Select(image => image.Item(request.SkipImages ? Outcome.Skip : Outcome.Create)),
                 plan.Steps.Select(step => BackupComparison.Item(step.Outcome, step.Object, step.Note, step.Live)),
             },
-            Warnings = { view.Warnings(), plan.Warnings, plan.Claims.Warnings, warnings },
+            Warnings = { view.Warnings(), plan.Warnings, plan.Claims.Warnings, warnings, isolated },
             Restores = { plan.Claims.Restores.Select(each => each.ToUserMessage()) },
         };
 
@@ -94,6 +99,31 @@ sealed class RestoreRun(
             );
             return decided.Claims.Problems is [_, ..] problems ? throw Rejected(problems) : (current, decided);
         }
+    }
+
+    /// <summary>Isolates an existing namespace that workloads are copied into. A new one is created isolated.</summary>
+    /// <returns>What the user is told of that.</returns>
+    async Task<string[]> IsolateAsync(
+        PartialRestoreRequest request,
+        RestorePlan plan,
+        Caller caller,
+        CancellationToken token
+    )
+    {
+        var (state, target) = (store.Current, request.TargetNamespace);
+        if (target == request.Selection.Namespace)
+            return [];
+        string[] notice = [$"the pods of {target} reach only each other, until `orch isolation lift {target}`"];
+        if (CopyTarget.Undecided(state, target, plan.Steps) is not { } home)
+            return state.Find(new(Namespace.KindName, "", target)) is null ? notice : [];
+        if (CopyTarget.Problem(state, home) is { } problem)
+            throw Rejected([problem]);
+        // The caller may lack the right to change the namespace, and gains nothing by this.
+        WriteRequest write = new(Caller.Controller(caller.Author), Origin.Orch, draft =>
+            draft.Add(new Update(home.WithLevel(IsolationLevel.Full)))
+        );
+        await pipeline.WriteAsync(write with { DryRun = request.DryRun }, token);
+        return notice;
     }
 
     static RpcException Rejected(IEnumerable<string> problems) =>

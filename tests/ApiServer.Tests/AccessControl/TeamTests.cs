@@ -141,13 +141,37 @@ public sealed class TeamTests : IAsyncLifetime
         Assert.Contains(message, problems[^1].Message.Text);
     }
 
+    [Theory]
+    [InlineData("'annotations':{'isolation.orchestrator/level':'internet'}")]
+    [InlineData("'annotations':{'isolation.orchestrator/level':null}")]
+    [InlineData("'annotations':{'isolation.orchestrator/previews':'none'}")]
+    [InlineData("'annotations':{'isolation.orchestrator/cloud-metadata':'allow'}")]
+    [InlineData("'labels':{'pod-security.kubernetes.io/enforce':null}")]
+    [InlineData("'labels':{'pod-security.kubernetes.io/enforce-version':'v1.0'}")]
+    public async Task No_role_in_a_namespace_loosens_its_confinement(string change)
+    {
+        await _server.Api.BindAsync("owner", "cluster-admin", "default");
+        var owner = _server.Api.As("owner");
+        await owner.PatchAsync(
+            Home,
+            Json(
+                "{'metadata':{'labels':{'pod-security.kubernetes.io/enforce':'baseline'},'annotations':{'isolation.orchestrator/level':'full'}}}"
+            )
+        );
+        var patch = Json($"{{'metadata':{{{change}}}}}");
+
+        foreach (var path in (string[])[Home, $"{Home}/status"])
+            Assert.Equal(403, (await owner.SendAsync("PATCH", path, patch, ApiClient.MergePatch)).Code);
+        await _server.Api.PatchAsync(Home, patch);
+    }
+
     [Fact]
     public async Task An_editor_is_warned_of_until_the_namespace_has_a_pod_security_level()
     {
         await _server.Api.BindAsync("viewer", "view", "default");
         Assert.Null(Warning("viewer"));
         Assert.EndsWith(
-            "kubectl label namespace default pod-security.kubernetes.io/enforce=baseline",
+            "kubectl label namespace default pod-security.kubernetes.io/enforce=baseline --overwrite",
             Warning("editor")
         );
 

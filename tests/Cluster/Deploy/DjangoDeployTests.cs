@@ -221,13 +221,19 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
         ]?["podIP"];
         foreach (
             var (address, isReached) in ((string, bool)[])
-                [("db 5432", true), ($"{database} 5432", false), ($"{Lan.OuterAddress} 14000", false)]
+                [
+                    ("db 5432", true),
+                    ($"{database} 5432", false),
+                    ($"{Lan.OuterAddress} 14000", false),
+                    ($"{Cluster.Hosts[0].Address} 6440", false),
+                ]
         )
             Assert.Equal(
                 isReached,
                 (await CiAsync($"exec -n shop--pr-1 deploy/web -- busybox nc -w 2 {address} -e busybox true")).ExitCode
                     == 0
             );
+        Assert.Contains("needs an administrator", (await CiAsync("deploy --preview pr-1 --allow-internet")).Error);
         foreach (var image in (string[])["django:5", "orch.internal/other/web"])
             Assert.Contains(
                 "may push only images named orch.internal/shop/NAME",

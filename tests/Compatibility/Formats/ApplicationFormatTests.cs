@@ -10,6 +10,7 @@ using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Logs.History;
 using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Volumes;
+using Orchestrator.Reconcile;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;

@@ -127,6 +127,23 @@ public sealed class PodEncryptionTests
         string? Probed() => SilentMachine.AddressOf(_state, NodeOf("b"), "a")?.ToString();
     }
 
+    [Fact]
+    public void A_join_over_a_public_address_turns_it_on_unless_a_server_has_the_option()
+    {
+        Start("s1", null);
+        Assert.False(MeshState.IsExposedBy(_state, "10.0.0.2:6441"));
+        Assert.True(MeshState.IsExposedBy(_state, "203.0.113.2:6441"));
+
+        Apply([_state.Put(MeshState.Exposed.Name, PodEncryption.WireGuard)]);
+        Apply([EncryptionSwitch.Decide(_state, EncryptionSwitch.Chosen(_state, null))]);
+        Assert.Equal(EncryptionMode.On, EncryptionSwitch.ModeFor(_state, null));
+
+        Assert.Equal(EncryptionMode.Off, Start("s1", PodEncryption.None));
+        Assert.False(MeshState.IsExposedBy(_state, "203.0.113.2:6441"));
+        Start("s1", PodEncryption.None);
+        Assert.Equal(EncryptionMode.Unspecified, Start("s1", null));
+    }
+
     static string Key(byte fill) => Convert.ToBase64String(Enumerable.Repeat(fill, 32).ToArray());
 
     static Node NodeOf(string name, ConditionStatus ready = ConditionStatus.True) =>

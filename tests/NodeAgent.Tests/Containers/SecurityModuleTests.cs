@@ -1,4 +1,5 @@
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Tests.Pods;
@@ -54,6 +55,20 @@ public sealed class SecurityModuleTests
             Assert.Equal(without, Profile(isEnabled: false));
 
         string? Profile(bool isEnabled) => SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], isEnabled);
+    }
+
+    [Fact]
+    public void A_Compose_container_gets_the_default_profile_without_a_setting_in_its_template()
+    {
+        var pod = SpecPods.Of("");
+        var labels = new Dictionary<string, string> { [ComposeNetworks.ServiceLabel] = "web" };
+        pod = pod with { Metadata = pod.Metadata with { Labels = labels } };
+
+        Assert.Equal(
+            SecurityModules.DefaultProfile,
+            SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], true)
+        );
+        Assert.Null(SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], false));
     }
 
     [Theory]

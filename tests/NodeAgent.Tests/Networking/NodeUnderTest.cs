@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Policies;
@@ -48,7 +49,7 @@ sealed class NodeUnderTest
     {
         Host host = new(directory, name);
         made.Add(host);
-        PolicyFilter policies = new(host.Namespace, TimeProvider.System, NullLogger.Instance);
+        PolicyFilter policies = new(host.Namespace, TimeProvider.System, NullLogger.Instance) { Network = () => new(AddressRange.Parse("10.244.0.0/16"), Range, [], ipv6) };
         made.Add(policies);
         NodeUnderTest node = new(directory, name, host, policies, ipv6, made);
         Assert.Empty(await node._network.ConfigureAsync(node._cluster, CancellationToken.None));
@@ -84,6 +85,17 @@ sealed class NodeUnderTest
         await _policies.AdmitAsync(new LocalPod(Labelled(name), pod.Address, pod.Ipv6), CancellationToken.None);
         return pod;
     }
+
+    /// <summary>A pod as the servers send one with restricted egress.</summary>
+    public async Task<PodOnNode> AdmittedAsync(string name, string? @namespace, string egress)
+    {
+        var pod = Pod(name);
+        await _policies.AdmitAsync(new LocalPod(Restricted(name, @namespace, egress), pod.Address, pod.Ipv6), CancellationToken.None);
+        return pod;
+    }
+
+    public static Pod Restricted(string name, string? @namespace, string egress) =>
+        (Labelled(name) with { Metadata = Labelled(name).Metadata with { Namespace = @namespace } }).Annotated(PodEgress.Annotation, egress);
 
     public static Pod Labelled(string name) => new()
     {

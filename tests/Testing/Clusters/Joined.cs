@@ -14,7 +14,7 @@ public sealed class Joined(Lan lan)
     {
         _first = first;
         await UseAsync(first);
-        await Eventually.HoldsAsync(async () => (_token = (await Shell.TryAsync(OrchCommand([first], ["token", "create", "--role", "server", "-q"]))).Output.Trim()).Length > 0, "a token", lan.LogTails);
+        await Eventually.HoldsAsync(async () => (_token = (await Shell.TryAsync(OrchCommand([first], ["token", "create", "--role", "server", "--once=false", "-q"]))).Output.Trim()).Length > 0, "a token", lan.LogTails);
     }
 
     /// <summary>Users work with the cluster of this host from now on.</summary>

@@ -40,7 +40,7 @@ static class ClusterBackupCommands
         return Connected(
             new(
                 "activate",
-                "Make a restored copy the real cluster: start its backups, alerts, certificates, addresses and CronJobs."
+                "Make a restored copy the real cluster: lift its isolation, and start its backups, alerts, certificates, addresses and CronJobs."
             )
             {
                 force,
@@ -52,7 +52,7 @@ static class ClusterBackupCommands
                 if (await BackupHealth.ReadAsync(cluster, token) is { IsCopy: true })
                     DataPrompt.Confirm(
                         [
-                            "this cluster will use the original's backup locations, receivers and addresses; make sure that the original is off",
+                            "this cluster will use the original's backup locations, receivers and addresses, and its pods the original's storage and services; make sure that the original is off",
                         ],
                         parsed.GetValue(yes)
                     );

@@ -19,13 +19,13 @@ static class TokenCommand
         var role = new Option<string>("--role") { Description = "the machine's role: server, agent or ingress", Required = true };
         role.AcceptOnlyFromAmong("server", "agent", "ingress");
         var ttl = new Option<string>("--ttl") { Description = "the token's lifetime, such as 30m, 24h or 7d", DefaultValueFactory = _ => "24h" };
-        var once = new Option<bool>("--once") { Description = "valid for one machine only" };
+        var once = new Option<bool?>("--once") { Description = "valid for one machine only; the default for a server, unless you pass --once=false" };
         var quiet = new Option<bool>("--quiet", "-q") { Description = "print only the token" };
         var command = new Command("create", "Create a join token and print the join command.") { role, ttl, once, quiet };
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
-            var request = new CreateTokenRequest { Role = parsed.GetValue(role)!, TtlSeconds = Seconds(parsed.GetValue(ttl)!), Once = parsed.GetValue(once) }; // required, and has a default
+            var request = new CreateTokenRequest { Role = parsed.GetValue(role)!, TtlSeconds = Seconds(parsed.GetValue(ttl)!), Once = parsed.GetValue(once) ?? parsed.GetValue(role) == "server" }; // required, and has a default
             var made = await cluster.AskAccessAsync(client => client.CreateTokenAsync(request, cancellationToken: token).ResponseAsync);
             Console.WriteLine(parsed.GetValue(quiet) ? made.Token : $"orchd {request.Role} --join {string.Join(',', made.Servers.Select(server => new Uri(server).Authority))} --token {made.Token}");
             return 0;

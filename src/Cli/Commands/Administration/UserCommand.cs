@@ -92,11 +92,11 @@ static class UserCommand
                     Renewable = parsed.GetValue(renewable),
                 };
                 using var cluster = shared.Connect(parsed);
-                if (app is not null)
-                    await DeployUser.ConfineAsync(cluster, app, token);
-                var reply = await cluster.AskAccessAsync(client =>
-                    client.AddUserAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
-                );
+                Task<JoinReply> AddAsync() =>
+                    cluster.AskAccessAsync(client =>
+                        client.AddUserAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
+                    );
+                var reply = await (app is null ? AddAsync() : DeployUser.AddAsync(cluster, app, AddAsync, token));
                 if (
                     @namespace is not null
                     && bound.FirstOrDefault(role => role.StartsWith("orchestrator:image-", StringComparison.Ordinal))

@@ -1,17 +1,25 @@
 using System.Diagnostics;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Policies;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Cni;
 using Orchestrator.NodeAgent.Networking.Names;
+using Orchestrator.NodeAgent.Networking.Policies;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds.Running;
 
 /// <summary>A build's container and its network, which is connected as a pod's is when a step first needs it.</summary>
-sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstream names, Workspace workspace)
+sealed class BuildSandbox(
+    NodeAgentOptions options,
+    AgentNetwork network,
+    PolicyFilter policies,
+    Upstream names,
+    Workspace workspace
+)
 {
     public const string Hostname = "build";
 
@@ -25,6 +33,9 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
         _ => Path.Combine(workspace.DataDirectory, "cni.json")
     );
     PodAddresses? _addresses;
+
+    /// <summary>One of <see cref="PodEgress"/>.</summary>
+    public string Egress { get; init; } = PodEgress.Web;
 
     public string Cgroup => $"{options.CgroupRoot}/{workspace.Id}";
 
@@ -51,9 +62,19 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
             NetworkReadiness.WaitAsync(options, network, cancel).GetAwaiter().GetResult();
             File.WriteAllBytes(_connected, []);
             _namespaces.Make(Hostname, hostNetwork: false);
-            _addresses = _cni.IsChosen
+            var given = _cni.IsChosen
                 ? _cni.AttachAsync(Pod, _namespaces.Network, cancel).GetAwaiter().GetResult().Addresses
                 : network.Node.Attach(workspace.Id, _namespaces, RangeOfNode());
+            // Without a namespace, so that no NetworkPolicy selects it.
+            var filtered = (Pod with { Metadata = Pod.Metadata with { Namespace = null } }).Annotated(
+                PodEgress.Annotation,
+                Egress
+            );
+            policies
+                .AdmitAsync(new(filtered, $"{given.Ipv4}", given.Ipv6?.ToString()), cancel)
+                .GetAwaiter()
+                .GetResult();
+            _addresses = given;
         }
 
         return _namespaces.Network;
@@ -114,6 +135,7 @@ sealed class BuildSandbox(NodeAgentOptions options, AgentNetwork network, Upstre
             return;
         await _cni.DetachAsync(workspace.Id, _namespaces.Network, CancellationToken.None);
         network.Node.Detach(workspace.Id);
+        await policies.ForgetAsync(workspace.Id, CancellationToken.None);
     }
 
     AddressRange RangeOfNode() =>

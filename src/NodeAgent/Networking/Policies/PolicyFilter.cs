@@ -27,8 +27,13 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     // Since this began: a table that was made is made anew or taken away.
     bool _hasIpv6;
 
-    /// <summary>The addresses of all nodes' pods, once they are known.</summary>
-    public Func<AddressRange?>? PodRange { get; init; }
+    /// <summary>The cluster's ranges and nodes, once they are known.</summary>
+    public Func<ClusterNetwork?>? Network { get; init; }
+
+    public string Bridge { get; init; } = NodeNetwork.DefaultBridge;
+
+    // IPv6 too in a cluster without it, since pods have link-local addresses.
+    static NftFamily[] IsolatedFamilies => Ipv6.IsThere ? [NftFamily.Ipv4, NftFamily.Ipv6] : [NftFamily.Ipv4];
 
     NftFamily[] Families => _hasIpv6 ? [NftFamily.Ipv4, NftFamily.Ipv6] : [NftFamily.Ipv4];
 
@@ -104,7 +109,8 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
     /// <exception cref="IOException">The kernel refuses them; it is tried again.</exception>
     public Task MendAsync(CancellationToken cancel) => ChangeAsync(() =>
     {
-        if (_policies.Count == 0 || Families.All(family => FilterTables.Has(home, family, PolicyRules.Table))) return false;
+        if ((_policies.Count == 0 || Families.All(family => FilterTables.Has(home, family, PolicyRules.Table)))
+            && (_pods.Values.All(pod => PodEgress.Of(pod.Pod) is null) || IsolatedFamilies.All(family => FilterTables.Has(home, family, IsolationRules.Table)))) return false;
         _programmed = "";
         return true;
     }, cancel);
@@ -139,8 +145,10 @@ sealed partial class PolicyFilter(NetworkNamespace home, TimeProvider time, ILog
             if ((!change() && _settled) || !_restored.Task.IsCompleted) return;
             _settled = false;
             _hasIpv6 |= _pods.Values.Any(pod => pod.Ipv6 is not null);
+            var network = Network?.Invoke();
             var rules = string.Concat(Families.Select(family =>
-                _policies.Count == 0 ? family.Without(PolicyRules.Table) : PolicyRules.Whole(family, _policies, _pods.Values, PodRange?.Invoke())));
+                _policies.Count == 0 ? family.Without(PolicyRules.Table) : PolicyRules.Whole(family, _policies, _pods.Values, network?.ClusterRange)))
+                + string.Concat(IsolatedFamilies.Select(family => IsolationRules.Whole(family, _policies, _pods.Values, network, Bridge)));
             if (rules != _programmed) await Nft.RunAsync(home, rules, cancel);
             (_programmed, _settled) = (rules, true);
             if (_told > _revision) Came(_told);

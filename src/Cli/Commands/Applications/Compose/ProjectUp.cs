@@ -190,6 +190,7 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
                 ? running
                 : await new ServiceImages(objects.Cluster)
                 {
+                    Namespace = objects.Namespace,
                     Pull = settings.Pull == "always",
                     IsQuiet = options.IsBuildQuiet,
                 }.BuildAsync(

@@ -15,6 +15,9 @@ namespace Orchestrator.Cli.Commands.Applications.Compose;
 /// <summary>Builds a project's images into the cluster's registry, for <c>build</c> and <c>up</c>.</summary>
 sealed partial class ServiceImages(ClusterConnection cluster)
 {
+    /// <inheritdoc cref="BuildOptions.Namespace"/>
+    public string Namespace { get; init; } = "";
+
     public bool NoCache { get; init; }
 
     public bool Pull { get; init; }
@@ -237,7 +240,12 @@ sealed partial class ServiceImages(ClusterConnection cluster)
 
     async Task<string> BuildAsync(ConvertedService service, BuildOptions options, CancellationToken token)
     {
-        options = options with { Platforms = service.Architectures, SkipsAbsentPlatforms = true };
+        options = options with
+        {
+            Platforms = service.Architectures,
+            SkipsAbsentPlatforms = true,
+            Namespace = Namespace,
+        };
         var progress = IsQuiet ? TextWriter.Null : Console.Error;
         await progress.WriteLineAsync($"{service.Name}: building {options.Tags[0]}");
         try

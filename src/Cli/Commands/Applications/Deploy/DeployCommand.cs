@@ -29,7 +29,7 @@ sealed class DeployCommand(ComposeOptions options)
     };
     readonly Option<string> _ttl = new("--ttl")
     {
-        Description = "with --preview: remove it so long after this deploy; 3d by default",
+        Description = "with --preview: remove it so long after each deploy; 3d by default",
     };
     readonly Option<bool> _remove = new("--remove") { Description = "with --preview: remove it now" };
     readonly Option<bool> _dryRun = DryRun.Option("build and change nothing, and list the objects");
@@ -117,9 +117,8 @@ sealed class DeployCommand(ComposeOptions options)
                 parsed.GetValue(_output) is null ? null : output,
                 token
             );
-        var ttl = parsed.GetValue(_ttl) is { } text ? Spans.Read(text) : DefaultTtl;
         if (preview is not null)
-            await ExtendPreviewAsync(application, objects, project, target, ttl, token);
+            await ExtendPreviewAsync(application, objects, project, target, parsed, token);
         return await new DeployRun(options, objects, project, state, output).DeployAsync(target, token);
     }
 
@@ -210,7 +209,6 @@ sealed class DeployCommand(ComposeOptions options)
             objects.CreatesNamespace || target.Preview is not null
                 ? ProjectObjects.NamespaceManifest(objects.Project, objects.Namespace).Written
                 : null,
-            target.Preview is null ? null : PreviewIsolation.Policy(objects.Namespace, target.Settings.AllowsInternet),
             await DeployIssuer.MissingAsync(isOnline ? objects : null, objects.Namespace, target.Settings, token),
         ];
         var documents = first.OfType<JsonObject>().Concat(converted.Objects.Select(each => each.Written)).ToList();
@@ -228,10 +226,19 @@ sealed class DeployCommand(ComposeOptions options)
         ProjectObjects objects,
         Project project,
         DeployTarget target,
-        TimeSpan ttl,
+        ParseResult parsed,
         CancellationToken token
     )
     {
+        var ttl = parsed.GetValue(_ttl);
+        SetPreviewRequest request = new()
+        {
+            Name = target.Preview,
+            TtlSeconds = (long)(ttl is null ? DefaultTtl : Spans.Read(ttl)).TotalSeconds,
+            KeepTtl = ttl is null,
+        };
+        if (parsed.GetValue(_flags.AllowInternet) is { } allows)
+            request.AllowInternet = allows;
         // Only for its errors, which must leave no namespace behind.
         ReleaseConverter.Convert(project, new(objects.Namespace) { Cluster = new([], [], false) }, target);
         if (project.Diagnostics.HasErrors && !options.Report(project))
@@ -241,10 +248,11 @@ sealed class DeployCommand(ComposeOptions options)
             && await application.FindAsync(new(Namespace.KindName, "", application.Namespace), token) is null
         )
             await application.ApplyAsync([], token);
-        await SetPreviewAsync(application, new() { Name = target.Preview, TtlSeconds = (long)ttl.TotalSeconds }, token);
-        await objects.ApplyAsync([PreviewIsolation.Policy(objects.Namespace, target.Settings.AllowsInternet)], token);
+        var reply = await SetPreviewAsync(application, request, token);
+        if (!reply.EnforcesIsolation)
+            throw new CliException("a preview is isolated only once all servers are upgraded, so it was not deployed");
         await Console.Error.WriteLineAsync(
-            $"preview {target.Preview} is in namespace {objects.Namespace}, and is removed in {Model.Tables.Durations.Text(ttl)}"
+            $"preview {target.Preview} is in namespace {objects.Namespace}, and is removed in {Model.Tables.Durations.Text(TimeSpan.FromSeconds(reply.TtlSeconds))}"
         );
     }
 

@@ -39,7 +39,10 @@ sealed partial class DeployFlags
     };
 
     public Option<bool?> AllowInternet { get; } =
-        new("--allow-internet") { Description = "with --preview: let it connect to public addresses" };
+        new("--allow-internet")
+        {
+            Description = "with --preview: let it connect to public addresses, if you administer the cluster",
+        };
 
     public IReadOnlyList<Option> All => [_hosts, _service, _port, _issuer, _timeout, _monitor, AllowInternet];
 
@@ -54,7 +57,6 @@ sealed partial class DeployFlags
             Port = parsed.GetValue(_port) ?? stored.Port,
             TimeoutSeconds = Seconds(parsed, _timeout, least: 1) ?? stored.TimeoutSeconds,
             MonitorSeconds = Seconds(parsed, _monitor, least: 0) ?? stored.MonitorSeconds,
-            AllowsInternet = parsed.GetValue(AllowInternet) ?? stored.AllowsInternet,
         };
         if (settings.Port is < 1 or > ushort.MaxValue)
             throw new CliException("--port takes a number from 1 to 65535");

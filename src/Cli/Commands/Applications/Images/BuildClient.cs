@@ -93,6 +93,7 @@ static class BuildClient
             {
                 options.Secrets.ToDictionary(secret => secret.Key, secret => ByteString.CopyFrom(secret.Value)),
             },
+            TargetNamespace = options.Namespace,
             NoCache = options.NoCache,
             Pull = options.Pull,
             NoNetwork = options.NoNetwork,

@@ -32,6 +32,9 @@ sealed record BuildOptions
     /// <summary>Further contexts by name: a directory, or <c>docker-image://NAME</c>.</summary>
     public IReadOnlyDictionary<string, string> Contexts { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>The namespace that will run the image, whose isolation holds for the build.</summary>
+    public string Namespace { get; init; } = "";
+
     public bool NoCache { get; init; }
 
     public bool Pull { get; init; }
