@@ -6,6 +6,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Routes;
 
 namespace Orchestrator.ApiServer.Rollbacks;
 
@@ -18,6 +19,9 @@ public sealed class WithdrawnAccess(ClusterState then, ClusterState now, Cluster
 
     const int MaxNamed = 5;
 
+    /// <summary>The annotations by which an administrator gives a namespace more.</summary>
+    static readonly string[] Grants = [DataOwners.Inherit, NamespaceGrants.Hosts, NamespaceGrants.AllowedUpstreams];
+
     /// <returns>What may come back, or null for nothing; and what may not, or null for nothing.</returns>
     public (Resource? Allowed, string? Withheld) Limit(Resource past) =>
         past switch
@@ -26,15 +30,23 @@ public sealed class WithdrawnAccess(ClusterState then, ClusterState now, Cluster
                 binding
             ),
             Unstructured { Key.Kind: RbacPolicy.Role or RbacPolicy.ClusterRole } role => LimitRules(role),
-            Namespace
-                when past.Annotation(DataOwners.Inherit) == "true"
-                    && (now.Find(past.Key) ?? beforeDeletion?.Find(past.Key)) is { } last
-                    && last.Annotation(DataOwners.Inherit) is var grant and not "true" => (
-                DataOwners.With(past, DataOwners.Inherit, grant),
-                $"the grant {DataOwners.Inherit} was withdrawn"
+            Namespace when (now.Find(past.Key) ?? beforeDeletion?.Find(past.Key)) is { } last => LimitGrants(
+                past,
+                last
             ),
             _ => (past, null),
         };
+
+    static (Resource?, string?) LimitGrants(Resource past, Resource last)
+    {
+        var withdrawn = Array.FindAll(Grants, key =>
+            past.Metadata.Annotations.ListAt(key).Except([.. last.Metadata.Annotations.ListAt(key), "false"]).Any()
+        );
+        return (
+            withdrawn.Aggregate(past, (home, key) => DataOwners.With(home, key, last.Annotation(key))),
+            withdrawn is [] ? null : $"the grant {string.Join(" and ", withdrawn)} was withdrawn"
+        );
+    }
 
     /// <summary>The state that says who has access. The deletion of a namespace withdraws none.</summary>
     ClusterState BaselineOf(Resource past) =>

@@ -109,6 +109,19 @@ public sealed class WithdrawnAccessTests : PartialRestoreWorld
     }
 
     [Theory]
+    [InlineData("ingress.orchestrator/hosts", "a.example,b.example", "a.example")]
+    [InlineData("ingress.orchestrator/allowed-upstreams", "192.0.2.0/24", null)]
+    public async Task No_rollback_gives_a_namespace_a_withdrawn_grant(string key, string before, string? after)
+    {
+        await UpdateAsync(DataOwners.With(State.Find(Shop)!, key, before), Admin);
+        var backup = BackUp();
+        await UpdateAsync(DataOwners.With(State.Find(Shop)!, key, after), Admin);
+
+        Assert.Equal(["shop"], await UndoAsync(true, backup));
+        Assert.Equal(after, State.Find(Shop)!.Annotation(key));
+    }
+
+    [Theory]
     [InlineData("", "'annotations':{'storage.orchestrator/replicated':'true'}", "orch volume replicate data -n shop")]
     [InlineData("'storageClassName':'orch-replicated',", "", "orch volume replicate data -n shop")]
     [InlineData("'storageClassName':'longhorn',", "", "does not exist")]
