@@ -73,6 +73,6 @@ public sealed partial class OwnKeyTests
     [GeneratedRegex(@"^(Orchestrator\.(?!Testing).+|orchd?)\.dll$")]
     private static partial Regex Product();
 
-    [GeneratedRegex(@"(?<domain>((?!annotations\.)\b[a-z]+\.){0,2}\borchestrator)/(?<name>[a-z0-9-]+)?")]
+    [GeneratedRegex(@"(?<domain>((?!annotations\.|labels\.)\b[a-z]+\.){0,2}\borchestrator)/(?<name>[a-z0-9-]+)?")]
     private static partial Regex Key();
 }
