@@ -38,6 +38,20 @@ public sealed class WarningTests
     }
 
     [Theory]
+    [InlineData("a$hunter2")]
+    [InlineData("\"a$hunter2\"")]
+    public void A_warning_quotes_no_part_of_a_value_in_an_env_file(string password)
+    {
+        using TestProject project = new("services: {app: {image: a, env_file: app.env}}");
+        project.Write("app.env", $"PASSWORD={password}\n");
+
+        var warning = Assert.Single(project.Convert(cluster: Remote).Warnings);
+
+        Assert.Contains("app.env:1:1: PASSWORD: the name after a $ is not set", warning);
+        Assert.DoesNotContain("hunter2", warning);
+    }
+
+    [Theory]
     [InlineData("tls.certresolver=le", "ClusterIssuer", "", "le")]
     [InlineData("tls=true", "Secret", "shop", "tls.a.test")]
     public void Only_a_missing_issuer_or_certificate_is_named(string label, string kind, string @namespace, string name)

@@ -70,7 +70,7 @@ sealed class EnvFile(
         NextLine();
         if (value.IndexOf(" #") is >= 0 and var comment)
             value = value[..comment];
-        return interpolation.Expand(value.TrimEnd().ToString(), Lookup, place, name);
+        return interpolation.Expand(value.TrimEnd().ToString(), Lookup, place, name, isSecret: true);
     }
 
     string? Quoted(char quote, Place place, string name)
@@ -82,7 +82,9 @@ sealed class EnvFile(
             if (next == quote)
             {
                 _at++;
-                return quote == '"' ? interpolation.Expand(value.ToString(), Lookup, place, name) : value.ToString();
+                return quote == '"'
+                    ? interpolation.Expand(value.ToString(), Lookup, place, name, isSecret: true)
+                    : value.ToString();
             }
 
             if (next == '\\' && _at + 1 < text.Length)

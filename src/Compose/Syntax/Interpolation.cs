@@ -16,8 +16,9 @@ sealed class Interpolation(Diagnostics diagnostics)
 
     long _characters;
 
+    /// <param name="isSecret">What follows a bare $ may be the rest of a password, so no warning quotes it.</param>
     /// <returns>Null after an error.</returns>
-    public string? Expand(string text, Func<string, string?> lookup, Place place, string path)
+    public string? Expand(string text, Func<string, string?> lookup, Place place, string path, bool isSecret = false)
     {
         return Expand(text, depth: 0);
 
@@ -44,7 +45,7 @@ sealed class Interpolation(Diagnostics diagnostics)
                 }
                 else if (rest is ['$', ..] && NameLength(rest[1..]) is > 0 and var length)
                 {
-                    (value, at) = (Variable(rest.Slice(1, length).ToString()), at + length + 1);
+                    (value, at) = (Variable(rest.Slice(1, length).ToString(), hidesName: isSecret), at + length + 1);
                 }
                 else
                 {
@@ -62,11 +63,17 @@ sealed class Interpolation(Diagnostics diagnostics)
             return result.ToString();
         }
 
-        string Variable(string name)
+        string Variable(string name, bool hidesName = false)
         {
             var value = lookup(name);
             if (value is null)
-                diagnostics.Warn(place, path, $"the variable {name} is not set, so it is empty");
+                diagnostics.Warn(
+                    place,
+                    path,
+                    hidesName
+                        ? "the name after a $ is not set, so that part is empty; put the value in single quotes to keep it"
+                        : $"the variable {name} is not set, so it is empty"
+                );
             return value ?? "";
         }
 
