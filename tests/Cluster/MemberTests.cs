@@ -83,7 +83,7 @@ public sealed class MemberTests
         first.Start(steps[1]);
         await HoldsAsync(lan, async () => (await OrchAsync(lan, steps[2])).ExitCode == 0, "the old server to be removed");
         var token = (await OrchAsync(lan, steps[3])).Succeeded().Output.Trim();
-        (await second.OrchdAsync(steps[4])).Succeeded();
+        (await second.OrchdAsync([.. steps[4], "--yes"])).Succeeded(); // a terminal would ask
         second.Start([.. steps[5].Select(word => word == "orch1.…" ? token : word)]);
         await HoldsAsync(lan, async () => await OrchAsync(lan, "cluster", "status") is { ExitCode: 0 } status && status.Output.Contains("2 of 2 servers", StringComparison.Ordinal), "two servers at their new addresses");
         await first.KillAsync();
