@@ -15,10 +15,20 @@ namespace Orchestrator.ApiServer.Admission;
 /// </summary>
 static class VersionSkew
 {
+    static readonly (string Feature, string Annotation)[] RouteAnnotations =
+    [
+        (ServerFeatures.Deploy, IngressSettings.WaitForPodsKey),
+        (ServerFeatures.MaintenanceMode, IngressSettings.MaintenanceKey),
+    ];
+
     public static WriteStep Fit(Draft draft, WriteStep step)
     {
-        if (draft.Origin != Origin.Controller && !ServerFeatures.AllHave(draft.State, ServerFeatures.Deploy))
-            draft.ReportNew(step, BlockedByOlderServers);
+        foreach (var (feature, annotation) in RouteAnnotations)
+        {
+            if (draft.Origin != Origin.Controller && !ServerFeatures.AllHave(draft.State, feature))
+                draft.ReportNew(step, resource => BlockedByOlderServers(resource, annotation));
+        }
+
         if (!ServerFeatures.AllHave(draft.State, ServerFeatures.MutatingPolicies) && step.Resource is { } written)
             step = step with
             {
@@ -55,15 +65,9 @@ static class VersionSkew
     }
 
     // They fail closed on an annotation of the ingress that they do not know.
-    static IEnumerable<(string, ErrorMessage)> BlockedByOlderServers(Resource resource) =>
-        resource is Ingress && resource.Metadata.Annotations.ContainsKey(IngressSettings.WaitForPodsKey)
-            ?
-            [
-                (
-                    $"metadata.annotations.{IngressSettings.WaitForPodsKey}",
-                    "works once all servers are upgraded; see `orch cluster status`"
-                ),
-            ]
+    static IEnumerable<(string, ErrorMessage)> BlockedByOlderServers(Resource resource, string annotation) =>
+        resource is Ingress && resource.Metadata.Annotations.ContainsKey(annotation)
+            ? [($"metadata.annotations.{annotation}", "works once all servers are upgraded; see `orch cluster status`")]
             : [];
 
     // They have always stored these with a warning, so a manifest that has them must keep applying.

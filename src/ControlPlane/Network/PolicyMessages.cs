@@ -1,3 +1,4 @@
+using System.Net;
 using Google.Protobuf;
 using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Reconcile.Routes;
@@ -25,6 +26,8 @@ static class PolicyMessages
             policy.Status,
             policy.FallbackBackend
         );
+        if (route.Settings.Maintenance is [_, ..] maintenance)
+            (message.Maintenance, message.Status) = (maintenance, (int)HttpStatusCode.ServiceUnavailable);
         message.UrlRedirect = policy.Redirect is var (url, status) ? new() { Url = url, Status = status } : null;
         message.Cors = policy.Cors is { } cors ? Of(cors) : null;
         message.Canary = policy.Canary is var (canary, rules) ? Of(canary, rules) : null;

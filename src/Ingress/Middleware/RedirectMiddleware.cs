@@ -4,7 +4,7 @@ using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Middleware;
 
-/// <summary>Responds for routes with a redirect or a fixed status. Source: Gateway API, HTTPRequestRedirectFilter.</summary>
+/// <summary>Responds for routes with a redirect, a fixed status or a maintenance page. Source: Gateway API, HTTPRequestRedirectFilter.</summary>
 sealed class RedirectMiddleware(RequestDelegate next)
 {
     public Task InvokeAsync(HttpContext context)
@@ -24,6 +24,8 @@ sealed class RedirectMiddleware(RequestDelegate next)
                     groups
                 );
                 return context.Respond(redirect.Status);
+            case { Maintenance: [_, ..] message }:
+                return MaintenancePage.WriteAsync(context.Response, message);
             default:
                 return entry.Route.Status == 0 ? next(context) : context.Respond(entry.Route.Status);
         }

@@ -68,6 +68,13 @@ public static partial class OwnKeys
                         "The namespace's limits on routes are multiplied by this."
                     ),
                     Annotation(
+                        "maintenance",
+                        "Ingress, HTTPRoute",
+                        User,
+                        "a message of up to 500 characters; off by default",
+                        "Requests get 503 and a page with this text, and do not count as failed."
+                    ),
+                    Annotation(
                         "rate-limit",
                         "Ingress, HTTPRoute",
                         User,

@@ -78,6 +78,12 @@ public static class ServerFeatures
     /// <summary>Ties images, volumes, hosts and users to a namespace's uid, and isolates copies.</summary>
     public const string Ownership = "ownership";
 
+    /// <summary>Knows the annotation that puts a route into maintenance mode.</summary>
+    public const string MaintenanceMode = "maintenance-mode";
+
+    /// <summary>Limits credentials to previews, and serves previews with their application's wildcard certificate.</summary>
+    public const string PreviewAccess = "preview-access";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -100,6 +106,8 @@ public static class ServerFeatures
         Deploy,
         MutatingPolicies,
         Ownership,
+        MaintenanceMode,
+        PreviewAccess,
     ];
 
     // Every write asks, and the records seldom change.

@@ -13,8 +13,9 @@ namespace Orchestrator.Model.Services;
 /// <param name="RedirectsToTls">Requests without TLS are sent to the same place over TLS. For an Ingress only.</param>
 /// <param name="Compresses">Responses of text are compressed for clients that accept it.</param>
 /// <param name="WaitForPodsSeconds">How long a request waits while no pod is ready or accepts connections. 0: it fails at once.</param>
+/// <param name="Maintenance">The text of the page that every request gets, with 503. Empty: the route is served.</param>
 public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimit, int TimeoutSeconds, int ConcurrencyLimit, string HealthPath = "", bool RedirectsToTls = false,
-    bool Compresses = false, int WaitForPodsSeconds = 0)
+    bool Compresses = false, int WaitForPodsSeconds = 0, string Maintenance = "")
 {
     public const string Prefix = "ingress.orchestrator/";
 
@@ -23,6 +24,11 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
 
     /// <summary>For a Service whose old pod stops before the new one starts.</summary>
     public const string WaitForPodsKey = Prefix + "wait-for-pods-seconds";
+
+    public const string MaintenanceKey = Prefix + "maintenance";
+
+    /// <summary>A few sentences. Each route of the table carries them.</summary>
+    public const int MaxMaintenanceLength = 500;
 
     const string AffinityKey = Prefix + "affinity", BodyLimitKey = Prefix + "body-limit", RateLimitKey = Prefix + "rate-limit", TimeoutKey = Prefix + "timeout-seconds", ConcurrencyKey = Prefix + "concurrency-limit", HealthKey = Prefix + "health-path";
     const string CompressionKey = Prefix + "compression";
@@ -51,7 +57,8 @@ public sealed record IngressSettings(bool KeepsPod, long BodyLimit, int RateLimi
                 TlsRedirectKey => value is "true" or "false" ? settings with { RedirectsToTls = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
                 CompressionKey => value is "true" or "false" ? settings with { Compresses = value == "true" } : Wrong($"is \"{value}\", but must be true or false"),
                 WaitForPodsKey => Whole(value, MaxWaitSeconds) is { } wait ? settings with { WaitForPodsSeconds = wait } : Wrong($"is \"{value}\", but must be a number of seconds between 1 and {MaxWaitSeconds}"),
-                _ => Wrong($"is unknown; supported are {AffinityKey}, {BodyLimitKey}, {CompressionKey}, {ConcurrencyKey}, {HealthKey}, {RateLimitKey}, {TlsRedirectKey}, {TimeoutKey} and {WaitForPodsKey}"),
+                MaintenanceKey => value.Length is > 0 and <= MaxMaintenanceLength ? settings with { Maintenance = value } : Wrong($"must be a message of 1 to {MaxMaintenanceLength} characters"),
+                _ => Wrong($"is unknown; supported are {AffinityKey}, {BodyLimitKey}, {CompressionKey}, {ConcurrencyKey}, {HealthKey}, {MaintenanceKey}, {RateLimitKey}, {TlsRedirectKey}, {TimeoutKey} and {WaitForPodsKey}"),
             };
 
             IngressSettings Wrong(string what)
