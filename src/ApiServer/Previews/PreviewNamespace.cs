@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Policies;
@@ -10,9 +9,15 @@ using Orchestrator.Reconcile.Routes;
 namespace Orchestrator.ApiServer.Previews;
 
 /// <summary>Decides the writes for one preview. It gets the limits, policies and host names of its application.</summary>
-public sealed partial class PreviewNamespace(string parent, string preview)
+public sealed class PreviewNamespace(string parent, string preview)
 {
+    /// <summary>Git stores a branch as a file of that name.</summary>
+    const int MaxBranchLength = 255;
+
     readonly string _name = PreviewNames.NamespaceOf(parent, preview);
+
+    /// <summary>What the preview's name was derived from; empty if that is its name.</summary>
+    public string Branch { get; init; } = "";
 
     /// <summary>Null to leave it as it is, or as the application's namespace says for a new preview.</summary>
     public bool? AllowsInternet { get; init; }
@@ -40,6 +45,12 @@ public sealed partial class PreviewNamespace(string parent, string preview)
         var (application, found) = (Check(state, ttlSeconds), FindIn(state));
         if (found?.IsBeingDeleted() == true)
             throw new ApiException(409, "Conflict", $"preview {preview} is being removed; retry when it is gone");
+        if (found?.Metadata.Annotations.GetValueOrDefault(PreviewNames.Branch, "") is { } owner && owner != Branch)
+            throw new ApiException(
+                409,
+                "AlreadyExists",
+                $"preview {preview} belongs to the branch {(owner.Length > 0 ? owner : preview)}; name that, or choose another name"
+            );
         Dictionary<string, string> annotations = new(
             found?.Metadata.Annotations
                 ?? application.Metadata.Annotations.Where(each =>
@@ -50,6 +61,8 @@ public sealed partial class PreviewNamespace(string parent, string preview)
             [PreviewNames.Deployed] = now.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z",
             [PreviewNames.TtlSeconds] = ttlSeconds.ToString(CultureInfo.InvariantCulture),
         };
+        if (Branch.Length > 0)
+            annotations[PreviewNames.Branch] = Branch;
         if (ServerFeatures.AllHave(state, ServerFeatures.Ownership))
             annotations[NamespaceIsolation.LevelAnnotation] = LevelOf(application, found).Text();
         var labels = PreviewInheritance.Labels(application, found);
@@ -120,10 +133,12 @@ public sealed partial class PreviewNamespace(string parent, string preview)
     {
         if (!ServerFeatures.AllHave(state, ServerFeatures.Deploy))
             throw ApiException.BadRequest("previews work once all servers are upgraded; see `orch cluster status`");
-        if (!DnsLabel().IsMatch(preview) || !DnsLabel().IsMatch(_name))
+        if (!PreviewNames.IsValid(parent, preview))
             throw ApiException.BadRequest(
                 $"a preview's name has lower-case letters, digits and -, and with {PreviewNames.NamespaceOf(parent, "")} before it at most 63 characters"
             );
+        if (Branch.Length > MaxBranchLength || Branch.Any(char.IsControl))
+            throw ApiException.BadRequest($"a branch's name has at most {MaxBranchLength} characters, on one line");
         if (ttlSeconds < 1 || ttlSeconds > PreviewNames.MaxTtl.TotalSeconds)
             throw ApiException.BadRequest($"a preview stays from one second to {PreviewNames.MaxTtl.TotalDays} days");
         var application = state.Find<Namespace>(Namespace.KindName, "", parent);
@@ -133,7 +148,4 @@ public sealed partial class PreviewNamespace(string parent, string preview)
             ? application
             : throw ApiException.BadRequest($"namespace {parent} is a preview, and can't have previews of its own");
     }
-
-    [GeneratedRegex(@"^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\z")]
-    private static partial Regex DnsLabel();
 }

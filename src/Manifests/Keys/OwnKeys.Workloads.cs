@@ -126,6 +126,13 @@ public static partial class OwnKeys
             new(
                 "deploy.orchestrator",
                 [
+                    Annotation(
+                        "branch",
+                        "Namespace",
+                        Cluster,
+                        "a name",
+                        "The preview's name was derived from this one."
+                    ),
                     Annotation("deployed", "Namespace", Cluster, "a time", "The preview was last deployed then."),
                     Annotation(
                         "inherited",

@@ -7,6 +7,8 @@ using Orchestrator.ApiServer.PodSecurity;
 using Orchestrator.ApiServer.Previews;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.State;
 
 namespace Orchestrator.ServerCore.Security;
 
@@ -23,6 +25,7 @@ sealed partial class AccessService
             );
             PreviewNamespace preview = new(request.Namespace, request.Name)
             {
+                Branch = request.Branch,
                 AllowsInternet = request.HasAllowInternet ? request.AllowInternet : null,
                 MayLoosen = IsolationPlugin.MayLoosen(
                     store.Current,
@@ -49,4 +52,26 @@ sealed partial class AccessService
             await pipeline.WriteAsync(write, context.CancellationToken);
             return reply;
         });
+
+    public override Task<ListPreviewsReply> ListPreviews(ListPreviewsRequest request, ServerCallContext context) =>
+        RpcErrors.Translated(async () =>
+        {
+            pipeline.Authorize(context.User(), new("list", "orchestrator", "previews", request.Namespace));
+            var state = await store.ReadAsync(context.CancellationToken);
+            return new ListPreviewsReply { Previews = { PreviewsOf(state, request.Namespace) } };
+        });
+
+    internal static IEnumerable<PreviewSummary> PreviewsOf(ClusterState state, string application) =>
+        from home in state.All<Namespace>(Namespace.KindName)
+        where PreviewNames.ParentOf(home) == application
+        let life = PreviewNames.LifeOf(home)
+        select new PreviewSummary
+        {
+            Name = home.Metadata.Annotations.GetValueOrDefault(PreviewNames.Branch)
+                ?? PreviewNames.NameIn(application, home.Name),
+            Namespace = home.Name,
+            Hosts = { state.In<Ingress>(Ingress.KindName, home.Name).SelectMany(route => route.Hosts()).Distinct() },
+            ExpiresUnixSeconds = (life?.Since + life?.Ttl)?.ToUnixTimeSeconds() ?? 0,
+            IsBeingRemoved = home.IsBeingDeleted(),
+        };
 }
