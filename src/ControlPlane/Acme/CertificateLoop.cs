@@ -58,6 +58,8 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
             previous = now;
             await CheckRenewalsAsync(state, scope, advice, token);
             var (due, next) = CertificateOrders.Due(state, now, order => advice.GetValueOrDefault(order.Name)?.RenewAt, scope);
+            var held = HoldsOf(state, due, now);
+            due = [.. due.Where(order => !held.ContainsKey(order.Name))];
             foreach (var (name, attempt) in attempts)
             {
                 if (!due.Any(order => Same(order, attempt.Order)) || attempt.Inputs != InputsOf(state, attempt.Order, state)) attempts.Remove(name);
@@ -65,7 +67,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
             await SelfCheckAsync(state, due, validations, writer, token);
             now = clock.GetUtcNow();
-            var isReported = await ReportAsync(scope, validations, registrations, writer, token);
+            var isReported = await ReportAsync(scope, validations, held, registrations, writer, token);
             if (due.Where(order => validations.NextAttempt(order.Name) <= now).MinBy(order => served.IndexOf(order.Namespace)) is { } ready)
             {
                 served.Remove(ready.Namespace);
@@ -76,7 +78,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
 
             if (await registrations.RegisterNextAsync(state, token)) continue;
             DateTimeOffset?[] times =
-                [next, registrations.NextRetry, isReported ? null : now + FirstPause, .. advice.Values.Select(each => each.NextCheck),
+                [next, registrations.NextRetry, isReported ? null : now + FirstPause, .. advice.Values.Select(each => each.NextCheck), .. held.Values.Select(each => each.Until),
                     .. validations.Pending.Keys.Select(validations.NextAttempt), .. validations.Pending.Values.Select(each => each.NextCheck)];
             await AwaitAsync(state.Revision, times.Min(), token);
         }
@@ -155,7 +157,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
         var open = last?.Open ?? new OpenOrder();
         try
         {
-            await IssueAsync(state, order, open, writer, token);
+            await IssueWithinBudgetAsync(state, order, open, writer, token);
             Came(order.Name, string.Join(", ", order.Hosts), order.Issuer);
             return new Attempt(order, InputsOf(state, order, store.Current), pause, clock.GetUtcNow() + pause, new OpenOrder(), null);
         }
@@ -248,9 +250,9 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     }
 
     /// <returns>False if the store was unavailable. A conflict is a change, which wakes the loop.</returns>
-    async Task<bool> ReportAsync(string scope, Validations validations, AcmeRegistrations registrations, LeaderWriter writer, CancellationToken token)
+    async Task<bool> ReportAsync(string scope, Validations validations, Dictionary<string, (DateTimeOffset Until, string Why)> held, AcmeRegistrations registrations, LeaderWriter writer, CancellationToken token)
     {
-        Dictionary<string, string> failures = [];
+        var failures = held.ToDictionary(each => each.Key, each => each.Value.Why);
         foreach (var name in validations.Pending.Keys)
         {
             if (validations.ProblemOf(name, clock.GetUtcNow()) is { } why) failures[name] = why;

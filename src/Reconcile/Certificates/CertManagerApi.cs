@@ -38,7 +38,8 @@ public static class CertManagerApi
         {
             Certificates or Issuers or ClusterIssuer.KindName or Secret.KindName => true,
             Ingress.KindName or IngressClasses.Kind or Namespace.KindName or ResourceQuota.KindName => true,
-            Record.KindName => change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal),
+            Record.KindName => change.Key == PreviewBudget.Key
+                || change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal),
             _ => ControllerSwitches.Concerns(change),
         };
 

@@ -29,7 +29,12 @@ public static class CertificateConditions
         {
             var before = ingress.Status.Conditions;
             var after =
-                isOn && Of(state, ingress, orders, failures) is var (reason, message)
+                isOn
+                && (
+                    PreviewWildcard.Serving(state, ingress)?.Condition(state, now)
+                    ?? Of(state, ingress, orders, failures)
+                )
+                    is var (reason, message)
                     ? before.With(Condition(Ready, reason, message, now))
                     : [.. before.Where(each => each.Type != Ready)];
             if (!after.SequenceEqual(before))
@@ -89,7 +94,9 @@ public static class CertificateConditions
         return problems.Count == 0
             ? ("Issued", $"issued by {issuer}")
             : (
-                problems.TrueForAll(each => each.IsPending) ? "Pending" : "NotIssued",
+                problems.TrueForAll(each => each.IsPending) ? "Pending"
+                : problems.Exists(each => PreviewBudget.IsHold(each.Text)) ? PreviewNames.RateLimited
+                : "NotIssued",
                 string.Join("; ", problems.Select(each => each.Text))
             );
 
@@ -145,7 +152,9 @@ public static class CertificateConditions
         DateTimeOffset now
     )
     {
-        var own = orders.FindAll(order => order.Issuer == issuer.Name);
+        var own = orders.FindAll(order =>
+            order.Issuer == issuer.Name && !PreviewBudget.IsHold(failures.GetValueOrDefault(order.Name))
+        );
         var failed = own.Where(order => failures.ContainsKey(order.Name))
             .Select(order => $"{order.Name}: {failures[order.Name]}")
             .ToList();
@@ -165,7 +174,9 @@ public static class CertificateConditions
         new()
         {
             Type = type,
-            Status = reason == "Issued" ? ConditionStatus.True : ConditionStatus.False,
+            Status = reason is "Issued" or PreviewNames.SharedCertificate
+                ? ConditionStatus.True
+                : ConditionStatus.False,
             Reason = reason,
             Message = message,
             LastTransitionTime = now,

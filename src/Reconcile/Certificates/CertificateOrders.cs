@@ -87,7 +87,7 @@ public static class CertificateOrders
         from wanted in from ingress in ControllerSwitches.IsOn(state, ControllerSwitches.CertManager) ? RouteReconciler.OldestFirst(state) : []
                        let issuer = ingress.Metadata.Annotations.TryGetValue(ClusterIssuer.Annotation, out var name) ? IssuerView.Find(state, "", name) : null
                        where issuer is { Acme: not null }
-                       from tls in ingress.Spec.Tls
+                       from tls in PreviewWildcard.ToIssue(state, ingress)
                        where tls.SecretName.Length > 0
                        select (Key: (ingress.Namespace, tls.SecretName), Issuer: issuer, Ingress: ingress, Hosts: HostsOf(ingress, tls))
         where !CertificatePlan.Holds(state, wanted.Key.Namespace, wanted.Key.SecretName)

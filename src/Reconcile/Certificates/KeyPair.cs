@@ -31,6 +31,7 @@ public sealed class KeyPair
         if (own.ExportSubjectPublicKeyInfoPem() != certified?.ExportSubjectPublicKeyInfoPem())
             throw new CryptographicException("the key does not match the certificate");
         KeyType = TypeOf(own);
+        Fingerprint = certificate.GetCertHashString(HashAlgorithmName.SHA256);
         (NotBefore, NotAfter) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
         IsCa = certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(each => each.CertificateAuthority);
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().ToList();
@@ -48,6 +49,9 @@ public sealed class KeyPair
     public string Ca { get; }
 
     public (string Algorithm, int Bits) KeyType { get; }
+
+    /// <summary>The SHA-256 of the certificate.</summary>
+    public string Fingerprint { get; }
 
     public DateTimeOffset NotBefore { get; }
 

@@ -104,7 +104,7 @@ public static class RouteCertificateShim
         route switch
         {
             Ingress ingress when IngressClasses.IsOurs(state, ingress) || !IsOrdered(state, ingress) =>
-                from tls in ingress.Spec.Tls.Take(MaxSecrets)
+                from tls in PreviewWildcard.ToIssue(state, ingress).Take(MaxSecrets)
                 from host in CertificateOrders.HostsOf(ingress, tls)
                 select (tls.SecretName, host),
             Gateway gateway => (

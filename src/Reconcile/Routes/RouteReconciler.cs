@@ -4,6 +4,7 @@ using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Autoscaling;
+using Orchestrator.Reconcile.Certificates;
 using Orchestrator.Reconcile.Services;
 
 namespace Orchestrator.Reconcile.Routes;
@@ -64,7 +65,8 @@ public static class RouteReconciler
         IReadOnlyList<SiteCertificate> Certificates()
         {
             var aliases = hosts.Aliases.ToLookup(each => each.Ingress.Key, each => each.Alias);
-            var own = ingresses.SelectMany(ingress => RouteCertificates.Of(state, ingress, aliases[ingress.Key])).ToList();
+            var own = ingresses.SelectMany(ingress => RouteCertificates.Of(state, ingress, aliases[ingress.Key]))
+                .Concat(ingresses.SelectMany(ingress => PreviewWildcard.Of(state, ingress))).ToList();
             return [.. For(static host => host.Length > 0), .. gateways.Certificates, .. For(static host => host.Length == 0)];
 
             IEnumerable<SiteCertificate> For(Func<string, bool> which) => own.Select(each => each with { Hosts = [.. each.Hosts.Where(which)] }).Where(static each => each.Hosts.Count > 0);
