@@ -15,7 +15,7 @@ public static class Authorization
         || RbacPolicy
             .GrantsTo(state, caller, access.Namespace)
             .Where(grant => grant.Binding.Namespace.Length > 0 || grant.Role.Name != role)
-            .Any(grant => RbacPolicy.RulesOf(state.Find(grant.Role)).Any(rule => rule.Allows(access)));
+            .Any(grant => Allows(state, grant, access));
 
     /// <summary>Also notes the decision in the request's audit event.</summary>
     /// <exception cref="ApiException">401 or 403.</exception>
@@ -57,9 +57,12 @@ public static class Authorization
             .Any(grant => grant.Subject.Kind == "User");
 
     internal static RbacPolicy.Grant? GrantFor(ClusterState state, Caller caller, RequestAttributes access) =>
+        RbacPolicy.GrantsTo(state, caller, access.Namespace).FirstOrDefault(grant => Allows(state, grant, access));
+
+    static bool Allows(ClusterState state, RbacPolicy.Grant grant, RequestAttributes access) =>
         RbacPolicy
-            .GrantsTo(state, caller, access.Namespace)
-            .FirstOrDefault(grant => RbacPolicy.RulesOf(state.Find(grant.Role)).Any(rule => rule.Allows(access)));
+            .RulesOf(state.Find(grant.Role))
+            .Any(rule => rule.Allows(access) || PreviewRights.AllowsImage(rule, access));
 
     // Load balancers probe a server before it has any roles.
     static bool IsPublic(RequestAttributes access) =>

@@ -20,10 +20,17 @@ static class RbacPolicy
     static readonly ConditionalWeakTable<ObjectMap, ILookup<(string, Subject), Grant>> Grants = [];
 
     /// <summary>The bindings that name a caller: the cluster's, then those of a namespace, and of a preview's application.</summary>
-    public static IEnumerable<Grant> GrantsTo(ClusterState state, Caller caller, string @namespace) =>
-        GrantsTo(state, caller, ClusterRoleBinding, "")
-            .Concat(@namespace.Length == 0 ? [] : GrantsTo(state, caller, RoleBinding, @namespace))
-            .Concat(ApplicationOf(state, @namespace) is { } parent ? GrantsTo(state, caller, RoleBinding, parent) : []);
+    public static IEnumerable<Grant> GrantsTo(ClusterState state, Caller caller, string @namespace)
+    {
+        var ofCluster = GrantsTo(state, caller, ClusterRoleBinding, "");
+        var own = @namespace.Length == 0 ? [] : GrantsTo(state, caller, RoleBinding, @namespace);
+        return PreviewNames.ApplicationOf(state, @namespace) is { } parent
+            ? Inherited(ofCluster).Concat(own).Concat(Inherited(GrantsTo(state, caller, RoleBinding, parent)))
+            : ofCluster.Concat(own);
+
+        IEnumerable<Grant> Inherited(IEnumerable<Grant> grants) =>
+            grants.SelectMany(grant => PreviewRights.InPreview(state, grant));
+    }
 
     public static IEnumerable<PolicyRule> RulesFor(ClusterState state, Caller caller, string @namespace) =>
         GrantsTo(state, caller, @namespace).SelectMany(grant => RulesOf(state.Find(grant.Role)));
@@ -42,11 +49,6 @@ static class RbacPolicy
             ("Role", var name) => new(Role, binding.Namespace, name),
             _ => new(ClusterRole, "", ""),
         };
-
-    static string? ApplicationOf(ClusterState state, string @namespace) =>
-        PreviewNames.MayBePreview(@namespace)
-            ? PreviewNames.ParentOf(state.Find<Namespace>(Namespace.KindName, "", @namespace))
-            : null;
 
     static IEnumerable<Grant> GrantsTo(ClusterState state, Caller caller, string kind, string @namespace)
     {

@@ -22,8 +22,10 @@ public sealed partial class ClusterService(RequestPipeline pipeline, ClusterStor
     public override Task<ResourceMessage> Get(GetRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
         var key = KeyOf(request.Kind, request.Namespace, request.Name);
-        pipeline.Authorize(context.User(), new RequestAttributes("get", KindOf(request.Kind), key.Namespace, key.Name));
+        var onlySettings = request.At is null && PreviewRights.ShowsOnlySettings(store.Current, context.User(), key);
+        pipeline.Authorize(context.User(), onlySettings ? PreviewRights.Edit(key.Namespace) : new RequestAttributes("get", KindOf(request.Kind), key.Namespace, key.Name));
         var state = await StateAsync(request.At, request.Consistency, FilterOf(KindOf(request.Kind), key.Namespace, key.Name), context);
+        if (onlySettings && state.Find(key) is Model.Configuration.ConfigMap settings) return PreviewRights.SettingsOf(settings).ToUserMessage();
         if (request.At is null && state.Find(key) is { } found) WarnIfStale(state, [found], context);
         return state.Find(key) is { } shown && (request.At is null || !VisibleTo(context).IsOfEarlierTenant(shown)) ? shown.ToUserMessage() : throw (request.At is null ? RpcErrors.NotFound(key) : RpcErrors.NotFoundAt(key, state.Revision));
     });

@@ -33,7 +33,16 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
         {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
          "metadata":{"name":"orchestrator:deployer","labels":{"kubernetes.io/bootstrapping":"rbac-defaults"}},
          "rules":[{"verbs":["create","get"],"apiGroups":["orchestrator"],"resources":["images"]},
-                  {"verbs":["create","delete"],"apiGroups":["orchestrator"],"resources":["previews"]}]}
+                  {"verbs":["create","delete"],"apiGroups":["orchestrator"],"resources":["previews"]},
+                  {"verbs":["list"],"apiGroups":["orchestrator"],"resources":["previews"]}]}
+        """;
+
+    /// <summary>All that <c>orch deploy --preview</c> needs, and nothing of production; see <see cref="PreviewRights"/>.</summary>
+    const string Previewer = """
+        {"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole",
+         "metadata":{"name":"orchestrator:previewer","labels":{"kubernetes.io/bootstrapping":"rbac-defaults"}},
+         "rules":[{"verbs":["create","delete","edit","list"],"apiGroups":["orchestrator"],"resources":["previews"]},
+                  {"verbs":["get"],"apiGroups":[""],"resources":["namespaces"]}]}
         """;
 
     /// <summary>For the cluster's registry. No default role includes them, since most images belong to no namespace.</summary>
@@ -70,11 +79,15 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             """;
 
     protected override bool Concerns(Change change) =>
-        change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } };
+        change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } }
+        || (
+            change.Key.Kind == Record.KindName
+            && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+        );
 
     protected override IEnumerable<Operation> Decide(ClusterState state, Ids ids)
     {
-        foreach (var wanted in Load())
+        foreach (var wanted in Load(state))
         {
             if (
                 wanted.Namespace.Length > 0
@@ -110,7 +123,7 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             );
     }
 
-    static IEnumerable<Unstructured> Load()
+    static IEnumerable<Unstructured> Load(ClusterState state)
     {
         using var table = new StreamReader(
             typeof(DefaultPolicy).Assembly.GetManifestResourceStream("default-policy.txt")!
@@ -121,6 +134,8 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             .Where(line => line.StartsWith('{'))
             .Append(MetricsReader)
             .Append(Deployer)
+            // An older server would bind it without knowing its limits, so until then `orch user add --previews` fails.
+            .Concat(ServerFeatures.AllHave(state, ServerFeatures.PreviewAccess) ? [Previewer] : [])
             .Append(VolumeRole("volume-viewer", "view", Reading))
             .Append(VolumeRole("volume-editor", "edit", Writing))
             .Append(

@@ -47,8 +47,9 @@ public static class CopyIsolation
             NamespaceImages.NamespaceOf(image.Repository) switch
             {
                 "" => IsolationLevel.None,
-                var owner when image.Tag == PreviewNames.ImageTag && PreviewNames.ParentOf(home) != owner =>
-                    IsolationLevel.Full,
+                var owner
+                    when (image.Tag == PreviewNames.ImageTag || PreviewNames.IsPreviewRepository(image.Repository))
+                        && PreviewNames.ParentOf(home) != owner => IsolationLevel.Full,
                 var owner => NamespaceIsolation.Of(state, owner),
             }
         );

@@ -29,12 +29,27 @@ sealed class DeployedHosts(ClusterState state)
                 && map.Metadata.Labels.GetValueOrDefault(ComposeNetworks.ProjectLabel) == project
             );
 
+    /// <summary>
+    /// Whether a preview names a host of its application, or a wildcard directly above one. It inherits the application's
+    /// grants, which must not give it production's requests or a certificate for them.
+    /// </summary>
+    public static bool IsProductions(ClusterState state, string @namespace, string host) =>
+        PreviewNames.ApplicationOf(state, @namespace) is { } application
+        && state
+            .In<Ingress>(Ingress.KindName, application)
+            .Concat<Resource>(GatewayRoutes.All(state).Where(route => route.Namespace == application))
+            .SelectMany(HostOwners.Named)
+            .SelectMany(named => HostOwners.NamesFor(named.TrimEnd().TrimEnd('.')).Take(2))
+            .Contains(host.TrimEnd().TrimEnd('.'), StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Why a namespace may not begin to use a host; null if it may.</summary>
     /// <param name="isDeploying">It would hold the host from then on, so nobody else may be using it.</param>
     /// <param name="applied">With the namespaces of the request.</param>
     public string? Refusal(string @namespace, string host, bool isDeploying, ClusterState applied)
     {
         host = host.TrimEnd().TrimEnd('.');
+        if (IsProductions(state, @namespace, host))
+            return $"host {host} belongs to production; a preview needs its own";
         var parent = ApplicationOf(@namespace);
         foreach (var name in HostOwners.NamesFor(host))
         {
@@ -62,6 +77,5 @@ sealed class DeployedHosts(ClusterState state)
         return null;
     }
 
-    string? ApplicationOf(string @namespace) =>
-        PreviewNames.ParentOf(state.Find<Namespace>(Namespace.KindName, "", @namespace));
+    string? ApplicationOf(string @namespace) => PreviewNames.ApplicationOf(state, @namespace);
 }

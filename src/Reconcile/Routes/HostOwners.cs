@@ -47,6 +47,7 @@ static class HostOwners
     /// <summary>A wildcard certificate is also valid for the hosts that others own directly below it.</summary>
     public static bool AllowCertificate(ClusterState state, string @namespace, string host) =>
         Allow(state, @namespace, host)
+        && !DeployedHosts.IsProductions(state, @namespace, host)
         && (
             !host.Contains('*', StringComparison.Ordinal)
             || Of(state)

@@ -53,6 +53,16 @@ sealed record UserGrant(UserRecord User, IReadOnlyList<Operation> Operations, st
                     + $"choose another name, such as {home.Name}-{name}"
             );
 
+        // Adding a role takes none away, so the new certificate would not be limited.
+        if (
+            request.Roles.Contains(PreviewRights.Role)
+            && present.Find(each => !wanted.Exists(binding => binding.Key == each.Binding.Key)) is { } more
+        )
+            throw Conflict(
+                $"the name {name} has the role {UserBindings.RoleText(more.Binding)}, so this user would not be limited to previews; "
+                    + $"choose another name, or run `orch user revoke {name}`"
+            );
+
         if (!isInUse && (request.Roles.Count > 0 || user.Home is null))
             user = user with { Home = home is null ? UserHome.None : new(home.Name, $"{DataOwners.IdOf(home)}") };
         if (user.Home is { Name: not "" } own)

@@ -46,6 +46,10 @@ static class UserCommand
             Description =
                 "the namespace of an application: the user may `orch deploy` it and its previews, and nothing else",
         };
+        var previews = new Option<bool>("--previews")
+        {
+            Description = "with --app: only its previews, and nothing of production",
+        };
         var command = new Command("add", "Issue a certificate and print a kubeconfig for kubectl and orch.")
         {
             name,
@@ -55,20 +59,25 @@ static class UserCommand
             ttl,
             renewable,
             application,
+            previews,
         };
         command.SetAction(
             async (parsed, token) =>
             {
                 var @namespace = shared.GivenNamespace(parsed) is { Length: > 0 } given ? given : null;
                 var bound = parsed.GetValue(roles) ?? [];
-                var app = parsed.GetValue(application);
+                var (app, onlyPreviews) = (parsed.GetValue(application), parsed.GetValue(previews));
+                if (onlyPreviews && (app is null || parsed.GetValue(groups) is [_, ..]))
+                    throw new CliException(
+                        "--previews needs --app, and takes no --group, which could bring more rights"
+                    );
                 if (app is not null)
                 {
                     if (app is "" || bound.Length > 0 || parsed.GetValue(everywhere) || (@namespace ?? app) != app)
                         throw new CliException(
                             "--app names a namespace and chooses the roles, so it takes no --role, -n or -A"
                         );
-                    (@namespace, bound) = (app, DeployUser.Roles);
+                    (@namespace, bound) = (app, onlyPreviews ? DeployUser.PreviewRoles : DeployUser.Roles);
                 }
 
                 if (
@@ -96,7 +105,9 @@ static class UserCommand
                     cluster.AskAccessAsync(client =>
                         client.AddUserAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
                     );
-                var reply = await (app is null ? AddAsync() : DeployUser.AddAsync(cluster, app, AddAsync, token));
+                var reply = await (
+                    app is null ? AddAsync() : DeployUser.AddAsync(cluster, app, onlyPreviews, AddAsync, token)
+                );
                 if (
                     @namespace is not null
                     && bound.FirstOrDefault(role => role.StartsWith("orchestrator:image-", StringComparison.Ordinal))

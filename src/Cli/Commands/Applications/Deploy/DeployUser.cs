@@ -10,7 +10,12 @@ namespace Orchestrator.Cli.Commands.Applications.Deploy;
 /// <summary>What <c>orch user add --app</c> grants and prepares.</summary>
 static class DeployUser
 {
+    const string Previewer = "orchestrator:previewer";
+
     public static string[] Roles => ["edit", "orchestrator:deployer"];
+
+    /// <summary>For <c>--previews</c>. The role exists only once all servers know its limits.</summary>
+    public static string[] PreviewRoles => [Previewer];
 
     /// <summary>For base images. In the whole cluster it reaches only those that belong to no namespace.</summary>
     public static string[] ClusterRoles => ["orchestrator:image-puller"];
@@ -19,6 +24,7 @@ static class DeployUser
     public static async Task<JoinReply> AddAsync(
         ClusterConnection cluster,
         string name,
+        bool onlyPreviews,
         Func<Task<JoinReply>> add,
         CancellationToken token
     )
@@ -36,6 +42,15 @@ static class DeployUser
             await objects.ApplyAsync([ProjectObjects.NamespaceManifest(name, name).Written], token);
             reply = await add();
         }
+        catch (RpcException old)
+            when (old.Status.Detail.Contains($"role \"{Previewer}\" not found", StringComparison.Ordinal))
+        {
+            throw new CliException("--previews works once all servers are upgraded; see `orch cluster status`");
+        }
+
+        // It runs no pod in this namespace, and previews are always confined.
+        if (onlyPreviews)
+            return reply;
 
         // The key is dropped, so the certificate is of no use to anyone.
         return
