@@ -9,6 +9,12 @@ public sealed record DeploySettings
     /// <summary>Empty if the file's Traefik labels name the hosts.</summary>
     public IReadOnlyList<string> Hosts { get; set; } = [];
 
+    /// <summary>It was deployed with <c>--host none</c>, so it may have no route at all.</summary>
+    public bool HasNoSite { get; set; }
+
+    /// <summary>Hosts that redirect permanently to the first one. Previews have none.</summary>
+    public IReadOnlyList<string> Redirects { get; set; } = [];
+
     /// <summary>Where clients reach the ingress; null for the scheme's own port.</summary>
     public int? PublicPort { get; set; }
 
@@ -42,6 +48,9 @@ public sealed record DeploySettings
 
     /// <summary>In place of the preview's name before the first host.</summary>
     public string? PreviewHost { get; set; }
+
+    /// <summary>The preview asks for no login.</summary>
+    public bool IsPublic { get; set; }
 
     /// <summary>What release 0.4 was told for a preview. The preview's namespace decides now.</summary>
     public bool AllowsInternet { get; set; }

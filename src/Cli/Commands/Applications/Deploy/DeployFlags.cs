@@ -14,8 +14,14 @@ sealed partial class DeployFlags
     readonly Option<string[]> _hosts = new("--host")
     {
         Description =
-            "the site's host name, with :PORT if the ingress has another; may be repeated. none leaves it to Traefik's labels",
+            "the site's host name, with :PORT if the ingress has another; may be repeated. none for no site, or for Traefik's labels",
     };
+    readonly Option<string[]> _redirects = new("--redirect")
+    {
+        Description =
+            "a host that redirects to the first one, such as www.example.com; may be repeated. none removes them",
+    };
+    readonly Option<bool?> _public = new("--public") { Description = "with --preview: ask for no login" };
     readonly Option<string> _service = new("--service")
     {
         Description = "the service behind the host, if the file does not tell",
@@ -44,7 +50,30 @@ sealed partial class DeployFlags
             Description = "with --preview: let it connect to public addresses, if you administer the cluster",
         };
 
-    public IReadOnlyList<Option> All => [_hosts, _service, _port, _issuer, _timeout, _monitor, AllowInternet];
+    /// <summary>Those that need <c>--preview</c>.</summary>
+    public IReadOnlyList<Option> OfPreviews => [_public, AllowInternet];
+
+    public IReadOnlyList<Option> All =>
+        [_hosts, _redirects, _service, _port, _issuer, _timeout, _monitor, .. OfPreviews];
+
+    /// <summary>Reads hosts for <see cref="DeploySettings.Redirects"/>; <c>none</c> stands for no host.</summary>
+    /// <exception cref="CliException">One is invalid.</exception>
+    public static IReadOnlyList<string> Redirects(IReadOnlyList<string> given) =>
+        given is ["none"]
+            ? []
+            :
+            [
+                .. given
+                    .Select(text =>
+                        text.ToLowerInvariant() is [not '*', ..] and not "none" and var host
+                        && HostAndPort().Match(host).Groups[1].Value == host
+                            ? host
+                            : throw new CliException(
+                                $"a redirect takes DNS names such as www.example.com, without a scheme, a port or a wildcard, or only none; not \"{text}\""
+                            )
+                    )
+                    .Distinct(),
+            ];
 
     public string? Issuer(ParseResult parsed) => parsed.GetValue(_issuer);
 
@@ -55,23 +84,31 @@ sealed partial class DeployFlags
         {
             Service = parsed.GetValue(_service) ?? stored.Service,
             Port = parsed.GetValue(_port) ?? stored.Port,
+            IsPublic = parsed.GetValue(_public) ?? stored.IsPublic,
             TimeoutSeconds = Seconds(parsed, _timeout, least: 1) ?? stored.TimeoutSeconds,
             MonitorSeconds = Seconds(parsed, _monitor, least: 0) ?? stored.MonitorSeconds,
         };
         if (settings.Port is < 1 or > ushort.MaxValue)
             throw new CliException("--port takes a number from 1 to 65535");
+        if (parsed.GetValue(_redirects) is [_, ..] redirects)
+            settings = isPreview
+                ? throw new CliException("a preview has no redirects, so it takes no --redirect")
+                : settings with
+                {
+                    Redirects = Redirects(redirects),
+                };
         if (parsed.GetValue(_hosts) is not [_, ..] given)
             return settings;
         if (given is ["none"])
-            return settings with { Hosts = [], PreviewHost = null };
+            return settings with { Hosts = [], PreviewHost = null, HasNoSite = true };
         var hosts = given.Select(Host).ToList();
         if (hosts[0].Name.StartsWith('*'))
             throw new CliException("the first --host can't be a wildcard, since it is the address to test");
-        settings = settings with { PublicPort = hosts[0].Port };
+        settings = settings with { PublicPort = hosts[0].Port, HasNoSite = false };
         if (!isPreview)
             return settings with { Hosts = [.. hosts.Select(each => each.Name).Distinct()] };
         return hosts is not [var (only, _)] ? throw new CliException("a preview takes one --host")
-            : stored.Hosts.Contains(only) && stored.PreviewHost != only
+            : stored.Hosts.Concat(stored.Redirects).Contains(only) && stored.PreviewHost != only
                 ? throw new CliException($"{only} is production's host; a preview needs its own")
             : settings with { PreviewHost = only };
     }

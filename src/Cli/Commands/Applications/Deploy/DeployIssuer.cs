@@ -4,6 +4,7 @@ using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Model.Certificates;
+using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 
@@ -67,11 +68,13 @@ static class DeployIssuer
             };
         if (
             application is not null
-            && settings.Hosts.FirstOrDefault(host =>
-                host.StartsWith('*')
-                || !host.Contains('.', StringComparison.Ordinal)
-                || PrivateDomains.Contains(host.Split('.')[^1])
-            )
+            && settings
+                .Hosts.Concat(settings.Redirects)
+                .FirstOrDefault(host =>
+                    host.StartsWith('*')
+                    || !host.Contains('.', StringComparison.Ordinal)
+                    || PrivateDomains.Contains(host.Split('.')[^1])
+                )
                 is { } hidden
         )
             throw new CliException(
@@ -95,6 +98,9 @@ static class DeployIssuer
             || (await NamesAsync(objects, "Issuer", token))?.Contains(name) == true
         )
             return null;
+        // Production's own Issuer serves a preview by a wildcard, if it can. Otherwise the preview's route says what it lacks.
+        if (name != LetsEncrypt && objects is not null && await IsPreviewAsync(objects, token))
+            return null;
         if (name != LetsEncrypt)
             throw new CliException(
                 $"namespace {@namespace} has no Issuer {name}; create it there, or name a ClusterIssuer with --issuer"
@@ -106,6 +112,13 @@ static class DeployIssuer
         json.At("spec", "acme")["solvers"] = JsonNode.Parse("""[{"http01": {"ingress": {}}}]""");
         return json;
     }
+
+    static async Task<bool> IsPreviewAsync(ProjectObjects objects, CancellationToken token) =>
+        PreviewNames.MayBePreview(objects.Namespace)
+        && PreviewNames.ParentOf(
+            await objects.FindAsync(new(Namespace.KindName, "", objects.Namespace), token) as Namespace
+        )
+            is not null;
 
     /// <returns>Null if the user may not list them.</returns>
     static async Task<List<string>?> NamesAsync(ProjectObjects? objects, string kind, CancellationToken token)

@@ -6,6 +6,7 @@ using System.Text;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
+using Orchestrator.Cli.Output;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Contracts.Dialing;
 using Orchestrator.Model.Configuration;
@@ -35,28 +36,55 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
     /// <exception cref="CliException">There is no certificate, or no ingress can be reached.</exception>
     public async Task RunAsync(IEnumerable<Ingress> routes, TextWriter output, CancellationToken token)
     {
-        var sites = routes
-            .Where(route => route.Spec.Rules is [{ Host: [not '*', ..] }])
+        List<Ingress> all = [.. routes];
+        var sites = all.Where(route => route.Spec.Rules is [{ Host: [not '*', ..] }])
             .OrderBy(route => PathOf(route).Length)
             .DistinctBy(route => route.Spec.Rules[0].Host)
-            .OrderBy(route =>
+            .OrderBy(ReleaseRoutes.IsRedirect)
+            .ThenBy(route =>
                 (uint)
                     settings
                         .Hosts.ToList()
                         .FindIndex(host => route.Spec.Rules[0].Host?.EndsWith(host, StringComparison.Ordinal) == true)
             )
             .ToList();
-        if (sites.Count == 0)
+        if (sites.Count == 0 && all.Count > 0)
             await Console.Error.WriteLineAsync("warning: no route has a plain host name, so no request was tried");
         foreach (var route in sites)
-            await output.WriteLineAsync($"{await CheckAsync(route, token)}");
+        {
+            var password = await PasswordAsync(route, token);
+            var (url, isInMaintenance) = await CheckAsync(route, password, token);
+            if (ReleaseRoutes.IsRedirect(route))
+            {
+                await Console.Error.WriteLineAsync($"{url} redirects to the site");
+                continue;
+            }
+
+            await output.WriteLineAsync($"{url}");
+            if (password is not null)
+                await Console.Error.WriteLineAsync(
+                    $"login for {url}: user {PreviewLogin.User}, password {TerminalText.Line(password)}"
+                );
+            if (isInMaintenance)
+                await Console.Error.WriteLineAsync(
+                    $"note: {url} is still in maintenance, so no request has reached this release; end that with `orch app maintenance off`"
+                );
+        }
     }
+
+    /// <returns>Null unless the route has a preview's login.</returns>
+    async Task<string?> PasswordAsync(Ingress route, CancellationToken token) =>
+        PreviewLogin.Guards(route)
+        && await objects.FindAsync(new(Secret.KindName, objects.Namespace, PreviewLogin.SecretName), token)
+            is Secret login
+            ? PreviewLogin.PasswordIn(login)
+            : null;
 
     /// <summary>A prefix that is stripped has become a pattern.</summary>
     static string PathOf(Ingress route) =>
         route.Spec.Rules[0].Http?.Paths[0].Path?.Split('(')[0].Replace("\\", "", StringComparison.Ordinal) ?? "/";
 
-    async Task<Uri> CheckAsync(Ingress wanted, CancellationToken token)
+    async Task<(Uri Url, bool IsInMaintenance)> CheckAsync(Ingress wanted, string? password, CancellationToken token)
     {
         var certificate = wanted.Spec.Tls is [var tls, ..]
             ? await CertificateAsync(wanted, tls.SecretName, token)
@@ -68,9 +96,10 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
             var route =
                 await objects.FindAsync(wanted.Key, token) as Ingress
                 ?? throw new CliException($"{ProjectObjects.NameOf(wanted.Key)} was deleted");
+            var isInMaintenance = ReleaseRoutes.MaintenanceOf(route) is not null;
             var served = route.Status.Conditions.Find(IngressStatus.Served);
             var attempts = served is { Status: ConditionStatus.True }
-                ? await TryAllAsync(route, url, certificate, token)
+                ? await TryAllAsync(route, url, new(certificate, password, isInMaintenance), token)
                 : [];
             var isLate = TimeProvider.System.GetElapsedTime(start) > RetryFor;
             foreach (var attempt in attempts.Where(each => each.Works).OrderBy(each => !each.IsOurs))
@@ -85,7 +114,7 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
                     await Console.Error.WriteLineAsync(
                         $"warning: from here, {host} does not lead to the cluster ({attempts[0]}); the ingress at {attempt.Address} serves it"
                     );
-                return attempt.Url;
+                return (attempt.Url, isInMaintenance);
             }
 
             if (!isLate)
@@ -116,15 +145,18 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
             var condition = (await objects.FindAsync(wanted.Key, token) as Ingress)?.Status.Conditions.Find(
                 "CertificateReady"
             );
+            if (condition is { Reason: PreviewNames.SharedCertificate, Message: { } shared })
+                return shared.Split(' ')[^1];
             var why = condition?.Message ?? $"there is no Secret {name}";
             var waited = TimeProvider.System.GetElapsedTime(start);
             if (
-                waited
-                > (
-                    condition?.Reason is null or "NoIssuer"
-                        ? RetryFor
-                        : TimeSpan.FromSeconds(Math.Max(settings.TimeoutSeconds, 60))
-                )
+                condition?.Reason == PreviewNames.RateLimited
+                || waited
+                    > (
+                        condition?.Reason is null or "NoIssuer"
+                            ? RetryFor
+                            : TimeSpan.FromSeconds(Math.Max(settings.TimeoutSeconds, 60))
+                    )
             )
                 throw new CliException(
                     $"{wanted.Spec.Rules[0].Host} has no certificate yet: {why}. The cluster keeps trying; see `orch why -n {objects.Namespace} ingress/{wanted.Name}`"
@@ -148,7 +180,7 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
     }
 
     /// <returns>First the way by DNS, as users take it; then each ingress by its address, since DNS may be switched later.</returns>
-    Task<Attempt[]> TryAllAsync(Ingress route, Uri url, string? certificate, CancellationToken token)
+    Task<Attempt[]> TryAllAsync(Ingress route, Uri url, Site site, CancellationToken token)
     {
         const int MaxAddresses = 3;
         var direct = route
@@ -160,26 +192,26 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
             .Distinct()
             .ToList();
         // The ports of `orchd dev`.
-        var local = new UriBuilder(url) { Port = settings.PublicPort ?? (certificate is null ? 8080 : 8443) }.Uri;
+        var local = new UriBuilder(url) { Port = settings.PublicPort ?? (site.Certificate is null ? 8080 : 8443) }.Uri;
         return Task.WhenAll([
-            TryAsync(url, null, certificate, token),
-            .. direct.Select(address => TryAsync(url, address, certificate, token)),
+            TryAsync(url, null, site, token),
+            .. direct.Select(address => TryAsync(url, address, site, token)),
             .. direct
                 .Where(address => IPAddress.IsLoopback(address) && local != url)
-                .Select(address => TryAsync(local, address, certificate, token)),
+                .Select(address => TryAsync(local, address, site, token)),
         ]);
     }
 
-    static async Task<Attempt> TryAsync(Uri url, IPAddress? address, string? certificate, CancellationToken token)
+    static async Task<Attempt> TryAsync(Uri url, IPAddress? address, Site site, CancellationToken token)
     {
-        var isOurs = certificate is null && address is not null;
+        var (isOurs, logsIn) = (site.Certificate is null && address is not null, false);
         SocketsHttpHandler settings = new() { AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout };
         settings.SslOptions.CertificateChainPolicy = Contracts.Security.OfflineChain.Policy();
-        // Nothing secret is sent. The certificate tells this cluster from a proxy, or from the site's former server.
+        // The certificate tells this cluster from a proxy, or from the site's former server. Only it gets the password.
         settings.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) =>
         {
-            isOurs = shown?.GetCertHashString(HashAlgorithmName.SHA256) == certificate;
-            return isOurs || address is null;
+            isOurs = shown?.GetCertHashString(HashAlgorithmName.SHA256) == site.Certificate;
+            return isOurs || (address is null && !logsIn);
         };
         var dialer = address is null
             ? Dialer.External
@@ -189,8 +221,19 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
         http.DefaultRequestHeaders.TryAddWithoutValidation("Accept", "*/*");
         try
         {
-            using var response = await http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead, token);
-            return new(url, address, (int)response.StatusCode, isOurs, null);
+            var status = await GetAsync();
+            logsIn =
+                status == HttpStatusCode.Unauthorized
+                && isOurs
+                && site is { Certificate: not null, Password: not null };
+            if (logsIn)
+            {
+                var login = Encoding.UTF8.GetBytes($"{PreviewLogin.User}:{site.Password}");
+                http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(login));
+                status = await GetAsync();
+            }
+
+            return new(url, address, (int)status, isOurs, null) { IsInMaintenance = site.IsInMaintenance };
         }
         catch (Exception failure)
             when (failure is HttpRequestException or OperationCanceledException && !token.IsCancellationRequested)
@@ -214,6 +257,12 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
                 }
             );
         }
+
+        async Task<HttpStatusCode> GetAsync()
+        {
+            using var response = await http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead, token);
+            return response.StatusCode;
+        }
     }
 
     /// <summary>Whether an ingress has counted a good request of the route since then, as it has behind a CDN.</summary>
@@ -226,9 +275,19 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
                 .Any(each => each.SinceSuccess < TimeProvider.System.GetElapsedTime(since)) == true;
     }
 
+    /// <param name="Certificate">Its SHA-256; null for plain HTTP.</param>
+    sealed record Site(string? Certificate, string? Password, bool IsInMaintenance);
+
     sealed record Attempt(Uri Url, IPAddress? Address, int? Status, bool IsOurs, string? Failure)
     {
-        public bool Works => Status is { } status && ContainerAnnotations.IsWorkingStatus(status);
+        public bool IsInMaintenance { get; init; }
+
+        public bool Works =>
+            Status is { } status
+            && (
+                ContainerAnnotations.IsWorkingStatus(status)
+                || (IsInMaintenance && status == (int)HttpStatusCode.ServiceUnavailable)
+            );
 
         public override string ToString() => Failure ?? $"status {Status}";
     }
