@@ -53,7 +53,7 @@ public sealed partial class CertificateLoopTests
     }
 
     [IsolatedFact]
-    public async Task Previews_share_a_wildcard_whose_key_stays_in_the_applications_namespace()
+    public async Task DNS01_gives_previews_one_wildcard_whose_key_stays_in_the_applications_namespace()
     {
         await using var site = await DnsSite.StartAsync(Port);
         await PutAsync(
