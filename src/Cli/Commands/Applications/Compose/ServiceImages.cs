@@ -27,6 +27,12 @@ sealed partial class ServiceImages(ClusterConnection cluster)
     /// <summary>Over those of the file.</summary>
     public IReadOnlyDictionary<string, string> Args { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>
+    /// The env files and secret files that a deploy read. With them, contexts lack what <see cref="OmittedFiles"/> lists.
+    /// Null sends everything, as Docker does.
+    /// </summary>
+    public IReadOnlyCollection<string>? PrivateFiles { get; init; }
+
     /// <summary>The services whose images in the registry are used as they are.</summary>
     public static async Task<HashSet<string>> PrebuiltAsync(
         ClusterConnection cluster,
@@ -133,8 +139,28 @@ sealed partial class ServiceImages(ClusterConnection cluster)
             each => each.Name,
             each => project.DependenciesOf(each.Name).Select(other => other.Name).Concat(BasesOf(each, services))
         );
-        foreach (var service in waves.SelectMany(wave => wave).Where(each => each.Build is not null))
-            images[service.Name] = await BuildAsync(service, OptionsOf(service.Build!), token);
+        var omitted = PrivateFiles is null ? null : new OmittedFiles(PrivateFiles);
+        try
+        {
+            foreach (var service in waves.SelectMany(wave => wave).Where(each => each.Build is not null))
+                images[service.Name] = await BuildAsync(
+                    service,
+                    OptionsOf(service.Build!) with
+                    {
+                        Omitted = omitted,
+                    },
+                    token
+                );
+        }
+        finally
+        {
+            // Also after a failure, which it may explain.
+            if (omitted?.TakeList(project.Directory) is { } list)
+                await Console.Error.WriteLineAsync(
+                    $"note: left out of the images, as private or ignored by Git: {list}. To get a path in, name it in a COPY"
+                );
+        }
+
         foreach (var service in services)
         {
             // A worker often names the image that the web service builds.

@@ -30,11 +30,22 @@ static class BuildClient
         var start = StartOf(options, progress);
         var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Context));
         BuildHashCache hashes = new(BuildHashCache.DefaultDirectory, root);
-        var contexts = NamedContexts.Open(options.Contexts, start, directory => ReadIgnoreFile(directory, null));
+        var directories = NamedContexts.AddTo(start, options.Contexts);
+        var named = options.Omitted is null ? null : NamedSources.Of(start);
+        var contexts = directories.ToDictionary(
+            each => each.Key,
+            each => new BuildContext(
+                each.Value,
+                ReadIgnoreFile(each.Value, null),
+                new(BuildHashCache.DefaultDirectory, each.Value),
+                options.Omitted?.Below(each.Value, named?[each.Key] ?? [])
+            )
+        );
         contexts[""] = new(
             root,
             ReadIgnoreFile(options.Context, options.DockerfileText is null ? start.DockerfileName : null),
-            hashes
+            hashes,
+            options.Omitted?.Below(root, named?[""] ?? [])
         );
         start.PreferredNode = hashes.Node;
         try

@@ -11,7 +11,8 @@ namespace Orchestrator.Cli.Commands.Applications.Images;
 /// Responds to a node's queries about the build context. The node can name only what an earlier listing showed it, and
 /// links are never followed here, so it reaches nothing outside the directory and nothing that is ignored.
 /// </summary>
-sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes)
+/// <param name="omits">Whether a path is left out although it is not ignored.</param>
+sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes, Func<string, bool>? omits = null)
 {
     /// <summary>Both keep a message far below gRPC's limit.</summary>
     const int ChunkBytes = 64 << 10,
@@ -74,7 +75,7 @@ sealed class BuildContext(string root, PathFilter ignored, BuildHashCache hashes
         {
             var path = PosixPath.Join(directory, Path.GetFileName(entry));
             var isIgnored = ignored.Excludes(path);
-            if (isIgnored && !ignored.HasExceptionsBelow(path))
+            if ((isIgnored && !ignored.HasExceptionsBelow(path)) || omits?.Invoke(path) == true)
                 continue;
             var status = FileStatus.Of(entry);
             if (

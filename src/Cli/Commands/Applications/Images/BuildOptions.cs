@@ -16,6 +16,9 @@ sealed record BuildOptions
     /// <summary>Used in place of a file.</summary>
     public string? DockerfileText { get; init; }
 
+    /// <summary>What the contexts lack unless the Dockerfile names it; null sends all that is not ignored.</summary>
+    public OmittedFiles? Omitted { get; init; }
+
     /// <summary>Null for the last stage.</summary>
     public string? Target { get; init; }
 

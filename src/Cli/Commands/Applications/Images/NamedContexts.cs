@@ -1,6 +1,5 @@
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
-using Orchestrator.Dockerfiles.Paths;
 
 namespace Orchestrator.Cli.Commands.Applications.Images;
 
@@ -10,14 +9,10 @@ static class NamedContexts
     const string ImageScheme = "docker-image://";
 
     /// <summary>Adds them to the build's first message.</summary>
-    /// <returns>Those that are directories.</returns>
-    public static Dictionary<string, BuildContext> Open(
-        IReadOnlyDictionary<string, string> sources,
-        BuildStart start,
-        Func<string, PathFilter> ignoredIn
-    )
+    /// <returns>The absolute paths of those that are directories.</returns>
+    public static Dictionary<string, string> AddTo(BuildStart start, IReadOnlyDictionary<string, string> sources)
     {
-        Dictionary<string, BuildContext> directories = [];
+        Dictionary<string, string> directories = [];
         foreach (var (name, source) in sources)
         {
             var image = start.Contexts[name] = source.StartsWith(ImageScheme, StringComparison.Ordinal)
@@ -29,8 +24,7 @@ static class NamedContexts
                 throw new CliException(
                     $"the build context {name}={source} is neither a directory nor {ImageScheme}NAME"
                 );
-            var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(source));
-            directories[name] = new(root, ignoredIn(root), new(BuildHashCache.DefaultDirectory, root));
+            directories[name] = Path.TrimEndingDirectorySeparator(Path.GetFullPath(source));
         }
 
         return directories;
