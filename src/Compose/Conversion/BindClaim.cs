@@ -1,3 +1,5 @@
+using Orchestrator.Model.Storage;
+
 namespace Orchestrator.Compose.Conversion;
 
 /// <summary>The claim that stands for a mounted path, where no node has the project's directory.</summary>
@@ -25,6 +27,18 @@ public sealed record BindClaim(string Path, string Key, bool IsBare)
 
     string Suffix => $"{ComposeNames.ObjectName(Key)}-{ComposeNames.Hash(Key)}";
 
+    /// <summary>Without its path on any machine. Null unless the claim and its index are among these.</summary>
+    public static BindClaim? Find(string name, IReadOnlyList<PersistentVolumeClaim> claims) =>
+        claims
+            .Select(each => each.Metadata.Annotations.GetValueOrDefault(PathAnnotation))
+            .OfType<string>()
+            .Select(key => new BindClaim("", key, IsBare: name.StartsWith(BarePrefix, StringComparison.Ordinal)))
+            .FirstOrDefault(found =>
+                found.Name == name
+                && claims.Any(each => each.Name == name)
+                && claims.Any(each => each.Name == found.IndexClaim)
+            );
+
     public static bool IsName(string claim) =>
         (claim.StartsWith(BarePrefix, StringComparison.Ordinal) || claim.StartsWith(Prefix, StringComparison.Ordinal))
         && claim is [.., '-', _, _, _, _, _, _];
@@ -34,6 +48,9 @@ public sealed record BindClaim(string Path, string Key, bool IsBare)
 /// <param name="Inner">Paths in it whose content other claims hold.</param>
 public sealed record SyncedMount(BindClaim Claim, bool IsReadOnly, IReadOnlyList<string> Inner)
 {
+    /// <summary>The path in the claim that is mounted; empty for all of it.</summary>
+    public string Part { get; init; } = "";
+
     /// <summary>They only keep an empty directory in Git.</summary>
     public static IReadOnlyList<string> Placeholders { get; } = [".gitkeep", ".keep", ".gitignore"];
 }

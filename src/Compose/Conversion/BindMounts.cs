@@ -103,10 +103,8 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly,
 
     void InClaim(BindClaim claim, string source, string target)
     {
-        var inside = SlashPath.Join(
-            claim.SubPath,
-            source == claim.Path ? null : SlashPath.GetRelativePath(claim.Path, source)
-        );
+        var part = source == claim.Path ? null : SlashPath.GetRelativePath(claim.Path, source);
+        var inside = SlashPath.Join(claim.SubPath, part);
         var metadata = Volumes.AddClaim(pod, claim.Name, mount, claim.Key, (BindClaim.PathAnnotation, claim.Key));
         if (claim.IsBare && Layout.HomePathOf(claim.Path) is { } fromHome)
             metadata["annotations"]?[BindClaim.HomePathAnnotation] = fromHome;
@@ -137,6 +135,9 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly,
                 readOnly,
                 [.. Layout.ClaimsBelow(claim.Path).Select(each => SlashPath.GetRelativePath(claim.Path, each.Path))]
             )
+            {
+                Part = part ?? "",
+            }
         );
     }
 

@@ -30,6 +30,24 @@ sealed class HeldPod(ProjectObjects objects, string image)
 
     public JsonObject Annotations { get; } = [];
 
+    /// <summary>With the image, credentials and nodes of a service's pods.</summary>
+    public static HeldPod Like(ProjectObjects objects, JsonNode? podSpec)
+    {
+        var container = podSpec?["containers"]?[0];
+        HeldPod held = new(objects, $"{container?["image"]}")
+        {
+            PullPolicy = (string?)container?["imagePullPolicy"] ?? "IfNotPresent",
+        };
+        held.PlaceLike(podSpec);
+        foreach (var field in (string[])["imagePullSecrets", "tolerations"])
+        {
+            if (podSpec?[field] is { } value)
+                held.Spec[field] = value.DeepClone();
+        }
+
+        return held;
+    }
+
     public static bool IsMissingDirectory(string message) =>
         message.EndsWith("not a directory on this node", StringComparison.Ordinal);
 
@@ -38,6 +56,13 @@ sealed class HeldPod(ProjectObjects objects, string image)
         var name = $"v{_volumes.Count}";
         _volumes.Add((JsonNode)new JsonObject { ["name"] = name, [kind] = source });
         _mounts.Add((JsonNode)new JsonObject { ["name"] = name, ["mountPath"] = path });
+    }
+
+    /// <summary>Each at its name, where <see cref="ClaimFiles"/> expects it.</summary>
+    public void MountClaims(IEnumerable<string> claims)
+    {
+        foreach (var claim in claims)
+            Mount($"/{claim}", "persistentVolumeClaim", new() { ["claimName"] = claim });
     }
 
     /// <summary>Restricts it to the nodes of a service, unless it is restricted already.</summary>

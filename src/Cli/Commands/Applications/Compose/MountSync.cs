@@ -1,9 +1,5 @@
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.Json.Serialization;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Native;
-using Orchestrator.Cli.Output;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Files;
@@ -15,17 +11,33 @@ namespace Orchestrator.Cli.Commands.Applications.Compose;
 
 /// <summary>Brings the project's files to the claims of its bind mounts, before the services see them.</summary>
 /// <param name="directory">The project's.</param>
-sealed partial class MountSync(ProjectObjects objects, string directory, UpSettings settings)
+sealed class MountSync(ProjectObjects objects, string directory, UpSettings settings)
 {
-    const int MaxNamed = 5;
-
     readonly string _checkout = Convert.ToHexString(
         SHA256.HashData(System.Text.Encoding.UTF8.GetBytes($"{Environment.MachineName}:{directory}"))
     )[..12];
 
-    public async Task RunAsync(ConvertedProject converted, CancellationToken token)
+    /// <summary>The services of this and earlier runs.</summary>
+    readonly HashSet<string> _served = [];
+
+    /// <summary>The claims that were copied as a whole.</summary>
+    readonly HashSet<BindClaim> _complete = [];
+
+    /// <summary>Null unless it is for a deploy.</summary>
+    public ReleaseMounts? Release { get; init; }
+
+    public Task RunAsync(ConvertedProject converted, CancellationToken token) =>
+        RunAsync(converted, converted.Services, token);
+
+    /// <summary>Copies only what these services mount.</summary>
+    public async Task RunAsync(
+        ConvertedProject converted,
+        IReadOnlyList<ConvertedService> services,
+        CancellationToken token
+    )
     {
-        HashSet<BindClaim> done = [];
+        _served.UnionWith(services.Select(each => each.Name));
+        var pending = services.SelectMany(each => each.Synced, (_, mount) => mount.Claim).Except(_complete).ToHashSet();
         // New files belong to the user of a service that writes there, so those come first.
         foreach (
             var service in converted.Services.OrderBy(each =>
@@ -35,7 +47,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
         {
             if (
                 converted.WorkloadOf(service) is null
-                || service.Synced.Where(each => done.Add(each.Claim)).ToList() is not [_, ..] mounts
+                || service.Synced.Where(each => pending.Remove(each.Claim)).ToList() is not [_, ..] mounts
             )
                 continue;
             var held = await PrepareAsync(converted, service, token);
@@ -43,11 +55,16 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
                 async pod =>
                 {
                     foreach (var mount in mounts)
-                        await SyncAsync(pod, mount, token);
+                        await SyncAsync(new(pod, mount.Claim), converted, mount.Inner, token);
                 },
                 token
             );
         }
+
+        if (Release?.Omitted.TakeList(directory) is { } list)
+            await Console.Error.WriteLineAsync(
+                $"note: not copied to the cluster, as private or ignored by Git: {list}. To get a path in, mount it by name with :ro"
+            );
     }
 
     static string? UserOf(ConvertedProject converted, ConvertedService service) =>
@@ -61,8 +78,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
     /// <summary>The pod mounts all claims of the service's group, so that new ones land on the node of the others.</summary>
     async Task<HeldPod> PrepareAsync(ConvertedProject converted, ConvertedService service, CancellationToken token)
     {
-        var container = converted.PodSpecOf(service)?["containers"]?[0];
-        HeldPod held = new(objects, $"{container?["image"]}") { PullPolicy = $"{container?["imagePullPolicy"]}" };
+        var held = HeldPod.Like(objects, converted.PodSpecOf(service));
         if (UserOf(converted, service) is { } user)
             held.Annotations[ContainerAnnotations.User] = user;
         HashSet<string> claims = [.. service.Synced.Select(each => each.Claim.IndexClaim)];
@@ -77,8 +93,7 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
             );
         }
 
-        foreach (var claim in claims)
-            held.Mount($"/{claim}", "persistentVolumeClaim", new() { ["claimName"] = claim });
+        held.MountClaims(claims);
         await objects.ApplyAsync(
             converted
                 .Objects.Where(each =>
@@ -90,91 +105,71 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
         return held;
     }
 
-    async Task SyncAsync(ContainerClient pod, SyncedMount mount, CancellationToken token)
+    /// <param name="inner">Paths in it whose content other claims hold.</param>
+    async Task SyncAsync(
+        ClaimFiles files,
+        ConvertedProject converted,
+        IReadOnlyList<string> inner,
+        CancellationToken token
+    )
     {
-        var (claim, tree) = (mount.Claim, new LocalTree(new LocalFiles().RealPath(mount.Claim.Path)));
-        var (top, indexPath) = (SlashPath.Join("/", claim.Name, claim.SubPath), $"/{claim.IndexClaim}/index.json");
-        var local = tree.List(path =>
-            SlashPath.Join(claim.Path, path) == SlashPath.Join(directory, ".git")
-            || mount.Inner.Contains(SlashPath.GetDirectoryName(path))
+        var (claim, tree) = (files.Claim, new LocalTree(new LocalFiles().RealPath(files.Claim.Path)));
+        var users = converted
+            .Services.SelectMany(each => each.Synced, (service, mount) => (service.Name, Mount: mount))
+            .Where(each => each.Mount.Claim == claim)
+            .ToList();
+        var omits = Release?.FilterOf(claim, users.ConvertAll(each => each.Mount))
+            ?? (path => SlashPath.Join(claim.Path, path) == SlashPath.Join(directory, ".git"));
+        await files.LoadAsync(token);
+        var history = Release is null ? null : await ClaimHistory.ReadAsync(files, Release.Number, token);
+        history?.Begin();
+        var local = WithOpenRoot(
+            tree.List(path => inner.Contains(SlashPath.GetDirectoryName(path)) || omits(path)),
+            files
         );
-        var remote = (await pod.ListAsync(new() { Path = top, Recursive = true }, token))
-            .DistinctBy(each => each.Path)
-            .ToDictionary(each => each.Path, each => each.Version);
-        // A database wants its directory empty, and an entrypoint may switch to any user.
-        if (
-            local.Values.All(each =>
-                each is { Path: "", Type: ContainerFile.DirectoryType } || SyncedMount.Placeholders.Contains(each.Path)
-            ) && (local.Count > 0 || remote.Count == 0)
-        )
-            local = new()
-            {
-                [""] = new()
-                {
-                    Mode = ContainerFile.DirectoryType | 0b111_111_111,
-                    ModifiedNanoseconds = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000,
-                },
-            };
-        var stored = await pod.OutputAsync(
-            new()
-            {
-                Read = new() { Path = indexPath, Content = true },
-            },
-            token
-        );
-        var index = ReadIndex(stored, claim);
+        var versions = ClaimFiles.Versions(local);
         var plan = SyncPlan.Of(
-            local.ToDictionary(each => each.Key, each => each.Value.Version),
-            remote,
-            index,
+            versions,
+            ClaimFiles.Versions(files.Remote),
+            files.Index.Where(each => local.ContainsKey(each.Key) || !omits(each.Key)).ToDictionary(),
             HashOf,
             _checkout,
             settings.Overwrite
         );
+        var later = users.FindAll(each => !_served.Contains(each.Name));
+        var parts = users.Except(later).Select(each => each.Mount.Part).ToList();
+        if (later.Count == 0 || parts.Contains(""))
+            _complete.Add(claim);
+        else
+            plan = new([.. plan.Copy.Where(IsDue)], [.. plan.Remove.Where(IsDue)], []);
 
         // The claim may have the only copy by now.
         var isRemoved = plan.Remove.ToLookup(path =>
             settings.Overwrite || settings.Deleted.Contains(SlashPath.Join(claim.Path, path)) || local.ContainsKey(path)
         );
-        List<ContainerFile> changes =
+        // The checkout's owner means nothing in a container. Other owners were set by one, under Docker.
+        var owner = FileStatus.Of($"{directory}/.").Uid;
+        List<string> remove = [.. isRemoved[true]];
+        List<ContainerFile> copy =
         [
-            .. isRemoved[true].Select(path => new ContainerFile { Path = path, ExpectedVersion = remote[path] }),
-        ];
-        changes.ForEach(each => remote.Remove(each.Path));
-        changes.AddRange(
-            plan.Copy.Select(path => new ContainerFile(local[path])
+            .. plan.Copy.Select(path => new ContainerFile(local[path])
             {
-                ExpectedVersion = remote.GetValueOrDefault(path, ""),
-            })
-        );
-        var skipped = await SendAsync(pod, top, claim, tree, changes, token);
-        Warn(
-            claim,
-            [.. plan.Conflicts, .. skipped],
-            "changed both here and in the cluster, and is left as the service has it; `up --overwrite` replaces it"
-        );
-        Warn(claim, [.. isRemoved[false]], "is gone here, and stays in the cluster; `up --overwrite` deletes it");
-
-        foreach (var path in plan.Copy.Except(skipped))
-            remote[path] = local[path].Version;
-        foreach (var path in isRemoved[true].Except(skipped))
-            index.Remove(path);
-        foreach (
-            var (path, file) in local.Where(each =>
-                each.Value.Version == remote.GetValueOrDefault(each.Key)
-                && each.Value.Version != index.GetValueOrDefault(each.Key)?.Version
-            )
-        )
-            index[path] = new(file.Version, HashOf(path), _checkout);
-        var updated = JsonSerializer.SerializeToUtf8Bytes(index, IndexJson.Default.DictionaryStringSyncedFile);
-        if (!updated.AsSpan().SequenceEqual(stored))
-            await pod.WriteAsync(
-                new() { Path = indexPath, Flush = true },
-                [new() { Mode = ContainerFile.FileType | 0b110_000_000, Size = updated.Length }],
-                _ => new MemoryStream(updated),
-                null,
-                token
+                PreferContainerUser = local[path].Uid == owner,
+            }),
+        ];
+        var early = later.Find(each => plan.Copy.Any(path => ReleaseMounts.IsWithin(path, each.Mount.Part))).Name;
+        if (early is not null && files.Index.Count > 0)
+            await Console.Error.WriteLineAsync(
+                $"note: a migration needs the new files of {claim.Key}, so {early} gets them now; they go back if the release fails"
             );
+        await (history?.KeepAsync(remove, copy, token) ?? Task.CompletedTask);
+        var skipped = await files.ChangeAsync(remove, copy, tree.Open, token);
+        await files.SaveIndexAsync(versions, path => new(versions[path], HashOf(path), _checkout), token);
+        await (history?.TrimAsync(token) ?? Task.CompletedTask);
+        Report(files, tree, [.. plan.Conflicts, .. skipped], [.. isRemoved[false]], local.Keys);
+
+        bool IsDue(string path) =>
+            parts.Exists(part => ReleaseMounts.IsWithin(path, part) || ReleaseMounts.IsWithin(part, path));
 
         string HashOf(string path)
         {
@@ -189,65 +184,41 @@ sealed partial class MountSync(ProjectObjects objects, string directory, UpSetti
         }
     }
 
-    /// <returns>The paths that a service has changed meanwhile.</returns>
-    async Task<List<string>> SendAsync(
-        ContainerClient pod,
-        string top,
-        BindClaim claim,
-        LocalTree tree,
-        List<ContainerFile> changes,
-        CancellationToken token
-    )
-    {
-        if (changes.Count == 0)
-            return [];
-        // The checkout's owner means nothing in a container. Other owners were set by one, under Docker.
-        var owner = FileStatus.Of($"{directory}/.").Uid;
-        changes.ForEach(each => each.PreferContainerUser = each.Uid == owner);
-        var bytes = changes.Sum(each => each.Size);
-        using var progress = ProgressDisplay.OnConsole();
-        await Console.Error.WriteLineAsync(
-            $"{claim.Key}: copying {ProgressDisplay.Size(bytes)} to the claim {claim.Name}"
-        );
-        using var bar = progress.Start(claim.Key, bytes);
-        return (
-            await pod.WriteAsync(
-                new()
+    /// <summary>A database wants its directory empty, and an entrypoint may switch to any user.</summary>
+    static OrderedDictionary<string, ContainerFile> WithOpenRoot(
+        OrderedDictionary<string, ContainerFile> local,
+        ClaimFiles files
+    ) =>
+        local.Values.All(each =>
+            each is { Path: "", Type: ContainerFile.DirectoryType } || SyncedMount.Placeholders.Contains(each.Path)
+        ) && (local.Count > 0 || files.Remote.Count == 0)
+            ? new()
+            {
+                [""] = new()
                 {
-                    Path = top,
-                    InPlace = true,
-                    Flush = true,
+                    Mode = ContainerFile.DirectoryType | 0b111_111_111,
+                    ModifiedNanoseconds = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000,
                 },
-                changes,
-                tree.Open,
-                bar,
-                token
-            )
-        ).ConvertAll(each => each.Path);
-    }
+            }
+            : local;
 
-    static Dictionary<string, SyncedFile> ReadIndex(byte[] stored, BindClaim claim)
+    void Report(ClaimFiles files, LocalTree tree, List<string> conflicts, List<string> gone, IEnumerable<string> copied)
     {
-        try
-        {
-            return stored.Length == 0
-                ? []
-                : JsonSerializer.Deserialize(stored, IndexJson.Default.DictionaryStringSyncedFile) ?? [];
-        }
-        catch (JsonException damaged)
-        {
-            throw new CliException($"index.json in the claim {claim.IndexClaim} is damaged: {damaged.Message}");
-        }
+        const string Conflict = "changed both here and in the cluster, and is left as the service has it",
+            Gone = "is gone here, and stays in the cluster",
+            Exec = "delete it with `orch compose exec`";
+        files.Warn(conflicts, Release is null ? $"{Conflict}; `up --overwrite` replaces it" : Conflict);
+        files.Warn(gone, Release is null ? $"{Gone}; `up --overwrite` deletes it" : $"{Gone}; {Exec}");
+        files.Warn(
+            [
+                .. files
+                    .Index.Keys.Except(copied)
+                    .Where(path =>
+                        files.Remote.ContainsKey(path)
+                        && Release?.Omitted.IsPrivate(SlashPath.Join(tree.Root, path)) == true
+                    ),
+            ],
+            $"is private, but an earlier deploy copied it to the cluster; {Exec}"
+        );
     }
-
-    static void Warn(BindClaim claim, List<string> paths, string problem)
-    {
-        foreach (var path in paths.Take(MaxNamed))
-            Console.Error.WriteLine($"warning: {SlashPath.Join(claim.Key, path)} {problem}");
-        if (paths.Count > MaxNamed)
-            Console.Error.WriteLine($"warning: the same goes for {paths.Count - MaxNamed:N0} more in {claim.Key}");
-    }
-
-    [JsonSerializable(typeof(Dictionary<string, SyncedFile>))]
-    sealed partial class IndexJson : JsonSerializerContext;
 }
