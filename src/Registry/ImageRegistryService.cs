@@ -18,6 +18,7 @@ sealed class ImageRegistryService(
     BlobFiles files,
     BlobReplicas replicas,
     ImageRemoval removal,
+    ImageCopies copies,
     NodeImages nodes,
     RegistryTokens tokens,
     IClusterTrust trust,
@@ -102,6 +103,18 @@ sealed class ImageRegistryService(
                     token
                 );
             return true;
+        });
+
+    public override Task<ImageSummary> Copy(CopyImageRequest request, ServerCallContext context) =>
+        RpcErrors.Translated(async () =>
+        {
+            var source = Authorized(context, request.Source, RegistryAccess.RequirePull);
+            var target = Authorized(context, request.Target, RegistryAccess.RequirePush);
+            if (!RepositoryNames.IsTag(target.Reference))
+                throw RpcErrors.Invalid($"{request.Target} has a digest; name the copy as NAME or NAME:TAG");
+            var copy = await copies.CopyAsync(context.User(), source, target, context.CancellationToken);
+            RegistryIndex index = new(store.Current);
+            return Summary(index, ImageUsage.Of(index.State), copy, index.Tag(target.Repository, target.Reference));
         });
 
     public override Task<PruneImagesReply> Remove(RemoveImageRequest request, ServerCallContext context) =>

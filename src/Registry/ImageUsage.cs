@@ -1,3 +1,4 @@
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
@@ -26,7 +27,7 @@ sealed record ImageReference(string Repository, string Reference)
     }
 }
 
-/// <summary>Which images pods, workloads and their revisions need. Pure.</summary>
+/// <summary>Which images pods, workloads, their revisions and the kept releases of applications need. Pure.</summary>
 sealed class ImageUsage
 {
     // Workloads come first, so that a message names the Deployment and not one of its pods.
@@ -73,6 +74,12 @@ sealed class ImageUsage
             var resource in @namespace is null ? Kinds.SelectMany(state.All<Resource>) : WorkloadsIn(state, @namespace)
         )
             usage.Add(resource, index);
+        foreach (
+            var map in @namespace is null
+                ? state.All<ConfigMap>(ConfigMap.KindName)
+                : state.In<ConfigMap>(ConfigMap.KindName, @namespace)
+        )
+            usage.AddReleases(map, index);
         return usage;
     }
 
@@ -125,6 +132,23 @@ sealed class ImageUsage
             _users.TryAdd(image, resource);
             if (DigestInUse(resource, container, image, index) is { } digest)
                 _users.TryAdd(image with { Reference = digest }, resource);
+        }
+    }
+
+    // Admission does not check this list, so a namespace could otherwise keep another's images from being removed.
+    void AddReleases(ConfigMap map, RegistryIndex index)
+    {
+        foreach (var name in ReleaseImages.Of(map))
+        {
+            if (
+                ImageReference.Parse(name, index) is { } image
+                && ImageOwnership.NamespaceNamed(index.State, map.Namespace) is { } home
+                && (
+                    ImageOwnership.Parse(name, index) is not { } owned
+                    || !ImageOwnership.Missing(index, home, [owned]).Any()
+                )
+            )
+                _users.TryAdd(image, map);
         }
     }
 

@@ -42,6 +42,7 @@ static class RegistryHosting
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()
             .AddSingleton<ImageRemoval>()
+            .AddSingleton<ImageCopies>()
             .AddSingleton<IClusterImages, ClusterImages>()
             .AddSingleton<UploadSessions>()
             .AddSingleton<BlobEndpoints>()

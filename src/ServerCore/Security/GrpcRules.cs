@@ -31,7 +31,7 @@ static class GrpcRules
             ("Builds", "Build") => new(Users),
             ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
             ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune" or "Verify") => new(Users),
-            ("ImageRegistry", "RevisionImages") => new(Users),
+            ("ImageRegistry", "RevisionImages" or "Copy") => new(Users),
 
             ("ImageRegistry", "CreateToken") => new(Users), // it grants nothing that the caller lacks
             ("Cluster", "Version") => new(Users, RequestAttributes.ForPath("get", "/version")),
