@@ -102,7 +102,7 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         volumes.Directories.DropLogs = history.MakeRoomForVolumes;
         PodNetwork podNetwork = new(options, places, network, CniOf(options, home, places), policies, ports, withdrawals, services, upstream);
         PodVolumes podVolumes = new(options, volumes, guard, storage.Volumes, contents);
-        PodImages podImages = new(options, places, images, repairs, contents, time);
+        PodImages podImages = new(options, places, images, repairs, contents, time, log);
         PodResizer resizer = new(options, runtime, SystemReserve.Allocatable(MachineResources.Capacity(options), options));
         TerminationMessages messages = new(places, time);
         ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, new PodDevices(devices, devicePlugins, options.CdiDirectories), messages);
